@@ -6,7 +6,6 @@ Kubernetes itself refuses or deletes. The programs are those that tests/cluster 
         redisctl("status", "--kubeconfig", api.kubeconfig)
 """
 import json
-import os
 import subprocess
 import tempfile
 import unittest
@@ -14,11 +13,11 @@ from pathlib import Path
 
 from servers import end_with_parent, eventually, free_port
 
-CACHE = Path(os.environ.get("REDISCTL_TEST_CACHE") or Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "redisctl-tests") / "programs"
+from onenode.places import CACHE  # noqa: E402, found by servers
 
 
 def program(folder: str, name: str) -> Path:
-    found = sorted(CACHE.glob(f"{folder}-*/{name}"), key=lambda path: path.stat().st_mtime)
+    found = sorted((CACHE / "programs").glob(f"{folder}-*/{name}"), key=lambda path: path.stat().st_mtime)
     if not found:
         raise unittest.SkipTest(f"no {name} in {CACHE}: tests/cluster/cluster build makes it")
     return found[-1]

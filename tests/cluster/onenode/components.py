@@ -150,7 +150,7 @@ def kubelet_configuration(cgroup: str) -> dict:
         "failSwapOn": False,
         "clusterDNS": [NODE_IP], "clusterDomain": "cluster.local", "resolvConf": str(HOME / "resolv.conf"),
         "tlsCertFile": str(PKI / "kubelet.crt"), "tlsPrivateKeyFile": str(PKI / "kubelet.key"),
-        "podLogsDir": str(LOG / "pods"), "volumePluginDir": str(HOME / "kubelet" / "plugins"),
+        "podLogsDir": str(LOG / "pods"), "volumePluginDir": str(HOME / "kubelet" / "flexvolumes"),
         "maxPods": 250, "syncFrequency": "5s",
         # A test machine's disk may be nearly full; that is no reason to evict what is under test or its images.
         "evictionHard": {"nodefs.available": "1%", "imagefs.available": "1%", "memory.available": "50Mi"},

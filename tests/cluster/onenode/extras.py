@@ -1,8 +1,9 @@
-"""What a test may add to the running cluster: 1,000 pods that KWOK plays, the Spotahome operator, and volumes with snapshots."""
+"""What a test may add to the running cluster: 1,000 pods that KWOK plays, the Spotahome operator, volumes with snapshots, and a network that obeys NetworkPolicies."""
 import json
+import subprocess
 
 from .components import await_, kubectl, start
-from .ground import named
+from .ground import inside, named, runs
 from .places import BIN, FAKE_POD_RANGE, HOME, KUBECONFIG, NODE, NODE_IP, PKI, RUN, VOLUMES, Broken
 
 NAMESPACE = "scale"
@@ -31,7 +32,9 @@ def scale(count: int) -> None:
 
 
 def operator() -> None:
-    """The Spotahome redis-operator, beside the cluster as its developers run it, not in a pod."""
+    """The Spotahome redis-operator, beside the cluster as its developers run it, not in a pod. Once: two of them undo each other's work."""
+    if runs("redisoperator"):
+        return
     define("redisfailovers.yaml")
     start("operator", BIN / "redisoperator", "-development", "-kubeconfig", KUBECONFIG)
 
@@ -53,6 +56,17 @@ def snapshots() -> None:
     start("csi-provisioner", BIN / "csi-provisioner", *client, "--csi-address", socket, "--worker-threads", "5")
     start("csi-snapshotter", BIN / "csi-snapshotter", *client, "--csi-address", socket, "--worker-threads", "5")
     start("snapshot-controller", BIN / "snapshot-controller", *client, "--worker-threads", "5")
+
+
+def policies() -> None:
+    """From now on NetworkPolicies are obeyed: by new connections between pods, as most networks have it. Once."""
+    rule = ["FORWARD", "-p", "tcp", "-m", "conntrack", "--ctstate", "NEW", "-j", "NFQUEUE", "--queue-num", "100", "--queue-bypass"]
+    if subprocess.run(inside("iptables", "-C", *rule), capture_output=True).returncode == 0:
+        return
+    start("policies", BIN / "policies", "-kubeconfig", KUBECONFIG, "-node", NODE)
+    done = subprocess.run(inside("iptables", "-A", *rule), capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Broken(f"connections cannot be shown to the program that knows the NetworkPolicies: {done.stderr.strip()}")
 
 
 def define(name: str) -> None:

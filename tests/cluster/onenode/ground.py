@@ -15,7 +15,7 @@ from .places import HOME, LOG, NETNS, NETNS_FILE, NODE_IP, PKI, RUN, KUBECONFIG,
 
 CGROUPS = Path("/sys/fs/cgroup")
 CGROUP_NAME = HOME / "cgroup"
-SHARES = {"cpu.weight": 6400, "cpu.shares": 65536}  # of 64 processes, in cgroups of version 2 and 1
+SHARES = {"cpu.weight": 1600, "cpu.shares": 16384}  # of 16 processes, in cgroups of version 2 and 1
 
 
 def check() -> None:
@@ -59,7 +59,8 @@ def prepare() -> str:
     CGROUP_NAME.write_text(cgroup)
     for hierarchy in hierarchies():
         (hierarchy / cgroup).mkdir(exist_ok=True)
-        # Else all pods together get as much of a busy machine as one other process: probes time out and Sentinels are in TILT mode all the time.
+        # Else all pods together get as much of a busy machine as one other process: probes time out and Sentinels are in TILT mode all the time. With much more
+        # they would leave the API server and the kubelet nothing.
         for share in (hierarchy / cgroup / "cpu.weight", hierarchy / cgroup / "cpu.shares"):
             with contextlib.suppress(OSError):
                 share.write_text(str(SHARES[share.name]))
@@ -87,13 +88,19 @@ def ours() -> list:
     return [p for p in map(int, filter(str.isdigit, os.listdir("/proc"))) if p not in spared and is_ours(p, namespace, cgroup)]
 
 
-def named(program: str) -> int:
+def runs(program: str) -> int | None:
     """The process of ours that runs this program."""
     for pid in ours():
         with contextlib.suppress(OSError):
             if Path(f"/proc/{pid}/comm").read_text().strip() == program:
                 return pid
-    raise Broken(f"no {program} is running; start the cluster with `cluster up`")
+    return None
+
+
+def named(program: str) -> int:
+    if (pid := runs(program)) is None:
+        raise Broken(f"no {program} is running; start the cluster with `cluster up`")
+    return pid
 
 
 def parent(pid: int) -> int:

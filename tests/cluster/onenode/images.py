@@ -15,7 +15,8 @@ from .places import BIN, Broken
 # Each suite is one root folder; several images may share it.
 SUITES = {
     "bullseye": ("redis-server,redis-sentinel,redis-tools", {"redis:6.0": "redis-server"}),
-    "bookworm": ("redis-server,redis-sentinel,redis-tools,haproxy,procps", {"redis:7.0": "redis-server"}),
+    # As images of Debian are: with perl.
+    "bookworm": ("redis-server,redis-sentinel,redis-tools,haproxy,procps,perl-base", {"redis:7.0": "redis-server"}),
     "trixie": ("redis-server,redis-sentinel,redis-tools,valkey-server,valkey-sentinel,valkey-tools",
                {"redis:8.0": "redis-server", "valkey:8.1": "valkey-server"}),
 }

@@ -1,9 +1,11 @@
-"""The Go programs of the cluster: built from pinned modules, with the machine's Go or one from the Python registry."""
+"""The Go programs of the cluster: built from pinned modules, with the machine's Go or one from the Python registry. Kubernetes itself comes from
+conda-forge where micromamba is there: compiling it takes longer than all the others."""
 import os
 import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -65,11 +67,26 @@ def module_folder(toolchain: Path, module: Path, path: str) -> Path:
 
 def kube(toolchain: Path, module: Path, folder: Path) -> None:
     version = re.search(r"^\tk8s\.io/kubernetes (v1\.(\d+)\.\d+)$", (module / "go.mod").read_text(), re.M)
+    if (micromamba := shutil.which("micromamba")) and from_conda_forge(micromamba, f"1.{version[2]}", folder):
+        return
     stamp = "k8s.io/component-base/version"  # an unstamped build calls itself v0.0.0, which KWOK and clients refuse
     flags = f"-s -w -X {stamp}.gitVersion={version[1]} -X {stamp}.gitMajor=1 -X {stamp}.gitMinor={version[2]}"
     run([toolchain, "build", "-ldflags", flags, "-o", folder / "kube", "."], cwd=module)
     for name in KUBE_NAMES:
         (folder / name).symlink_to("kube")
+
+
+def from_conda_forge(micromamba: str, version: str, folder: Path) -> bool:
+    with tempfile.TemporaryDirectory(prefix=".kubernetes.", dir=folder.parent) as prefix:
+        done = subprocess.run([micromamba, "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge",
+                               f"kubernetes-server={version}", f"kubernetes-client={version}"], capture_output=True, text=True)
+        if done.returncode != 0:
+            print(f"cluster: conda-forge did not give Kubernetes {version}, so it is compiled: {(done.stderr or done.stdout).strip()[-500:]}", flush=True)
+            return False
+        for name in KUBE_NAMES:
+            program = next(path for path in (Path(prefix) / "bin" / f"kube-{name}", Path(prefix) / "bin" / name) if path.exists())
+            shutil.copy2(program, folder / name)
+    return True
 
 
 def plain(toolchain: Path, module: Path, folder: Path) -> None:
@@ -103,7 +120,7 @@ def snapshots(toolchain: Path, module: Path, folder: Path) -> None:
 
 
 # Snapshots after KWOK: their modules agree on the versions of what both compile, which then is compiled once.
-RECIPES = {"kube": kube, "etcd": plain, "coredns": plain, "kwok": kwok, "operator": operator, "snapshots": snapshots}
+RECIPES = {"kube": kube, "etcd": plain, "coredns": plain, "kwok": kwok, "operator": operator, "snapshots": snapshots, "policies": plain}
 
 
 def build() -> None:

@@ -5,6 +5,8 @@ import shutil
 import subprocess
 import time
 
+from . import api
+
 KUBECONFIG = os.environ["KUBECONFIG"]
 # The cluster of the tests' own can do what a stranger's cannot be asked for: images of every version, 1,000 fake pods.
 OWN = "REDISCTL_TEST_KUBECONFIG" not in os.environ
@@ -19,6 +21,22 @@ def kubectl(*arguments: str, text_in: str = None, check: bool = True) -> str:
 
 
 def get(*arguments: str) -> dict:
+    """As `kubectl get … -o json`."""
+    match arguments:
+        case [kinds, "-n", namespace]:
+            name = selector = ""
+        case [kinds, "-n", namespace, "-l", selector]:
+            name = ""
+        case [kinds, name, "-n", namespace]:
+            selector = ""
+        case _:
+            kinds = namespace = name = selector = ""
+    if all(kind.removesuffix("s") in api.PLACES for kind in kinds.split(",")):
+        found = [api.read(KUBECONFIG, kind, name, namespace, selector) for kind in kinds.split(",")]
+        if len(found) == 1 and found[0]:
+            return found[0]
+        if all(found):
+            return {"kind": "List", "apiVersion": "v1", "items": [item for each in found for item in each["items"]]}
     return json.loads(kubectl("get", *arguments, "-o", "json"))
 
 

@@ -1,0 +1,52 @@
+"""What the API server holds, read through one `kubectl proxy`.
+
+Tests look several times a second, and a kubectl for each look took a third of all processor time.
+"""
+import atexit
+import functools
+import http.client
+import json
+import shutil
+import subprocess
+import urllib.parse
+
+# By the names that kubectl takes, without what tells one from many.
+PLACES = {
+    "pod": "api/v1", "service": "api/v1", "secret": "api/v1", "configmap": "api/v1",
+    "statefulset": "apis/apps/v1", "deployment": "apis/apps/v1", "lease": "apis/coordination.k8s.io/v1",
+    "endpointslice": "apis/discovery.k8s.io/v1", "job": "apis/batch/v1",
+}
+
+
+@functools.cache
+def proxy(kubeconfig: str) -> int:
+    """Its port. It ends with this process."""
+    command = [shutil.which("kubectl") or "kubectl", "--kubeconfig", kubeconfig, "proxy", "--port=0"]
+    process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
+    atexit.register(process.terminate)
+    line = process.stdout.readline()  # "Starting to serve on 127.0.0.1:41231"
+    if not line:
+        raise AssertionError("kubectl proxy did not start")
+    return int(line.rsplit(":", 1)[1])
+
+
+def read(kubeconfig: str, kind: str, name: str, namespace: str, selector: str) -> dict | None:
+    """None: there is no object of that name, or kubectl has to say what is wrong."""
+    singular = kind.removesuffix("s")
+    path = f"/{PLACES[singular]}/namespaces/{namespace}/{singular}s" + (f"/{name}" if name else "")
+    if selector:
+        path += "?labelSelector=" + urllib.parse.quote(selector)
+    connection = http.client.HTTPConnection("127.0.0.1", proxy(kubeconfig), timeout=60)
+    try:
+        connection.request("GET", path)
+        answer = connection.getresponse()
+        found = json.loads(answer.read())
+    finally:
+        connection.close()
+    if answer.status != 200:
+        return None
+    # The items of a list do not say what they are.
+    for item in found.get("items", []):
+        item.setdefault("kind", found["kind"].removesuffix("List"))
+        item.setdefault("apiVersion", found["apiVersion"])
+    return found
