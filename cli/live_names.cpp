@@ -91,7 +91,6 @@ Result<Names> live_names(std::string_view kind, Globals globals, const Environme
     if (std::optional<Names> known = cache.read()) return std::move(*known);
 
     globals.timeout = budget;
-    globals.connect_timeout = std::min(globals.connect_timeout, budget);
     globals.redis.from_stdin = globals.sentinel.from_stdin = false;
     TRY_ASSIGN(FoundNames asked,
                hosts ? ask_hosts(kind, globals, environment) : ask_cluster(kind, globals, *config, deadline));

@@ -1,6 +1,7 @@
 #include "commands/flags.h"
 
 #include "base/text.h"
+#include "fleet/other_system.h"
 
 #include <fmt/core.h>
 
@@ -38,6 +39,16 @@ Positional nodes_to_show(std::vector<std::string>& names) {
 Option backup_folder_option(std::string& dir) {
     return {"--dir", "FOLDER", "Folder for the backup, created if missing (default: the current folder)",
             &dir,    {},       "file"};
+}
+
+std::vector<Option> other_system_options(fleet::OtherSystem& system) {
+    return {{"--to-host", "HOST:PORT", "A server of the new system (repeatable)", &system.hosts},
+            {"--to-namespace", "NAMESPACE", "Namespace of the new system in Kubernetes (default: that of the old one)",
+             &system.ns},
+            {"--to-instance", "NAME", "The new system, where its namespace has several", &system.instance},
+            {"--to-context", "CONTEXT", "Kubeconfig context of the new system (default: that of the old one)",
+             &system.context},
+            {"--to-kubeconfig", "FILE", "Kubeconfig for the new system", &system.kubeconfig, {}, "file"}};
 }
 
 }  // namespace redisctl

@@ -15,6 +15,10 @@
 
 namespace redisctl {
 
+namespace fleet {
+struct OtherSystem;
+}
+
 // `otherwise` where the flag was not given. Errors: usage, for what is no number or below `least`.
 Result<int64_t> number_flag(std::string_view flag, const std::string& text, int64_t least, int64_t otherwise);
 
@@ -34,5 +38,8 @@ Positional nodes_to_show(std::vector<std::string>& names);
 
 // --dir, of whatever makes backups.
 Option backup_folder_option(std::string& dir);
+
+// Those that name the new system of a migration, which must outlive them.
+std::vector<Option> other_system_options(fleet::OtherSystem& system);
 
 }  // namespace redisctl

@@ -41,11 +41,11 @@ _redisctl() {
     if [[ $cur == --*=* ]]; then before=${cur%%=*} cur=${cur#*=}; fi
     for ((i = 1; i < ${#typed[@]} - 1; i++)); do
         case ${typed[i]} in
-            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --from | --for | --idle-timeout | --into | --top | --db | --rate | --by | --fail-on | --value-file | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --give-up | --max-saved | --read-timeout | --wait | --limit | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-host | --max | --label | --image | --max-seconds | --container | --server | --work-dir | --load-wait | --like | --class | --storage-class | --over | --fewer-keys | --database) ((i++)) ;;
+            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --from | --for | --idle-timeout | --into | --top | --db | --rate | --by | --fail-on | --value-file | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --failover-after | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --give-up | --max-saved | --read-timeout | --wait | --limit | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-host | --to-namespace | --to-instance | --to-context | --to-kubeconfig | --link | --max | --new-password-file | --label | --image | --max-seconds | --container | --server | --work-dir | --load-wait | --like | --class | --storage-class | --over | --fewer-keys | --database) ((i++)) ;;
             -*) ;;
             *)
                 [[ -z $command ]] && { command=${typed[i]}; continue; }
-                case $command:${typed[i]} in backup:all | backup:aof | backup:config | backup:k8s | backup:list | backup:rdb | backup:show | backup:verify | config:diff | config:get | config:origin | config:set | drill:allow | drill:hang | drill:kill | drill:list | drill:show | drill:stop | drill:switch | haproxy:check | haproxy:generate | label:sync | metrics:rules | migrate:back | migrate:cancel | migrate:finish | migrate:start | migrate:status | migrate:switch | restore:all | restore:aof | restore:config | restore:rdb | sentinel:check | sentinel:reset | sentinel:set | sentinel:sync | snapshot:create | snapshot:list | snapshot:restore | upgrade:check | upgrade:manifests | upgrade:rollback | upgrade:run | upgrade:verify) command=$command-${typed[i]} ;; esac
+                case $command:${typed[i]} in backup:all | backup:aof | backup:config | backup:k8s | backup:list | backup:rdb | backup:show | backup:verify | config:diff | config:get | config:origin | config:set | drill:allow | drill:hang | drill:isolate | drill:kill | drill:list | drill:show | drill:stop | drill:switch | haproxy:check | haproxy:generate | label:sync | metrics:rules | migrate:back | migrate:cancel | migrate:finish | migrate:relay | migrate:start | migrate:status | migrate:switch | password:rotate | password:sync | restore:all | restore:aof | restore:config | restore:rdb | scale:replicas | scale:sentinels | sentinel:check | sentinel:reset | sentinel:set | sentinel:sync | snapshot:create | snapshot:list | snapshot:restore | upgrade:check | upgrade:manifests | upgrade:rollback | upgrade:run | upgrade:verify) command=$command-${typed[i]} ;; esac
                 break
                 ;;
         esac
@@ -76,6 +76,7 @@ _redisctl() {
         --engine) _redisctl_words $'failover-command\nfenced\nsentinel\nsentinel-coordinated\nsentinel-ahead'; return ;;
         --expect) :; return ;;
         --fail-on) _redisctl_words $'warning\ncritical'; return ;;
+        --failover-after) :; return ;;
         --fault-command) :; return ;;
         --fewer-keys) :; return ;;
         --for) :; return ;;
@@ -96,6 +97,7 @@ _redisctl() {
         --label) :; return ;;
         --like) _redisctl_live; return ;;
         --limit) :; return ;;
+        --link) _redisctl_words $'direct\nrelay'; return ;;
         --load-wait) :; return ;;
         --master-name) :; return ;;
         --max) :; return ;;
@@ -103,6 +105,7 @@ _redisctl() {
         --max-bytes) :; return ;;
         --max-saved) :; return ;;
         --max-seconds) :; return ;;
+        --new-password-file) _redisctl_file; return ;;
         --node) _redisctl_live; return ;;
         --over) :; return ;;
         --override) :; return ;;
@@ -130,7 +133,11 @@ _redisctl() {
         --tail) :; return ;;
         --timeout) :; return ;;
         --tls-server-name) :; return ;;
+        --to-context) :; return ;;
         --to-host) :; return ;;
+        --to-instance) :; return ;;
+        --to-kubeconfig) _redisctl_file; return ;;
+        --to-namespace) :; return ;;
         --to-password-file) _redisctl_file; return ;;
         --top) :; return ;;
         --type) _redisctl_words $'string\nlist\nset\nzset\nhash\nstream'; return ;;
@@ -151,7 +158,7 @@ _redisctl() {
     local flags3=$'--color\n--quiet\n--verbose\n--help'
     local flags4=$'--namespace\n--all-namespaces\n--selector\n--instance\n--node\n--host\n--sentinel\n--master-name\n--ignore\n--system\n--config\n--read-only\n--context\n--kubeconfig\n--as\n--as-group\n--request-timeout\n--tls-server-name\n--insecure-skip-tls-verify\n--via\n--tls\n--cacert\n--cert\n--key\n--sni\n--insecure\n--timeout\n--user\n--password-file\n--to-password-file\n--password-stdin\n--password-secret\n--sentinel-user\n--sentinel-password-file\n--sentinel-password-stdin\n--sentinel-password-secret\n--output\n--json\n--no-headers\n--fail-on\n--color\n--quiet\n--verbose\n--help'
     case $command in
-        '') [[ $cur == -* ]] || _redisctl_words $'abort\naof-rewrite\nbackup\nbgsave\nbigkeys\nclients\ncompletion\nconfig\ndbsize\ndelete-check\ndoctor\ndrill\nevents\nexec\nexplain\nfailover\nflush\nforward\nguard\nhaproxy\nheal\nhelp\nhistory\ninfo\nkeys\nlabel\nlatency\nlogs\nmake-targets\nman\nmaster-info\nmemory\nmetrics\nmigrate\nmonitor\npersistence\nping\npods\npromote-replica\nreach\nreplica-lag\nreplication-info\nreport\nrestart\nrestore\nresume\nresync-replica\nreturn-home\nrole\nschema\nsentinel\nservices\nshell\nslowlog\nsnapshot\nstats\nstatus\nswitchover\nupgrade\nuri\nversion\nwait\nwatch' ;;
+        '') [[ $cur == -* ]] || _redisctl_words $'abort\naof-rewrite\nbackup\nbgsave\nbigkeys\nclients\ncompletion\nconfig\ndbsize\ndelete-check\ndoctor\ndrill\nevents\nexec\nexplain\nfailover\nflush\nforward\nguard\nhaproxy\nheal\nhelp\nhistory\ninfo\nkeys\nlabel\nlatency\nlogs\nmake-targets\nman\nmaster-info\nmemory\nmetrics\nmigrate\nmonitor\npassword\npersistence\nping\npods\npromote-replica\nreach\nreplica-lag\nreplication-info\nreport\nrestart\nrestore\nresume\nresync-replica\nreturn-home\nrole\nscale\nschema\nsentinel\nservices\nshell\nslowlog\nsnapshot\nstats\nstatus\nswitchover\nupgrade\nuri\nversion\nwait\nwatch' ;;
         abort | redis-abort)
             if [[ $cur == -* ]]; then _redisctl_words $'--yes\n--confirm\n--step\n--forget'$'\n'"$flags1"; else :; fi
             ;;
@@ -221,6 +228,9 @@ _redisctl() {
         drill-hang | redis-drill-hang)
             if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
+        drill-isolate | redis-drill-isolate)
+            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            ;;
         drill-kill | redis-drill-kill)
             if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--backups\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
@@ -243,7 +253,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--master\n--replicas\n--all\n--db\n--confirm'$'\n'"$flags1"; else :; fi
             ;;
         explain)
-            if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else _redisctl_words $'NODE_UNREACHABLE\nNODE_NOT_RUNNING\nNODE_DENIED\nNODE_ERROR\nLOADING\nSAME_PROCESS\nMIXED_VERSIONS\nCLUSTER_MODE\nREPLICA_LINK_DOWN\nREPLICA_SYNCING\nREPLICA_ON_OTHER_HISTORY\nREPLICA_OF_REPLICA\nREPLICATION_LOOP\nSELF_FOLLOWING\nORPHAN\nOTHER_SYSTEM\nMASTER_TERMINATING\nWRITABLE_REPLICA\nLAG_OVER_LIMIT\nLAG_UNKNOWN\nNO_REPLICAS\nFAILOVER_IN_PROGRESS\nNO_MASTER\nCHANGE_UNFINISHED\nCHANGE_UNDER_WAY\nSPLIT_BRAIN\nUNRELATED_MASTERS\nMASTER_DISAGREEMENT\nHOME_DRIFT\nROLE_LABEL_MISMATCH\nSENTINEL_DISAGREEMENT\nSENTINEL_MASTER_DOWN\nSENTINEL_NO_QUORUM\nSENTINEL_GHOSTS\nSENTINEL_WATCHES_NOTHING\nSENTINEL_CANNOT_FAIL_OVER\nSENTINEL_CROSSED\nSENTINEL_DEAD_ADDRESS\nSENTINEL_LOOPBACK\nSENTINEL_TILT\nSENTINEL_DRIFT\nSENTINEL_EPOCHS\nSENTINEL_QUORUM\nSENTINEL_UNKNOWN_PEER\nSENTINEL_SAME_ID\nSENTINEL_FAILOVER\nOPERATOR_STANDS_STILL\nOPERATOR_WAITS\nOPERATOR_COUNT\nOPERATOR_RESOURCE_MISSING\nOPERATOR_RESOURCE_UNKNOWN\nOPERATOR_CONFIG_DIFFERS\nAOF_NOT_LOADED\nOPERATOR_BOOTSTRAP_PORT\nOPERATOR_NOT_READY\nOPERATOR_UNKNOWN\nSERVICE_ROUTES_TO_REPLICA\nSERVICE_WITHOUT_ENDPOINTS\nSERVICES_UNKNOWN\nCONDITION_UNKNOWN\nUPGRADE_UNFINISHED\nMASTER_NOT_PERSISTENT\nSAVE_FAILED\nAOF_WRITE_FAILED\nAOF_REWRITE_FAILED\nEVICTS_KEYS\nMEMORY_NEARLY_FULL\nLIMIT_NEARLY_REACHED\nFORK_MAY_NOT_FIT\nOOM_KILLED\nCONTAINER_RESTARTED\nDATA_WITHOUT_VOLUME\nWRITES_TO_REPLICA\nWRITES_REFUSED\nREPLICA_CANNOT_LOG_IN\nMASTER_CANNOT_LOG_IN\nREPLICA_EMPTY\nREPLICA_LAGS\nBACKLOG_SHORT\nFULL_COPIES\nSETTINGS_DIFFER\nFAILOVER_CAN_LOSE_WRITES\nNO_PASSWORD\nNAME_NOT_IN_DNS\nPOD_NOT_SCHEDULED\nINIT_CONTAINER_FAILED\nSIDECAR_NOT_RUNNING\nPOLICY_FORBIDS_LINK\nMIGRATION_DIVERGED\nMIGRATION_LINK_DOWN\nMIGRATION_CLIENTS_LEFT\nHAPROXY_NO_BACKEND\nHAPROXY_NO_ROLE_CHECK\nHAPROXY_NOT_CHECKED\nHAPROXY_NO_AUTH\nHAPROXY_BARE_VARIABLE\nHAPROXY_NO_TLS\nHAPROXY_HTTP_MODE\nHAPROXY_SESSIONS_STAY\nHAPROXY_NO_RESOLVERS\nHAPROXY_INIT_ADDR\nHAPROXY_MISSING_NODE\nHAPROXY_UNKNOWN_SERVER\nHAPROXY_SLOW_CHECK\nHAPROXY_LONG_INTERVAL\nHAPROXY_PASSWORD_IN_FILE\nHAPROXY_TWO_MASTERS\nHAPROXY_SHORT_TIMEOUT\nHAPROXY_EXTERNAL_CHECK\nHAPROXY_STRANGE_ADDRESS\nHAPROXY_POD_IP\nHAPROXY_PASSWORD_UNREAD\nHAPROXY_PASSWORDS_DIFFER\nHAPROXY_PASSWORD_QUOTES\nHAPROXY_PLAIN_CLIENTS\nHAPROXY_UNVERIFIED\nCLIENTS_NO_MASTER\nCLIENTS_FOLLOW_NO_SWITCH\nCLIENTS_SERVICE_ASTRAY\nCLIENTS_CERTIFICATE_NAME\nCLIENTS_POD_IP\nCLIENTS_FEW_SENTINELS\nCLIENTS_SENTINEL_OPEN\nCLIENTS_SENTINEL_BLIND\nCLIENTS_PASSWORDS_DIFFER\nCLIENTS_MUST_RETRY\nCLIENTS_INSIDE_ONLY\nCLIENTS_CANNOT_REACH\nCLIENTS_NO_REPLICA\nCLIENTS_NO_WAY_IN\nCLIENTS_SENTINELS_TELL_INSIDE\nBACKUP_NOT_COUNTED\nBACKUP_NO_CHECKSUM\nBACKUP_UNFINISHED\nSNAPSHOT_AS_AFTER_A_CRASH\nDELETE_WITHOUT_BACKUP\nDELETE_TAKES_OTHERS\nDELETE_LOSES_DATA\nDELETE_HAS_CLIENTS\nDRILL_LOST_WRITES\nDRILL_TWO_MASTERS\nMANIFEST_REFUSED\nMANIFEST_SEVERAL_MASTERS\nMANIFEST_DROPS_PASSWORD\nMANIFEST_MOVES_SERVICE\nMANIFEST_REMOVES_MASTER\nMANIFEST_AUTOSCALES\nBUSY\nCLUSTERDOWN\nDENIED\nINPROG\nMASTERDOWN\nMISCONF\nMOVED\nNOAUTH\nNOGOODSLAVE\nNOMASTERLINK\nNOPERM\nNOQUORUM\nNOREPLICAS\nOOM\nREADONLY\nUNBLOCKED\nWRONGPASS'; fi
+            if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else _redisctl_words $'NODE_UNREACHABLE\nNODE_NOT_RUNNING\nNODE_DENIED\nNODE_ERROR\nLOADING\nSAME_PROCESS\nMIXED_VERSIONS\nCLUSTER_MODE\nREPLICA_LINK_DOWN\nREPLICA_SYNCING\nREPLICA_ON_OTHER_HISTORY\nREPLICA_OF_REPLICA\nREPLICATION_LOOP\nSELF_FOLLOWING\nORPHAN\nOTHER_SYSTEM\nMASTER_TERMINATING\nWRITABLE_REPLICA\nLAG_OVER_LIMIT\nLAG_UNKNOWN\nNO_REPLICAS\nFAILOVER_IN_PROGRESS\nNO_MASTER\nCHANGE_UNFINISHED\nCHANGE_UNDER_WAY\nSPLIT_BRAIN\nUNRELATED_MASTERS\nMASTER_DISAGREEMENT\nHOME_DRIFT\nROLE_LABEL_MISMATCH\nSENTINEL_DISAGREEMENT\nSENTINEL_MASTER_DOWN\nSENTINEL_NO_QUORUM\nSENTINEL_GHOSTS\nSENTINEL_WATCHES_NOTHING\nSENTINEL_CANNOT_FAIL_OVER\nSENTINEL_CROSSED\nSENTINEL_DEAD_ADDRESS\nSENTINEL_LOOPBACK\nSENTINEL_TILT\nSENTINEL_DRIFT\nSENTINEL_EPOCHS\nSENTINEL_QUORUM\nSENTINEL_UNKNOWN_PEER\nSENTINEL_SAME_ID\nSENTINEL_FAILOVER\nOPERATOR_STANDS_STILL\nOPERATOR_WAITS\nOPERATOR_COUNT\nOPERATOR_RESOURCE_MISSING\nOPERATOR_RESOURCE_UNKNOWN\nOPERATOR_CONFIG_DIFFERS\nAOF_NOT_LOADED\nOPERATOR_BOOTSTRAP_PORT\nOPERATOR_NOT_READY\nOPERATOR_FORBIDDEN\nOPERATOR_UNKNOWN\nSERVICE_ROUTES_TO_REPLICA\nSERVICE_WITHOUT_ENDPOINTS\nSERVICES_UNKNOWN\nCONDITION_UNKNOWN\nUPGRADE_UNFINISHED\nMASTER_NOT_PERSISTENT\nSAVE_FAILED\nAOF_WRITE_FAILED\nAOF_REWRITE_FAILED\nEVICTS_KEYS\nMEMORY_NEARLY_FULL\nLIMIT_NEARLY_REACHED\nFORK_MAY_NOT_FIT\nOOM_KILLED\nCONTAINER_RESTARTED\nDATA_WITHOUT_VOLUME\nWRITES_TO_REPLICA\nWRITES_REFUSED\nREPLICA_CANNOT_LOG_IN\nMASTER_CANNOT_LOG_IN\nREPLICA_EMPTY\nREPLICA_LAGS\nBACKLOG_SHORT\nFULL_COPIES\nSETTINGS_DIFFER\nFAILOVER_CAN_LOSE_WRITES\nNO_PASSWORD\nNAME_NOT_IN_DNS\nPOD_NOT_SCHEDULED\nINIT_CONTAINER_FAILED\nSIDECAR_NOT_RUNNING\nPOLICY_FORBIDS_LINK\nMIGRATION_DIVERGED\nMIGRATION_LINK_DOWN\nMIGRATION_CLIENTS_LEFT\nHAPROXY_NO_BACKEND\nHAPROXY_NO_ROLE_CHECK\nHAPROXY_NOT_CHECKED\nHAPROXY_NO_AUTH\nHAPROXY_BARE_VARIABLE\nHAPROXY_NO_TLS\nHAPROXY_HTTP_MODE\nHAPROXY_SESSIONS_STAY\nHAPROXY_NO_RESOLVERS\nHAPROXY_INIT_ADDR\nHAPROXY_MISSING_NODE\nHAPROXY_UNKNOWN_SERVER\nHAPROXY_SLOW_CHECK\nHAPROXY_LONG_INTERVAL\nHAPROXY_PASSWORD_IN_FILE\nHAPROXY_TWO_MASTERS\nHAPROXY_SHORT_TIMEOUT\nHAPROXY_EXTERNAL_CHECK\nHAPROXY_STRANGE_ADDRESS\nHAPROXY_POD_IP\nHAPROXY_PASSWORD_UNREAD\nHAPROXY_PASSWORDS_DIFFER\nHAPROXY_PASSWORD_QUOTES\nHAPROXY_PLAIN_CLIENTS\nHAPROXY_UNVERIFIED\nCLIENTS_NO_MASTER\nCLIENTS_FOLLOW_NO_SWITCH\nCLIENTS_SERVICE_ASTRAY\nCLIENTS_CERTIFICATE_NAME\nCLIENTS_POD_IP\nCLIENTS_FEW_SENTINELS\nCLIENTS_SENTINEL_OPEN\nCLIENTS_SENTINEL_BLIND\nCLIENTS_PASSWORDS_DIFFER\nCLIENTS_MUST_RETRY\nCLIENTS_INSIDE_ONLY\nCLIENTS_CANNOT_REACH\nCLIENTS_NO_REPLICA\nCLIENTS_NO_WAY_IN\nCLIENTS_SENTINELS_TELL_INSIDE\nBACKUP_NOT_COUNTED\nBACKUP_NO_CHECKSUM\nBACKUP_UNFINISHED\nSNAPSHOT_AS_AFTER_A_CRASH\nDELETE_WITHOUT_BACKUP\nDELETE_TAKES_OTHERS\nDELETE_LOSES_DATA\nDELETE_HAS_CLIENTS\nDRILL_LOST_WRITES\nDRILL_EMPTIED\nDRILL_TWO_MASTERS\nMANIFEST_REFUSED\nMANIFEST_SEVERAL_MASTERS\nMANIFEST_DROPS_PASSWORD\nMANIFEST_MOVES_SERVICE\nMANIFEST_REMOVES_MASTER\nMANIFEST_AUTOSCALES\nBUSY\nCLUSTERDOWN\nDENIED\nINPROG\nMASTERDOWN\nMISCONF\nMOVED\nNOAUTH\nNOGOODSLAVE\nNOMASTERLINK\nNOPERM\nNOQUORUM\nNOREPLICAS\nOOM\nREADONLY\nUNBLOCKED\nWRONGPASS'; fi
             ;;
         failover | redis-failover | force-failover)
             if [[ $cur == -* ]]; then _redisctl_words $'--promote\n--avoid\n--from\n--engine\n--hold\n--override\n--handover-timeout\n--settle\n--keep-services\n--no-probe\n--dry-run\n--yes\n--confirm\n--step\n--accept-data-loss\n--delete-old-pod'$'\n'"$flags1"; else _redisctl_live; fi
@@ -255,7 +265,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--interval\n--duration'$'\n'"$flags1"; else :; fi
             ;;
         guard | redis-guard)
-            if [[ $cur == -* ]]; then _redisctl_words $'--interval\n--yes'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--interval\n--failover-after\n--yes'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         haproxy-check | redis-haproxy-check)
             if [[ $cur == -* ]]; then _redisctl_words $'--offline'$'\n'"$flags4"; else _redisctl_file; fi
@@ -267,7 +277,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--apply\n--keep\n--give-up\n--max-saved\n--read-timeout\n--wait\n--no-probe\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         help)
-            if [[ $cur == -* ]]; then _redisctl_words "$flags3"; else _redisctl_words $'abort\naof-rewrite\nbackup\nbgsave\nbigkeys\nclients\ncompletion\nconfig\ndbsize\ndelete-check\ndoctor\ndrill\nevents\nexec\nexplain\nfailover\nflush\nforward\nguard\nhaproxy\nheal\nhelp\nhistory\ninfo\nkeys\nlabel\nlatency\nlogs\nmake-targets\nman\nmaster-info\nmemory\nmetrics\nmigrate\nmonitor\npersistence\nping\npods\npromote-replica\nreach\nreplica-lag\nreplication-info\nreport\nrestart\nrestore\nresume\nresync-replica\nreturn-home\nrole\nschema\nsentinel\nservices\nshell\nslowlog\nsnapshot\nstats\nstatus\nswitchover\nupgrade\nuri\nversion\nwait\nwatch\nall\nexit-codes\nflags'; fi
+            if [[ $cur == -* ]]; then _redisctl_words "$flags3"; else _redisctl_words $'abort\naof-rewrite\nbackup\nbgsave\nbigkeys\nclients\ncompletion\nconfig\ndbsize\ndelete-check\ndoctor\ndrill\nevents\nexec\nexplain\nfailover\nflush\nforward\nguard\nhaproxy\nheal\nhelp\nhistory\ninfo\nkeys\nlabel\nlatency\nlogs\nmake-targets\nman\nmaster-info\nmemory\nmetrics\nmigrate\nmonitor\npassword\npersistence\nping\npods\npromote-replica\nreach\nreplica-lag\nreplication-info\nreport\nrestart\nrestore\nresume\nresync-replica\nreturn-home\nrole\nscale\nschema\nsentinel\nservices\nshell\nslowlog\nsnapshot\nstats\nstatus\nswitchover\nupgrade\nuri\nversion\nwait\nwatch\nall\nexit-codes\nflags'; fi
             ;;
         history | redis-history)
             if [[ $cur == -* ]]; then _redisctl_words "$flags1"; else _redisctl_live; fi
@@ -291,7 +301,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else :; fi
             ;;
         man)
-            if [[ $cur == -* ]]; then _redisctl_words "$flags3"; else _redisctl_words $'redisctl.1\nredisctl-abort.1\nredisctl-aof-rewrite.1\nredisctl-backup-all.1\nredisctl-backup-aof.1\nredisctl-backup-config.1\nredisctl-backup-k8s.1\nredisctl-backup-list.1\nredisctl-backup-rdb.1\nredisctl-backup-show.1\nredisctl-backup-verify.1\nredisctl-bgsave.1\nredisctl-bigkeys.1\nredisctl-clients.1\nredisctl-completion.1\nredisctl-config-diff.1\nredisctl-config-get.1\nredisctl-config-origin.1\nredisctl-config-set.1\nredisctl-dbsize.1\nredisctl-delete-check.1\nredisctl-doctor.1\nredisctl-drill-allow.1\nredisctl-drill-hang.1\nredisctl-drill-kill.1\nredisctl-drill-list.1\nredisctl-drill-show.1\nredisctl-drill-stop.1\nredisctl-drill-switch.1\nredisctl-events.1\nredisctl-exec.1\nredisctl-explain.1\nredisctl-failover.1\nredisctl-flush.1\nredisctl-forward.1\nredisctl-guard.1\nredisctl-haproxy-check.1\nredisctl-haproxy-generate.1\nredisctl-heal.1\nredisctl-help.1\nredisctl-history.1\nredisctl-info.1\nredisctl-keys.1\nredisctl-label-sync.1\nredisctl-latency.1\nredisctl-logs.1\nredisctl-make-targets.1\nredisctl-man.1\nredisctl-master-info.1\nredisctl-memory.1\nredisctl-metrics.1\nredisctl-metrics-rules.1\nredisctl-migrate-back.1\nredisctl-migrate-cancel.1\nredisctl-migrate-finish.1\nredisctl-migrate-start.1\nredisctl-migrate-status.1\nredisctl-migrate-switch.1\nredisctl-monitor.1\nredisctl-persistence.1\nredisctl-ping.1\nredisctl-pods.1\nredisctl-promote-replica.1\nredisctl-reach.1\nredisctl-replica-lag.1\nredisctl-replication-info.1\nredisctl-report.1\nredisctl-restart.1\nredisctl-restore-all.1\nredisctl-restore-aof.1\nredisctl-restore-config.1\nredisctl-restore-rdb.1\nredisctl-resume.1\nredisctl-resync-replica.1\nredisctl-return-home.1\nredisctl-role.1\nredisctl-schema.1\nredisctl-sentinel.1\nredisctl-sentinel-check.1\nredisctl-sentinel-reset.1\nredisctl-sentinel-set.1\nredisctl-sentinel-sync.1\nredisctl-services.1\nredisctl-shell.1\nredisctl-slowlog.1\nredisctl-snapshot-create.1\nredisctl-snapshot-list.1\nredisctl-snapshot-restore.1\nredisctl-stats.1\nredisctl-status.1\nredisctl-switchover.1\nredisctl-upgrade-check.1\nredisctl-upgrade-manifests.1\nredisctl-upgrade-rollback.1\nredisctl-upgrade-run.1\nredisctl-upgrade-verify.1\nredisctl-uri.1\nredisctl-version.1\nredisctl-wait.1\nredisctl-watch.1\nredisctl-exit-codes.7\ncommands.md\nexit-codes.md\nfindings.md\nsettings.md'; fi
+            if [[ $cur == -* ]]; then _redisctl_words "$flags3"; else _redisctl_words $'redisctl.1\nredisctl-abort.1\nredisctl-aof-rewrite.1\nredisctl-backup-all.1\nredisctl-backup-aof.1\nredisctl-backup-config.1\nredisctl-backup-k8s.1\nredisctl-backup-list.1\nredisctl-backup-rdb.1\nredisctl-backup-show.1\nredisctl-backup-verify.1\nredisctl-bgsave.1\nredisctl-bigkeys.1\nredisctl-clients.1\nredisctl-completion.1\nredisctl-config-diff.1\nredisctl-config-get.1\nredisctl-config-origin.1\nredisctl-config-set.1\nredisctl-dbsize.1\nredisctl-delete-check.1\nredisctl-doctor.1\nredisctl-drill-allow.1\nredisctl-drill-hang.1\nredisctl-drill-isolate.1\nredisctl-drill-kill.1\nredisctl-drill-list.1\nredisctl-drill-show.1\nredisctl-drill-stop.1\nredisctl-drill-switch.1\nredisctl-events.1\nredisctl-exec.1\nredisctl-explain.1\nredisctl-failover.1\nredisctl-flush.1\nredisctl-forward.1\nredisctl-guard.1\nredisctl-haproxy-check.1\nredisctl-haproxy-generate.1\nredisctl-heal.1\nredisctl-help.1\nredisctl-history.1\nredisctl-info.1\nredisctl-keys.1\nredisctl-label-sync.1\nredisctl-latency.1\nredisctl-logs.1\nredisctl-make-targets.1\nredisctl-man.1\nredisctl-master-info.1\nredisctl-memory.1\nredisctl-metrics.1\nredisctl-metrics-rules.1\nredisctl-migrate-back.1\nredisctl-migrate-cancel.1\nredisctl-migrate-finish.1\nredisctl-migrate-relay.1\nredisctl-migrate-start.1\nredisctl-migrate-status.1\nredisctl-migrate-switch.1\nredisctl-monitor.1\nredisctl-password-rotate.1\nredisctl-password-sync.1\nredisctl-persistence.1\nredisctl-ping.1\nredisctl-pods.1\nredisctl-promote-replica.1\nredisctl-reach.1\nredisctl-replica-lag.1\nredisctl-replication-info.1\nredisctl-report.1\nredisctl-restart.1\nredisctl-restore-all.1\nredisctl-restore-aof.1\nredisctl-restore-config.1\nredisctl-restore-rdb.1\nredisctl-resume.1\nredisctl-resync-replica.1\nredisctl-return-home.1\nredisctl-role.1\nredisctl-scale-replicas.1\nredisctl-scale-sentinels.1\nredisctl-schema.1\nredisctl-sentinel.1\nredisctl-sentinel-check.1\nredisctl-sentinel-reset.1\nredisctl-sentinel-set.1\nredisctl-sentinel-sync.1\nredisctl-services.1\nredisctl-shell.1\nredisctl-slowlog.1\nredisctl-snapshot-create.1\nredisctl-snapshot-list.1\nredisctl-snapshot-restore.1\nredisctl-stats.1\nredisctl-status.1\nredisctl-switchover.1\nredisctl-upgrade-check.1\nredisctl-upgrade-manifests.1\nredisctl-upgrade-rollback.1\nredisctl-upgrade-run.1\nredisctl-upgrade-verify.1\nredisctl-uri.1\nredisctl-version.1\nredisctl-wait.1\nredisctl-watch.1\nredisctl-exit-codes.7\ncommands.md\nexit-codes.md\nfindings.md\nsettings.md'; fi
             ;;
         master-info | redis-master-info | master)
             if [[ $cur == -* ]]; then _redisctl_words "$flags4"; else _redisctl_live; fi
@@ -306,25 +316,34 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--kubernetes\n--max-bytes\n--max-age'$'\n'"$flags2"; else :; fi
             ;;
         migrate-back | redis-migrate-back)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--engine\n--override\n--handover-timeout\n--no-probe\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--engine\n--override\n--handover-timeout\n--no-probe\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-cancel | redis-migrate-cancel)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-finish | redis-migrate-finish)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            ;;
+        migrate-relay | redis-migrate-relay)
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-start | redis-migrate-start)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--replace-all\n--override\n--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--replace-all\n--link\n--override\n--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-status | redis-migrate-status)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host'$'\n'"$flags4"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig'$'\n'"$flags4"; else _redisctl_live; fi
             ;;
         migrate-switch | redis-migrate-switch)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--engine\n--override\n--handover-timeout\n--no-probe\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--engine\n--override\n--handover-timeout\n--no-probe\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         monitor | redis-monitor)
             if [[ $cur == -* ]]; then _redisctl_words $'--duration\n--max\n--master\n--values'$'\n'"$flags1"; else _redisctl_live; fi
+            ;;
+        password-rotate | redis-password-rotate)
+            if [[ $cur == -* ]]; then _redisctl_words $'--new-password-file\n--sentinels\n--finish\n--override\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            ;;
+        password-sync | redis-password-sync)
+            if [[ $cur == -* ]]; then _redisctl_words $'--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         persistence | redis-persistence | lastsave)
             if [[ $cur == -* ]]; then _redisctl_words "$flags1"; else _redisctl_live; fi
@@ -376,6 +395,12 @@ _redisctl() {
             ;;
         role | redis-role)
             if [[ $cur == -* ]]; then _redisctl_words "$flags1"; else _redisctl_live; fi
+            ;;
+        scale-replicas | redis-scale-replicas)
+            if [[ $cur == -* ]]; then _redisctl_words $'--wait\n--override\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
+            ;;
+        scale-sentinels | redis-scale-sentinels)
+            if [[ $cur == -* ]]; then _redisctl_words $'--wait\n--override\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
             ;;
         schema)
             if [[ $cur == -* ]]; then _redisctl_words "$flags3"; else _redisctl_words $'AofRewrite\nBackgroundSave\nBackup\nBackupCheck\nBackupList\nBackupPlan\nBigKeys\nClientSettings\nClients\nConfig\nConfigChange\nConfigDiff\nConfigOrigin\nConfigRestore\nDatabaseSizes\nDeleteCheck\nDoctor\nDrillReport\nEvent\nExec\nExplanation\nFlush\nForwardEvent\nHaproxyCheck\nHaproxyConfig\nHistory\nInfo\nKeys\nKubernetesEvent\nKubernetesEvents\nLatency\nLogLine\nMakeTargets\nManifestCheck\nMasterInfo\nMemory\nMetrics\nMetricsRules\nMigrationStatus\nMonitorLine\nOperationResult\nPersistence\nPing\nPlan\nPodList\nReach\nReplicaLag\nReplicationInfo\nRole\nSentinelView\nServices\nShell\nSlowLog\nSnapshot\nSnapshotList\nStats\nStatus\nUpgradeCheck\nUpgradeVerify\nVersion\nWait\nWatchEvent'; fi
@@ -456,7 +481,7 @@ _redisctl() {
             [[ $cur == -* ]] || _redisctl_words $'diff\nget\norigin\nset'
             ;;
         drill)
-            [[ $cur == -* ]] || _redisctl_words $'allow\nhang\nkill\nlist\nshow\nstop\nswitch'
+            [[ $cur == -* ]] || _redisctl_words $'allow\nhang\nisolate\nkill\nlist\nshow\nstop\nswitch'
             ;;
         haproxy)
             [[ $cur == -* ]] || _redisctl_words $'check\ngenerate'
@@ -465,10 +490,16 @@ _redisctl() {
             [[ $cur == -* ]] || _redisctl_words $'sync'
             ;;
         migrate)
-            [[ $cur == -* ]] || _redisctl_words $'back\ncancel\nfinish\nstart\nstatus\nswitch'
+            [[ $cur == -* ]] || _redisctl_words $'back\ncancel\nfinish\nrelay\nstart\nstatus\nswitch'
+            ;;
+        password)
+            [[ $cur == -* ]] || _redisctl_words $'rotate\nsync'
             ;;
         restore)
             [[ $cur == -* ]] || _redisctl_words $'all\naof\nconfig\nrdb'
+            ;;
+        scale)
+            [[ $cur == -* ]] || _redisctl_words $'replicas\nsentinels'
             ;;
         snapshot)
             [[ $cur == -* ]] || _redisctl_words $'create\nlist\nrestore'

@@ -1,7 +1,9 @@
 # What redisctl needs. To look (replication-info, master-info, replica-lag, role, ping, pods, status, services, sentinel, doctor, wait, watch, logs, events, info,
 # version, delete-check): redisctl-view.
 # To switch (failover, switchover, promote-replica, return-home, guard, resume, abort, label sync) redisctl-switch as well.
+# For guard --failover-after, and for failover --delete-old-pod, redisctl-fence on top of both.
 # For upgrade run and upgrade rollback redisctl-upgrade on top of both.
+# For drill redisctl-drill on top of redisctl-view and redisctl-switch.
 # For reach redisctl-view, and in the application's namespace redisctl-reach.
 # For upgrade manifests redisctl-view, and `patch` of what the manifests hold: a dry run needs the permission of the change.
 # For snapshot create, snapshot list and snapshot restore redisctl-snapshot as well.
@@ -98,10 +100,21 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [list]
-# Only for failover --accept-data-loss --delete-old-pod:
+# Only for password rotate:
 # - apiGroups: [""]
-#   resources: [pods]
-#   verbs: [delete]
+#   resources: [secrets]
+#   verbs: [patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: redisctl-fence
+rules:
+# The dead master's pod, so that its process is gone before another node is promoted. To allow only the pods meant, add their names:
+# resourceNames: [my-redis-0, my-redis-1, my-redis-2].
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -117,6 +130,23 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: redisctl-drill
+rules:
+# Only for drill kill and drill stop.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [delete]
+# Only for drill isolate: the NetworkPolicy, and the Job that owns it and tries it first.
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [list, create, patch, delete]
+- apiGroups: [batch]
+  resources: [jobs]
+  verbs: [create, patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -19,27 +19,35 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::string_view review_kind = "SelfSubjectAccessReview";
+// Of nobody: our own.
+std::string_view kind_for(const ServiceAccount* account) {
+    return account == nullptr ? "SelfSubjectAccessReview" : "SubjectAccessReview";
+}
 
-std::string review_body(const Access& access) {
+std::string review_body(const Access& access, const ServiceAccount* account) {
     const size_t slash = access.resource.find('/');
     json attributes{{"verb", access.verb}, {"group", access.group}, {"resource", access.resource.substr(0, slash)}};
     if (slash != std::string::npos) attributes["subresource"] = access.resource.substr(slash + 1);
     if (!access.ns.empty()) attributes["namespace"] = access.ns;
     if (!access.name.empty()) attributes["name"] = access.name;
-    const json review{{"apiVersion", "authorization.k8s.io/v1"},
-                      {"kind", review_kind},
-                      {"spec", {{"resourceAttributes", std::move(attributes)}}}};
+    json spec{{"resourceAttributes", std::move(attributes)}};
+    if (account != nullptr) {
+        // https://kubernetes.io/docs/reference/access-authn-authz/authentication/#service-account-tokens
+        spec["user"] = fmt::format("system:serviceaccount:{}:{}", account->ns, account->name);
+        spec["groups"] = {"system:serviceaccounts", "system:serviceaccounts:" + account->ns, "system:authenticated"};
+    }
+    const json review{
+        {"apiVersion", "authorization.k8s.io/v1"}, {"kind", kind_for(account)}, {"spec", std::move(spec)}};
     return review.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
-Review read_review(const Access& access, Request& request) {
+Review read_review(const Access& access, std::string_view kind, Request& request) {
     auto unknown = [&](const Error& error) {
         return Review{access, Permission::unknown,
                       error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause)};
     };
     if (!request.result()) return unknown(request.result().error());
-    const Result<json> answer = read_object(request.body(), review_kind);
+    const Result<json> answer = read_object(request.body(), kind);
     if (!answer) return unknown(answer.error());
     const json& status = member(*answer, "status");
     if (flag_at(status, "allowed")) return {access, Permission::allowed, {}};
@@ -47,6 +55,24 @@ Review read_review(const Access& access, Request& request) {
     if (const std::string wrong = text_at(status, "evaluationError"); !wrong.empty() && !flag_at(status, "denied"))
         return {access, Permission::unknown, printable(wrong)};
     return {access, Permission::denied, printable(text_at(status, "reason"))};
+}
+
+Result<std::vector<Review>> review(Client& client, const ServiceAccount* account, const std::vector<Access>& accesses,
+                                   Deadline deadline) {
+    const Resource& resource = account == nullptr ? resource::access_reviews : resource::access_reviews_of_others;
+    const Access asking = access_to("create", resource, "", "");
+    std::vector<std::unique_ptr<Request>> requests;
+    for (const Access& access : accesses) {
+        Question question{asking, path_of(resource, "", ""), "POST", review_body(access, account)};
+        requests.push_back(std::make_unique<Request>(client, std::move(question), deadline));
+    }
+    TRY(client.loop().run(
+        [&] { return std::all_of(requests.begin(), requests.end(), [](const auto& one) { return one->done(); }); },
+        Deadline::never()));
+    std::vector<Review> reviews;
+    for (size_t i = 0; i < accesses.size(); i++)
+        reviews.push_back(read_review(accesses[i], kind_for(account), *requests[i]));
+    return reviews;
 }
 
 }  // namespace
@@ -64,18 +90,12 @@ std::string_view permission_name(Permission permission) {
 }
 
 Result<std::vector<Review>> review_access(Client& client, const std::vector<Access>& accesses, Deadline deadline) {
-    const Access asking = access_to("create", resource::access_reviews, "", "");
-    std::vector<std::unique_ptr<Request>> requests;
-    for (const Access& access : accesses) {
-        Question question{asking, path_of(resource::access_reviews, "", ""), "POST", review_body(access)};
-        requests.push_back(std::make_unique<Request>(client, std::move(question), deadline));
-    }
-    TRY(client.loop().run(
-        [&] { return std::all_of(requests.begin(), requests.end(), [](const auto& one) { return one->done(); }); },
-        Deadline::never()));
-    std::vector<Review> reviews;
-    for (size_t i = 0; i < accesses.size(); i++) reviews.push_back(read_review(accesses[i], *requests[i]));
-    return reviews;
+    return review(client, nullptr, accesses, deadline);
+}
+
+Result<std::vector<Review>> review_access_of(Client& client, const ServiceAccount& account,
+                                             const std::vector<Access>& accesses, Deadline deadline) {
+    return review(client, &account, accesses, deadline);
 }
 
 }  // namespace redisctl::kube

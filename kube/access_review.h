@@ -1,4 +1,4 @@
-// Asking the API server beforehand what it would permit: SelfSubjectAccessReviews, all at once.
+// Asking the API server beforehand what it would permit, to us or to a pod: all at once.
 #pragma once
 
 #include "base/result.h"
@@ -24,5 +24,12 @@ struct Review {
 // nothing, so they are tried again like reads. A review that could not be had is `unknown` with the reason, never an
 // error. Errors: interrupted.
 Result<std::vector<Review>> review_access(Client& client, const std::vector<Access>& accesses, Deadline deadline);
+
+struct ServiceAccount {
+    std::string ns, name;
+};
+// The same for one that pods run as. Only who may create SubjectAccessReviews learns it; else all are unknown.
+Result<std::vector<Review>> review_access_of(Client& client, const ServiceAccount& account,
+                                             const std::vector<Access>& accesses, Deadline deadline);
 
 }  // namespace redisctl::kube

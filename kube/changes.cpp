@@ -25,7 +25,9 @@ Result<std::string> patch_body(const std::vector<PatchOp>& ops) {
     json body = json::array();
     for (const PatchOp& op : ops) {
         json one{{"op", op.op}, {"path", op.path}};
-        if (op.op != "remove") {
+        if (op.op == "copy") {
+            one["from"] = op.value;
+        } else if (op.op != "remove") {
             json value = json::parse(op.value, nullptr, false);
             if (value.is_discarded())
                 return fail(ErrorCode::internal, fmt::format("the patch of {} is not valid JSON", printable(op.path)));

@@ -15,9 +15,9 @@ namespace redisctl::kube {
 
 // One operation of a JSON patch (RFC 6902).
 struct PatchOp {
-    std::string op;     // test | add | replace | remove
+    std::string op;     // test | add | replace | remove | copy
     std::string path;   // a JSON pointer, see json_pointer
-    std::string value;  // JSON text; empty for remove
+    std::string value;  // JSON text; empty for remove; copy: the pointer to what is copied
 };
 
 // {"spec","selector","statefulset.kubernetes.io/pod-name"} → "/spec/selector/statefulset.kubernetes.io~1pod-name"

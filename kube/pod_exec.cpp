@@ -77,6 +77,7 @@ Deadline PodExec::deadline() const {
 
 void PodExec::advance() {
     if (ended()) return;
+    if (owner_) client_.loop().wake(*owner_);
     pump();
     if (ended()) return;
     if (!connected()) {

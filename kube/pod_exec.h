@@ -31,6 +31,9 @@ class PodExec final : public net::Task {
     PodExec(Client& client, ExecQuestion question, Deadline connect_deadline);
     ~PodExec() override;
 
+    // Woken whenever something came, was sent, or ended.
+    void set_owner(net::Task* owner) { owner_ = owner; }
+
     bool connected() const { return socket_.connected(); }
     // Can the command learn that its input ended? Known once connected.
     bool closes_input() const;
@@ -73,6 +76,7 @@ class PodExec final : public net::Task {
     uint64_t heard_ = 0;
     int unanswered_ = 0;  // pings, one after the other
     std::optional<Result<int>> result_;
+    net::Task* owner_ = nullptr;
 };
 
 }  // namespace redisctl::kube

@@ -29,6 +29,10 @@ Reading<Service> read_service(Client& client, const std::string& ns, const std::
     return read<Service>(client, resource::services, ns, name, deadline, parse_service);
 }
 
+Reading<SecretObject> read_secret(Client& client, const std::string& ns, const std::string& name, Deadline deadline) {
+    return read<SecretObject>(client, resource::secrets, ns, name, deadline, parse_secret);
+}
+
 Reading<StatefulSet> read_stateful_set(Client& client, const std::string& ns, const std::string& name,
                                        Deadline deadline) {
     return read<StatefulSet>(client, resource::stateful_sets, ns, name, deadline, parse_stateful_set);

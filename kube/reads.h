@@ -33,6 +33,7 @@ Reading<Pod> read_pod(Client& client, const std::string& ns, const std::string& 
 Reading<PodCondition> read_pod_condition(Client& client, const std::string& ns, const std::string& name,
                                          Deadline deadline);
 Reading<Service> read_service(Client& client, const std::string& ns, const std::string& name, Deadline deadline);
+Reading<SecretObject> read_secret(Client& client, const std::string& ns, const std::string& name, Deadline deadline);
 Reading<StatefulSet> read_stateful_set(Client& client, const std::string& ns, const std::string& name,
                                        Deadline deadline);
 Reading<K8sNode> read_k8s_node(Client& client, const std::string& name, Deadline deadline);

@@ -18,6 +18,8 @@ Deployment deployment(const json& in) {
     if (member(member(in, "spec"), "replicas").is_number_integer())
         out.replicas = integer_at(member(in, "spec"), "replicas");
     out.ready_replicas = integer_at(member(in, "status"), "readyReplicas");
+    const json& pod = member(member(member(in, "spec"), "template"), "spec");
+    if (const std::string account = text_at(pod, "serviceAccountName"); !account.empty()) out.service_account = account;
     return out;
 }
 

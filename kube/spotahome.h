@@ -11,6 +11,9 @@
 
 namespace redisctl::kube {
 
+// On each of its pods: the name of their RedisFailover.
+constexpr std::string_view failover_label = "redisfailovers.databases.spotahome.com/name";
+
 // spec of a RedisFailover; the operator's own defaults are 3 and 3 (redis-operator api/redisfailover/v1/validate.go).
 struct FailoverSpec {
     std::string name;
@@ -26,6 +29,7 @@ struct FailoverSpec {
 struct Deployment {
     Meta meta;
     int64_t replicas = 1, ready_replicas = 0;
+    std::string service_account = "default";  // that its pods run as
 };
 
 // Errors: protocol.

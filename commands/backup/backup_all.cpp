@@ -4,10 +4,10 @@
 #include "backup/backup_source.h"
 #include "backup/backup_writer.h"
 #include "backup/encryption.h"
+#include "base/input_text.h"
 #include "base/text.h"
 #include "commands/flags.h"
 #include "session/command.h"
-#include "session/input_text.h"
 #include "session/look.h"
 
 #include <fmt/core.h>

@@ -82,7 +82,7 @@ class RestoreConfig {
             return SettingsRestored{};
         }
         TRY_ASSIGN(const std::vector<std::string> lasting,
-                   lasting_of(context_, seen_, names_of_changes(), options_.rewrite));
+                   lasting_of(context_, seen_, values_of_changes(), options_.rewrite));
         notes_.insert(notes_.end(), lasting.begin(), lasting.end());
         if (!json() && !options_.shown) TRY(context_.output().write(plan_text()));
         if (options_.dry_run) {
@@ -171,10 +171,10 @@ class RestoreConfig {
         }
     }
 
-    std::vector<std::string> names_of_changes() const {
-        std::set<std::string> names;
-        for (const SettingChange& change : changes_) names.insert(change.parameter);
-        return {names.begin(), names.end()};
+    SettingValues values_of_changes() const {
+        SettingValues values;
+        for (const SettingChange& change : changes_) values.emplace(change.parameter, change.value);
+        return values;
     }
 
     std::string plan_text() const {
@@ -182,9 +182,9 @@ class RestoreConfig {
                                        place_text(picture().full_name(), context_.kube_context()),
                                        printable(options_.backup.front()), printable(time_));
         for (const SettingChange& change : changes_)
-            text += fmt::format("  {} ({})  {}  {} -> {}\n", printable(change.node->name),
-                                redis::role_name(change.role), printable(change.parameter),
-                                shown(change, change.before), shown(change, change.value));
+            text +=
+                fmt::format("  {} ({})  {}  {} -> {}\n", printable(change.node->name), redis::role_name(change.role),
+                            printable(change.parameter), shown(change, change.before), shown(change, change.value));
         if (!left_alone_.empty())
             text += fmt::format("  differs, but is restored only if named: {}\n", fmt::join(left_alone_, ", "));
         for (const std::string& note : notes_) text += "  " + printable(note) + '\n';

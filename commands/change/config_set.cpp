@@ -1,3 +1,4 @@
+#include "base/input_text.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "config/change.h"
@@ -9,7 +10,6 @@
 #include "report/plan_view.h"
 #include "session/command.h"
 #include "session/info_fields.h"
-#include "session/input_text.h"
 #include "session/look.h"
 
 #include <fmt/format.h>
@@ -40,7 +40,7 @@ class ConfigSet {
         context_.begin_operation("config-set");
         TRY_ASSIGN(seen_, look_at_one(context_, "config set works on one at a time"));
         TRY(find_nodes());
-        TRY_ASSIGN(notes_, lasting_of(context_, seen_, {parameter_}, options_.rewrite));
+        TRY_ASSIGN(notes_, lasting_of(context_, seen_, {{parameter_, value_}}, options_.rewrite));
         if (parameter_ == "requirepass")
             notes_.emplace_back(
                 "every login needs it from then on: clients, replicas (masterauth), Sentinels (auth-pass) and "

@@ -47,8 +47,9 @@ output::Table clients_table(const drill::Report& report) {
                               felt.acknowledged,
                               {felt.lost ? std::to_string(*felt.lost) : std::string(),
                                felt.lost.value_or(0) > 0 ? output::Tone::bad : output::Tone::plain},
-                              felt.came_back ? output::Cell("answered", output::Tone::good)
-                                             : output::Cell("not answered", output::Tone::bad)});
+                              !felt.writes_away_ms ? output::Cell("never reached")
+                              : felt.came_back     ? output::Cell("answered", output::Tone::good)
+                                                   : output::Cell("not answered", output::Tone::bad)});
     return table;
 }
 
@@ -58,21 +59,51 @@ output::Table events_table(const drill::Report& report) {
     return table;
 }
 
+// What keeps it from happening again. A server that is restarted forgets what is only set; a pod, the file too.
+std::string set_for_good(const drill::Report& report, std::string_view setting) {
+    return fmt::format("redisctl config set {}{}", setting, report.ns.empty() ? " --rewrite" : "");
+}
+
+bool pod_goes(const drill::Report& report) {
+    return !report.ns.empty() && (report.fault == "kill" || report.fault == "stop");
+}
+
+// Lets an old master refuse the writes that no replica gets.
+std::string fence_hint(const drill::Report& report) {
+    if (pod_goes(report))
+        return "set min-replicas-to-write 1 and min-replicas-max-lag 3 in the chart's values or the ConfigMap: a new "
+               "pod forgets `config set`";
+    // Its replicas do not leave it, they are only late: by ten seconds, as servers come.
+    const bool late = report.fault == "isolate";
+    return set_for_good(report, "min-replicas-to-write 1") +
+           (late ? "\n" + set_for_good(report, "min-replicas-max-lag 3") : "");
+}
+
+std::string save_hint(const drill::Report& report) {
+    return report.ns.empty() ? set_for_good(report, "appendonly yes")
+                             : "keep the data on a volume, and set appendonly yes in the chart's values; what is "
+                               "missing says `redisctl doctor`";
+}
+
 // What a drill brings to light, each with what prevents it.
 std::vector<Finding> findings_of(const drill::Report& report) {
     std::vector<Finding> findings;
     const std::string instance = report.ns.empty() ? report.instance : report.ns + "/" + report.instance;
+    if (report.emptied)
+        findings.push_back({"DRILL_EMPTIED", Severity::critical, instance, "",
+                            "the master came back without its data, and its replicas lost theirs by that",
+                            save_hint(report)});
     for (const drill::Felt& felt : report.clients)
-        if (felt.lost.value_or(0) > 0)
+        if (felt.lost.value_or(0) > 0 && !report.emptied)
             findings.push_back(
                 {"DRILL_LOST_WRITES", Severity::critical, instance, "",
                  fmt::format("{} acknowledged writes of the client '{}' were lost", *felt.lost, felt.client),
-                 "redisctl config set min-replicas-to-write 1\nredisctl uri"});
+                 fence_hint(report) + "\nredisctl uri"});
     // For a moment there are two in each switch; and an old one that refuses writes harms nobody.
     if (report.two_masters_ms >= 1'000 && !findings.empty())
         findings.push_back({"DRILL_TWO_MASTERS", Severity::warning, instance, "",
                             fmt::format("two nodes took writes for {}", seconds_text(report.two_masters_ms)),
-                            "redisctl config set min-replicas-to-write 1"});
+                            fence_hint(report)});
     return findings;
 }
 
@@ -104,6 +135,9 @@ Result<ExitCode> show(Context& context, const std::vector<drill::Report>& report
     if (!whole || reports.empty() || output::is_document(context.output().settings().format)) return ExitCode::ok;
     const drill::Report& report = reports.front();
     std::string text = "\n";
+    if (report.late_ms.value_or(0) >= 100)
+        text += fmt::format("this machine was busy, and up to {} late: times are no more exact than that\n",
+                            seconds_text(report.late_ms));
     for (const drill::Expected& one : report.expected)
         text += fmt::format("expected {}: {}\n", one.text, one.holds ? "yes" : "NO");
     for (const std::string& one : report.worse)
@@ -166,20 +200,20 @@ void bind_fault(Spec& spec) {
         spec.options.push_back({"--hold", "DURATION",
                                 "How long the fault lasts (default: as long as the Sentinels need, and 15s more)",
                                 &flags->hold});
-    if (fault == drill::Fault::kill || fault == drill::Fault::stop) {
+    if (fault != drill::Fault::switchover && fault != drill::Fault::hang) {
         spec.options.push_back({"--fault-command", "COMMAND",
-                                "Plain hosts: shell command that ends the master's process",
+                                "Shell command that makes the fault, where redisctl cannot: on plain hosts",
                                 &flags->options.fault_command});
-        spec.options.push_back({"--undo-command", "COMMAND",
-                                "Shell command that starts it again; it runs too if redisctl dies",
+        spec.options.push_back({"--undo-command", "COMMAND", "Shell command that ends it; it runs too if redisctl dies",
                                 &flags->options.undo_command});
+    }
+    if (fault == drill::Fault::kill || fault == drill::Fault::stop)
         spec.options.push_back({"--backups",
                                 "FOLDER",
                                 "Folder in which a backup is looked for (default: the current folder)",
                                 &flags->options.backups,
                                 {},
                                 "file"});
-    }
     for (Option& option : change_options(flags->change))
         if (option.names != "-y,--yes" && option.names != "--step") spec.options.push_back(std::move(option));
     const std::string name = fmt::format("redisctl drill {}", drill::fault_name(fault));
@@ -261,6 +295,14 @@ extern const Command drill_hang_command{"drill hang",
                                         {},
                                         bind_fault<drill::Fault::hang>,
                                         "DrillReport"};
+extern const Command drill_isolate_command{
+    "drill isolate",
+    Group::change,
+    "Cut the master off from its replicas, and say what each kind of client felt",
+    Uses::target,
+    {},
+    bind_fault<drill::Fault::isolate>,
+    "DrillReport"};
 extern const Command drill_switch_command{"drill switch",
                                           Group::change,
                                           "Make a planned switch, and say what each kind of client felt",

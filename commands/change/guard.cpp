@@ -17,18 +17,25 @@ namespace {
 
 struct GuardFlags {
     ChangeFlags change;
-    std::string interval;
+    std::string interval, failover_after;
 };
 
 // It says a sentence where something happened, and nothing of how long a step took.
 class GuardConsole final : public Console {
   public:
-    GuardConsole(output::Output& output, const ChangeFlags& flags) : Console(output, flags) {}
+    GuardConsole(output::Output& output, const GuardFlags& flags)
+        : Console(output, flags.change), failover_after_(flags.failover_after) {}
 
     Result<void> agree(const std::string& instance, const std::string&) override {
+        if (!failover_after_.empty())
+            output_.note(
+                fmt::format("if the master of {} is down for {}, its pod is deleted and a replica becomes the "
+                            "master: writes that no replica had received are lost",
+                            instance, failover_after_));
         if (flags_.yes) return {};
         TRY_ASSIGN(const bool yes,
-                   ask_yes_no(fmt::format("Watch {} and re-attach pods that come back as a second master?", instance),
+                   ask_yes_no(fmt::format("Watch {}{} and re-attach pods that come back as a second master?", instance,
+                                          failover_after_.empty() ? "" : ", replace a dead master,"),
                               "--yes"));
         return yes ? Result<void>{} : fail(ErrorCode::refused, "not confirmed");
     }
@@ -42,14 +49,18 @@ class GuardConsole final : public Console {
             (void)output_.write(sentence + "\n");
         if (report.id == "alarm") output_.error(*report.error);
     }
+
+  private:
+    const std::string& failover_after_;
 };
 
 Result<ExitCode> run(Context& context, const GuardFlags& flags) {
-    Millis interval{1'000};
-    TRY(read_duration(flags.interval, interval));
+    GuardOptions options;
+    TRY(read_duration(flags.interval, options.interval));
+    TRY(read_duration(flags.failover_after, options.failover_after));
     output::Output& output = context.output();
-    GuardConsole console(output, flags.change);
-    TRY_ASSIGN(OperationResult result, keep_guard(context, interval, console));
+    GuardConsole console(output, flags);
+    TRY_ASSIGN(OperationResult result, keep_guard(context, options, console));
     const bool all_told = result.report.errors.empty() && !output::is_document(output.settings().format);
     return all_told ? Result<ExitCode>(ExitCode::ok) : console.ended(Ended(std::move(result)));
 }
@@ -57,9 +68,13 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
 void bind_guard(Spec& spec) {
     auto flags = std::make_shared<GuardFlags>();
     spec.options = {{"--interval", "DURATION", "Time between two checks (default: 1s)", &flags->interval},
+                    {"--failover-after", "DURATION",
+                     "Also make a replica the master when the master is down for this long, in Kubernetes without "
+                     "Sentinels (default: never)",
+                     &flags->failover_after},
                     {"-y,--yes", "", "Do not ask for confirmation", &flags->change.yes}};
     spec.examples = {"redisctl guard", "redisctl guard --instance my-redis --yes --json",
-                     "redisctl guard --interval 500ms"};
+                     "redisctl guard --interval 500ms", "redisctl guard --failover-after 30s --yes"};
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }
 

@@ -21,15 +21,9 @@ using migrate::Verb;
 struct MigrateFlags {
     ChangeFlags change;
     migrate::Options options;
-    std::string wait, handover_timeout;
+    std::string link, wait, handover_timeout;
     bool no_probe = false;
 };
-
-// The flags must outlive the options.
-std::vector<Option> target_options(MigrateFlags& flags) {
-    return {{"--to-host", "HOST:PORT", "A server of the new system (repeatable); --host is one of the old",
-             &flags.options.to_host}};
-}
 
 void add_override(MigrateFlags& flags, Spec& spec) {
     spec.options.push_back({"--override", "CHECK",
@@ -70,7 +64,7 @@ output::Table side_table(const migrate::Progress& progress) {
 }
 
 Result<ExitCode> show_progress(Context& context, const MigrateFlags& flags) {
-    TRY_ASSIGN(const migrate::ProgressLook seen, migrate::look_at_progress(context, flags.options.to_host));
+    TRY_ASSIGN(const migrate::ProgressLook seen, migrate::look_at_progress(context, flags.options.target));
     const migrate::Progress& progress = seen.progress;
     output::Document document("MigrationStatus", context.kube_context());
     nlohmann::ordered_json item{{"instance", seen.look.pictures.front().name},
@@ -98,7 +92,7 @@ Result<ExitCode> show_progress(Context& context, const MigrateFlags& flags) {
 
 void bind_migrate_status(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
-    spec.options = target_options(*flags);
+    spec.options = other_system_options(flags->options.target);
     spec.examples = {"redisctl migrate status --host old:6379 --to-host new:6379"};
     spec.run = [flags](Context& context) { return show_progress(context, *flags); };
 }
@@ -107,6 +101,7 @@ Result<ExitCode> run(Context& context, const MigrateFlags& flags, Verb verb) {
     migrate::Options options = flags.options;
     options.of_switch.probe = !flags.no_probe;
     options.of_switch.only_plan = flags.change.dry_run;
+    options.relayed = flags.link == "relay";
     TRY(read_duration(flags.handover_timeout, options.of_switch.timeout));
     TRY(read_duration(flags.wait, options.copied_in));
     Console console(context.output(), flags.change);
@@ -120,8 +115,13 @@ void run_with(const std::shared_ptr<MigrateFlags>& flags, Spec& spec) {
 
 void bind_migrate_start(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
-    spec.options = target_options(*flags);
+    spec.options = other_system_options(flags->options.target);
     spec.options.push_back({"--replace-all", "", "The new system has keys: delete them", &flags->options.replace_all});
+    spec.options.push_back({"--link",
+                            "LINK",
+                            "How the new system reaches the old one: itself, or by redisctl migrate relay",
+                            &flags->link,
+                            {"direct", "relay"}});
     add_override(*flags, spec);
     spec.options.push_back({"--wait", "DURATION",
                             "Longest time to wait for the copy, which goes on all the same (default: 24h)",
@@ -135,7 +135,7 @@ void bind_migrate_start(Spec& spec) {
 template <Verb verb>
 void bind_move(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
-    spec.options = target_options(*flags);
+    spec.options = other_system_options(flags->options.target);
     spec.options.push_back({"--engine",
                             "ENGINE",
                             "How to switch (default: chosen for the versions)",
@@ -155,7 +155,7 @@ void bind_move(Spec& spec) {
 template <Verb verb>
 void bind_parting(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
-    spec.options = target_options(*flags);
+    spec.options = other_system_options(flags->options.target);
     add_change_options(*flags, spec);
     const std::string name = verb == Verb::cancel ? "cancel" : "finish";
     spec.examples = {"redisctl migrate " + name + " --host old:6379 --to-host new:6379"};

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "commands/flags.h"
 #include "fleet/relay.h"
+#include "report/forward_event.h"
 #include "report/node_rows.h"
 #include "session/command.h"
 #include "session/look.h"
@@ -17,8 +18,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr uint16_t kUsualPort = 6379, kUsualSentinelPort = 26379;
 constexpr Millis kInterval{1'000}, kLookIn{2'000};
@@ -92,7 +91,7 @@ class Forwarding {
                       fmt::format("cannot tell which node of {} is the master", first.pictures.front().full_name()),
                       "without --node, the port forwards to the master",
                       "redisctl master-info, or redisctl forward --node NODE", "NO_MASTER"});
-        TRY(listen(wanted, lead.is_sentinel ? kUsualSentinelPort : kUsualPort));
+        TRY(listen(wanted, lead.is_sentinel ? kUsualSentinelPort : kUsualPort, *lead.node));
         TRY(go_to(lead, true));
         while (!context_.output().closed()) {
             // Everything moves while the loop runs, also during a look.
@@ -109,11 +108,11 @@ class Forwarding {
 
   private:
     // Without a wish the usual port, where it is free.
-    Result<void> listen(std::optional<uint16_t> wanted, uint16_t usual) {
-        const Millis timeout = context_.globals().connect_timeout;
-        auto relay = fleet::Relay::listen(context_.dialer(), wanted.value_or(usual), timeout);
+    Result<void> listen(std::optional<uint16_t> wanted, uint16_t usual, const fleet::Node& node) {
+        const Millis timeout = context_.dialer().connect_timeout(node);
+        auto relay = fleet::Relay::listen(context_.dialer(), {.port = wanted.value_or(usual)}, timeout);
         if (!relay && !wanted && relay.error().reason == "PORT_IN_USE")
-            relay = fleet::Relay::listen(context_.dialer(), 0, timeout);
+            relay = fleet::Relay::listen(context_.dialer(), {}, timeout);
         TRY(relay);
         relay_ = std::move(*relay);
         return {};
@@ -128,17 +127,9 @@ class Forwarding {
 
     Result<void> tell(std::string_view event, size_t closed, const std::optional<Error>& error) {
         const std::string node = lead_.node ? lead_.node->name : std::string();
-        if (json_) {
-            Json line{{"apiVersion", "redisctl/v1"}, {"kind", "ForwardEvent"}};
-            line["time"] = rfc3339_micros_now();
-            line["event"] = event;
-            line["port"] = relay_->port();
-            line["node"] = text_or_null(node);
-            line["role"] = redis::role_name(lead_.role);
-            line["closed"] = closed;
-            line["error"] = error ? output::to_json(output::ErrorItem{"", node, *error}) : Json(nullptr);
-            return context_.output().print_line(line);
-        }
+        if (json_)
+            return context_.output().print_line(
+                to_json(ForwardEvent{event, relay_->port(), node, lead_.role, closed, error}));
         if (error) {
             context_.output().error(*error);
             return {};

@@ -1,3 +1,4 @@
+#include "base/input_text.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "changes/read_only.h"
@@ -38,6 +39,18 @@ std::string image_of(const fleet::Instance& instance) {
     return {};
 }
 
+// The connections of redisctl have read it already, so a pipe is empty now.
+Result<std::string> text_for_client(const std::string& file, std::string_view flag) {
+    if (file.empty())
+        return fail(ErrorCode::refused, "the servers ask for a client certificate", "none is given for the test",
+                    "--cert FILE --key FILE");
+    TRY_ASSIGN(std::string text, text_of_file(file));
+    if (text.empty())
+        return fail(ErrorCode::usage, fmt::format("{}: {} is empty", flag, printable(file)), {},
+                    "reach reads it twice: give a file, not a pipe");
+    return text;
+}
+
 Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions& options) {
     const fleet::Instance& instance = seen.found.inventory.instances.front();
     const clients::Upstream upstream = upstream_of(context, seen, 0);
@@ -56,9 +69,11 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
     if (wish.targets.empty())
         return fail(ErrorCode::not_found, fmt::format("{} has no address that clients could use", instance.full_name()),
                     "neither a Service nor a node leads to the master", "redisctl uri");
-    if (access.client_certificate)
-        return fail(ErrorCode::refused, "reach cannot test servers that ask for a client certificate",
-                    "its client has none", "redisctl ping");
+    if (access.client_certificate) {
+        TRY_ASSIGN(wish.certificate, text_for_client(context.globals().cert, "--cert"));
+        TRY_ASSIGN(std::string key, text_for_client(context.globals().key, "--key"));
+        wish.certificate_key = Secret(std::move(key));
+    }
     if (wish.image.empty())
         return fail(ErrorCode::not_found, "no image with redis-cli is known", "no pod of Redis was found",
                     "--image redis:7");

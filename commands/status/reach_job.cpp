@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "kube/helper_job.h"
 #include "kube/own_objects.h"
 #include "kube/request.h"
 #include "operations/journal.h"
@@ -18,7 +19,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr kube::Resource jobs{"batch", "v1", "jobs"};
+constexpr const kube::Resource& jobs = kube::helper_jobs;
 constexpr Millis job_round{10'000}, job_looks_again{300}, job_removed_in{10'000};
 constexpr int64_t job_gone_after_seconds = 15;
 
@@ -33,6 +34,15 @@ ask() {
   case $? in 124|143) out="timed out";; esac
   printf %s "$out" | tr '\r\n' '  ' | cut -c1-180
 }
+if [ -n "$CERTIFICATE" ]; then
+  umask 077
+  files=$(mktemp -d)
+  printf %s "$CERTIFICATE" >"$files/crt"
+  printf %s "$CERTIFICATE_KEY" >"$files/key"
+  shown="--cert $files/crt --key $files/key"
+  case $REDIS_TLS in --tls*) REDIS_TLS="$REDIS_TLS $shown";; esac
+  case $SENTINEL_TLS in --tls*) SENTINEL_TLS="$SENTINEL_TLS $shown";; esac
+fi
 while [ $# -gt 0 ]; do
   if [ "$1" = sentinel ]; then
     said=$(ask "$2" "$3" "$SENTINEL_TLS" "$SENTINEL_PASSWORD" SENTINEL get-master-addr-by-name "$MASTER_NAME")
@@ -55,14 +65,11 @@ json from_secret(const char* variable, const std::string& secret, const char* ke
 json job_of(const ReachWish& wish, const std::string& name, const std::string& operation, Deadline deadline) {
     // A certificate is for clients that know its CA; here it is only seen whether TLS is spoken.
     const auto tls = [&](bool wanted) { return wanted ? "--tls --insecure" : ""; };
-    json labels{{"app.kubernetes.io/managed-by", "redisctl"},
-                {kube::temporary_label, "reach"},
-                {"redisctl.io/operation", operation},
-                // A mesh's proxy would keep the Job from ending.
-                {"sidecar.istio.io/inject", "false"}};
-    json metadata{{"name", name}, {"labels", labels}};
+    kube::HelperJob job{name, "reach", operation};
     for (const std::string& label : wish.labels)
-        labels[label.substr(0, label.find('='))] = label.substr(label.find('=') + 1);
+        job.labels[label.substr(0, label.find('='))] = label.substr(label.find('=') + 1);
+    job.seconds = std::chrono::duration_cast<std::chrono::seconds>(deadline.left()).count() + 1;
+    job.gone_after_seconds = job_gone_after_seconds;
     json command = json::array({"sh", "-c", script, "sh"});
     for (const clients::ReachTarget& target : wish.targets)
         for (const std::string& word :
@@ -74,30 +81,15 @@ json job_of(const ReachWish& wish, const std::string& name, const std::string& o
                             {{"name", "MASTER_NAME"}, {"value", wish.master_name}}});
     if (!wish.password.empty()) env.push_back(from_secret("REDIS_PASSWORD", name, "redis"));
     if (!wish.sentinel_password.empty()) env.push_back(from_secret("SENTINEL_PASSWORD", name, "sentinel"));
-    json container{{"name", "client"},
-                   {"image", wish.image},
-                   {"command", std::move(command)},
-                   {"env", std::move(env)},
-                   {"terminationMessagePolicy", "FallbackToLogsOnError"},
-                   {"securityContext", {{"allowPrivilegeEscalation", false}, {"capabilities", {{"drop", {"ALL"}}}}}}};
-    // What the strictest Pod Security Standard asks for.
-    json spec{{"restartPolicy", "Never"},
-              {"automountServiceAccountToken", false},
-              {"enableServiceLinks", false},
-              {"securityContext",
-               {{"runAsNonRoot", true}, {"runAsUser", 65534}, {"seccompProfile", {{"type", "RuntimeDefault"}}}}},
-              {"containers", json::array({std::move(container)})}};
-    const int64_t seconds = std::chrono::duration_cast<std::chrono::seconds>(deadline.left()).count() + 1;
-    return {{"apiVersion", "batch/v1"},
-            {"kind", "Job"},
-            {"metadata", std::move(metadata)},
-            {"spec",
-             {{"backoffLimit", 0},
-              {"activeDeadlineSeconds", seconds},
-              {"ttlSecondsAfterFinished", job_gone_after_seconds},
-              {"template",
-               {{"metadata", {{"labels", std::move(labels)}, {"annotations", {{"linkerd.io/inject", "disabled"}}}}},
-                {"spec", std::move(spec)}}}}}};
+    if (!wish.certificate.empty()) {
+        env.push_back(from_secret("CERTIFICATE", name, "certificate"));
+        env.push_back(from_secret("CERTIFICATE_KEY", name, "certificate-key"));
+    }
+    return kube::helper_job(job, {{"name", "client"},
+                                  {"image", wish.image},
+                                  {"command", std::move(command)},
+                                  {"env", std::move(env)},
+                                  {"terminationMessagePolicy", "FallbackToLogsOnError"}});
 }
 
 struct PodAnswer {
@@ -152,16 +144,17 @@ class ReachJob {
                                        until));
         TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
         uid_ = meta.uid;
-        if (wish_.password.empty() && wish_.sentinel_password.empty()) return {};
+        if (wish_.password.empty() && wish_.sentinel_password.empty() && wish_.certificate.empty()) return {};
         // Behind the Job, which owns it: the pod waits for it, and it never outlives the Job.
         const json secret{
             {"apiVersion", "v1"},
             {"kind", "Secret"},
-            {"metadata",
-             {{"name", name_},
-              {"ownerReferences",
-               json::array({{{"apiVersion", "batch/v1"}, {"kind", "Job"}, {"name", name_}, {"uid", uid_}}})}}},
-            {"stringData", {{"redis", wish_.password.reveal()}, {"sentinel", wish_.sentinel_password.reveal()}}}};
+            {"metadata", {{"name", name_}, {"ownerReferences", json::array({kube::owned_by_job(name_, uid_)})}}},
+            {"stringData",
+             {{"redis", wish_.password.reveal()},
+              {"sentinel", wish_.sentinel_password.reveal()},
+              {"certificate", wish_.certificate},
+              {"certificate-key", wish_.certificate_key.reveal()}}}};
         TRY(kube::create_object(client, kube::resource::secrets, wish_.ns, name_, secret.dump(), until));
         return {};
     }

@@ -20,6 +20,8 @@ struct ReachWish {
     std::string master_name, user;
     bool tls = false, sentinel_tls = false;
     Secret password, sentinel_password;  // empty: none
+    std::string certificate;             // of a client, where the servers ask for one
+    Secret certificate_key;
 };
 
 // What redis-cli said of each target, in their order. Nothing of it stays, also after Ctrl-C. Errors: those of the API;

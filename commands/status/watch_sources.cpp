@@ -12,14 +12,6 @@ namespace {
 
 constexpr std::string_view pods = "pods", slices = "endpointslices";
 
-topology::Answers answers_of(const topology::Picture& picture) {
-    topology::Answers answers;
-    for (const topology::NodePicture& node : picture.nodes)
-        answers.nodes.push_back(node.view ? Result<redis::NodeView>(*node.view)
-                                          : fail(node.error.value_or(Error{ErrorCode::unreachable, "", {}, {}, {}})));
-    return answers;
-}
-
 }  // namespace
 
 WatchSources::WatchSources(Context& context, Millis interval) : context_(context), interval_(interval) {
@@ -57,8 +49,7 @@ void WatchSources::follow(const Look& look, TimePoint began) {
 }
 
 void WatchSources::remember_names(const fleet::Instance& instance, const topology::Picture& picture) {
-    Directory& directory =
-        directories_.emplace(instance.full_name(), Directory{{instance, answers_of(picture)}, {}}).first->second;
+    Directory& directory = directories_.emplace(instance.full_name(), Directory{{instance, picture}, {}}).first->second;
     for (const topology::NodePicture& node : picture.nodes) {
         directory.names.push_back(node.name);
         if (!node.address.empty()) remembered_[instance.full_name()][node.address] = node.name;

@@ -3,8 +3,8 @@
 #include "backup/chunk_reader.h"
 #include "backup/encryption.h"
 #include "backup/sha256.h"
+#include "base/input_text.h"
 #include "base/text.h"
-#include "session/input_text.h"
 
 #include <fmt/core.h>
 

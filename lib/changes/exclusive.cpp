@@ -12,9 +12,6 @@
 
 namespace redisctl {
 
-namespace {
-
-// What a lock is told of a change, and by what another one is found to be of the same system.
 failover::Plan head_of(const Context& context, const topology::Picture& picture, const std::string& command) {
     failover::Plan plan;
     plan.command = command;
@@ -29,8 +26,6 @@ failover::Plan head_of(const Context& context, const topology::Picture& picture,
     }
     return plan;
 }
-
-}  // namespace
 
 Result<Exclusive> Exclusive::take(Context& context, const fleet::Instance& instance, const failover::Plan& plan,
                                   const std::string& operation, const std::set<std::string>& dead) {

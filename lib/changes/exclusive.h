@@ -14,6 +14,9 @@
 
 namespace redisctl {
 
+// The beginning of a plan: what a lock is told of a change, and by what another one is found to be of the same system.
+failover::Plan head_of(const Context& context, const topology::Picture& picture, const std::string& command);
+
 // As long as it lives nobody else changes the instance. It is given back after Ctrl-C too.
 class Exclusive {
   public:

@@ -40,7 +40,8 @@ Result<void> none_unfinished(const Environment& environment, const failover::Pla
         if (!recorded.goes_on_by.empty()) continue;
         return fail(Error{ErrorCode::refused,
                           fmt::format("operation {} of {} is not finished", recorded.operation, plan.instance),
-                          fmt::format("{} from {} to {} stopped at {}, on {}", other.command, other.from, other.to, at,
+                          fmt::format("{}{} stopped at {}, on {}", other.command,
+                                      other.from.empty() ? "" : fmt::format(" from {} to {}", other.from, other.to), at,
                                       recorded.started),
                           fmt::format("redisctl resume {0}\nredisctl abort {0}", recorded.operation), "UNFINISHED"});
     }

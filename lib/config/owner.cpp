@@ -1,13 +1,14 @@
 #include "config/owner.h"
 
+#include "base/shell_words.h"
 #include "base/text.h"
 #include "kube/failover_wishes.h"
 #include "kube/request.h"
+#include "redis/sensitive.h"
 #include "session/operators.h"
 
 #include <fmt/format.h>
-
-#include <set>
+#include <nlohmann/json.hpp>
 
 namespace redisctl {
 
@@ -15,9 +16,24 @@ namespace {
 
 constexpr Millis owner_read_in{5'000};
 
+std::string name_in(const std::string& line) {
+    const std::string_view setting = trim(line);
+    return lower(setting.substr(0, setting.find(' ')));
+}
+
+// A merge patch replaces the whole list, so what is in it already stands there too.
+std::string patch_of(const fleet::Instance& instance, const std::string& failover, std::vector<std::string> lines,
+                     const SettingValues& settings) {
+    std::erase_if(lines, [&](const std::string& line) { return settings.contains(name_in(line)); });
+    for (const auto& [parameter, value] : settings) lines.push_back(fmt::format("{} {}", parameter, value));
+    const nlohmann::ordered_json patch{{"spec", {{"redis", {{"customConfig", lines}}}}}};
+    return fmt::format("kubectl patch redisfailover {} -n {} --type merge -p {}", failover, instance.ns,
+                       shell_word(patch.dump()));
+}
+
 // The Spotahome operator gives each setting of its customConfig anew every 30 s, and no other.
 Result<std::vector<std::string>> operator_notes(Context& context, const fleet::Instance& instance,
-                                                const std::vector<std::string>& parameters) {
+                                                SettingValues settings) {
     const std::string name = failover_name(instance);
     std::vector<std::string> notes;
     if (name.empty() || context.client() == nullptr) return notes;
@@ -29,39 +45,32 @@ Result<std::vector<std::string>> operator_notes(Context& context, const fleet::I
         notes.push_back(fmt::format("unknown whether the operator resets it within 30 s: {}", wishes.error().message));
         return notes;
     }
-    std::set<std::string> named;
+    const bool one = settings.size() == 1;
+    size_t reset = 0;
     for (const std::string& line : wishes->redis_config) {
-        const std::string_view setting = trim(line);
-        named.insert(lower(setting.substr(0, setting.find(' '))));
+        if (!settings.contains(name_in(line))) continue;
+        notes.push_back(fmt::format("the operator resets {} within 30 s", one ? "it" : name_in(line)));
+        reset++;
     }
-    const bool one = parameters.size() == 1;
-    bool left = false;
-    for (const std::string& parameter : parameters) {
-        if (!named.contains(parameter)) {
-            left = true;
-            continue;
-        }
-        notes.push_back(
-            fmt::format("the operator resets {} within 30 s; change it in spec.redis.customConfig of RedisFailover {}",
-                        one ? "it" : parameter, name));
-    }
-    if (left)
-        notes.push_back(
-            fmt::format("lost when a pod restarts; to keep {}, add {} to spec.redis.customConfig of RedisFailover {}",
-                        one             ? "it"
-                        : notes.empty() ? "them"
-                                        : "the others",
-                        one ? "it" : "them", name));
+    if (reset < settings.size())
+        notes.push_back(fmt::format("{} lost when a pod restarts", one         ? "it is"
+                                                                   : reset > 0 ? "the others are"
+                                                                               : "they are"));
+    // Passwords have a Secret, and nothing to do in a command line.
+    std::erase_if(settings, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
+    if (!settings.empty())
+        notes.push_back(fmt::format("to keep {}: {}", one ? "it" : "them",
+                                    patch_of(instance, name, wishes->redis_config, settings)));
     return notes;
 }
 
 }  // namespace
 
-Result<std::vector<std::string>> lasting_of(Context& context, const Look& look,
-                                            const std::vector<std::string>& parameters, bool rewrite) {
+Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, const SettingValues& settings,
+                                            bool rewrite) {
     const fleet::Instance& instance = look.found.inventory.instances.front();
-    TRY_ASSIGN(std::vector<std::string> notes, operator_notes(context, instance, parameters));
-    const char* what = parameters.size() == 1 ? "it" : "them";
+    TRY_ASSIGN(std::vector<std::string> notes, operator_notes(context, instance, settings));
+    const char* what = settings.size() == 1 ? "it" : "them";
     if (!notes.empty()) return notes;
     if (context.in_kubernetes() && rewrite)
         notes.emplace_back(

@@ -5,14 +5,17 @@
 #include "session/context.h"
 #include "session/look.h"
 
+#include <map>
 #include <string>
 #include <vector>
 
 namespace redisctl {
 
-// Sentences for a plan that sets these parameters (lower case): what an operator sets back, what the next start of a
-// pod forgets. The look is of one instance. Errors: interrupted.
-Result<std::vector<std::string>> lasting_of(Context& context, const Look& look,
-                                            const std::vector<std::string>& parameters, bool rewrite);
+using SettingValues = std::map<std::string, std::string>;  // by parameter, in lower case
+
+// Sentences for a plan that sets these: what an operator sets back, what the next start of a pod forgets, and the line
+// that keeps them there. The look is of one instance. Errors: interrupted.
+Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, const SettingValues& settings,
+                                            bool rewrite);
 
 }  // namespace redisctl

@@ -10,79 +10,90 @@ namespace redisctl::drill {
 
 namespace {
 
-constexpr Millis between_requests{10}, between_tries{20};
-// As clients are often told to.
-constexpr Millis gives_up_after{500};
-
-bool is_called(const fleet::Node& node, const net::HostPort& address) {
-    if (node.address.port != address.port) return false;
-    const auto has = [&](const net::HostPort& one) { return one.host == address.host; };
-    return has(node.address) || node.dns_name == address.host || std::ranges::any_of(node.aliases, has);
-}
+constexpr Millis between_requests{10}, between_tries{10};
 
 }  // namespace
 
-Client::Client(Context& context, const fleet::Instance& instance, Way way, Does does, std::string prefix)
-    : context_(context), instance_(instance), way_(std::move(way)), does_(does), prefix_(std::move(prefix)) {}
+Client::Client(Context& context, const Whereabouts& whereabouts, Way way, Does does, std::string prefix)
+    : context_(context), whereabouts_(whereabouts), way_(std::move(way)), does_(does), prefix_(std::move(prefix)) {
+    if (way_.fixed) return;
+    for (const fleet::Node& sentinel : whereabouts.sentinels())
+        sentinels_.emplace_back(context, sentinel,
+                                redis::Request{"SENTINEL", "GET-MASTER-ADDR-BY-NAME", way_.master_name}, between_tries);
+    named_.resize(sentinels_.size());
+}
 
 void Client::tick(TimePoint now) {
-    if (now < next_at_) return;
-    if (!line_) return connect(now);
-    // Of a connection that broke.
-    if (const Result<void> there = line_->put({}); !there) return drop(std::string(there.error().name()), now);
-    const Result<std::vector<redis::Value>> replies = line_->take();
-    if (!replies) return drop(std::string(replies.error().name()), now);
-    if (!replies->empty()) return take(replies->back(), now);
-    if (asked_ && now - asked_at_ > gives_up_after) return drop("TIMEOUT", now);
-    if (asked_) return;
-    const std::string key = prefix_ + ':' + std::to_string(does_ == Does::writes ? ++number_ : 0);
-    ask(does_ == Does::writes ? redis::Request{"SET", key, "1", "EX", "3600"} : redis::Request{"GET", key}, now);
+    const auto answered = std::ranges::find_if(tries_, [&](Try& one) { return hear(one, now); });
+    if (answered != tries_.end()) {
+        // It stays with whoever answers first.
+        Try kept = std::move(*answered);
+        tries_.clear();
+        tries_.push_back(std::move(kept));
+        std::ranges::fill(named_, std::nullopt);
+    }
+    std::erase_if(tries_, [&](const Try& one) { return one.failed && now - one.exchange.asked_at() >= between_tries; });
+    if (tries_.size() == 1 && !tries_.front().failed && !tries_.front().exchange.waits()) {
+        if (now - tries_.front().exchange.asked_at() >= between_requests) ask(tries_.front(), now);
+        return;
+    }
+    look_for_master(now);
 }
 
-void Client::connect(TimePoint now) {
-    const bool is_fixed = way_.fixed.has_value();
-    at_ = is_fixed ? At::asking_master : At::asking_sentinel;
-    to_ = std::make_unique<fleet::Node>(is_fixed ? *way_.fixed
-                                                 : instance_.sentinels[sentinel_++ % instance_.sentinels.size()]);
-    line_ = context_.pipeline(*to_, {});
-    if (!is_fixed) ask({"SENTINEL", "GET-MASTER-ADDR-BY-NAME", way_.master_name}, now);
+void Client::end() {
+    tries_.clear();
+    sentinels_.clear();
 }
 
-void Client::ask(const redis::Request& request, TimePoint now) {
-    asked_ = true;
-    asked_at_ = now;
-    // An error is found at the next tick.
-    (void)line_->put(redis::encode(request));
-}
-
-void Client::take(const redis::Value& reply, TimePoint now) {
-    asked_ = false;
-    if (reply.is_error()) return drop(std::string(reply.error_word()), now);
-    if (at_ == At::asking_sentinel) return follow(reply);
+// True: it is answered, and with no error.
+bool Client::hear(Try& one, TimePoint now) {
+    if (one.failed) return false;
+    const std::optional<Result<redis::Value>> reply = one.exchange.hear(now);
+    if (!reply) return false;
+    if (!*reply || (*reply)->is_error()) {
+        answers_.refusals[*reply ? std::string((*reply)->error_word()) : std::string(reply->error().name())]++;
+        one.failed = true;
+        return false;
+    }
+    one.served = true;
     answers_.times.push_back(now);
-    if (does_ == Does::writes) answers_.numbers.push_back(number_);
-    next_at_ = asked_at_ + between_requests;
+    if (does_ == Does::writes) answers_.numbers.push_back(one.number);
+    return true;
 }
 
-void Client::follow(const redis::Value& address) {
-    line_.reset();
-    const std::optional<int64_t> port =
-        address.elements.size() == 2 ? parse_int(address.elements[1].text) : std::nullopt;
-    if (!port) return;
-    const net::HostPort there{address.elements[0].text, static_cast<uint16_t>(*port)};
-    const auto known = std::ranges::find_if(instance_.nodes, [&](const auto& node) { return is_called(node, there); });
-    to_ = std::make_unique<fleet::Node>();
-    to_->address = there;
-    if (known != instance_.nodes.end()) *to_ = *known;
-    at_ = At::asking_master;
-    line_ = context_.pipeline(*to_, {});
+void Client::ask(Try& one, TimePoint now) {
+    one.number = does_ == Does::writes ? ++number_ : 0;
+    one.exchange.ask(does_ == Does::writes ? redis::Request{"SET", key(one.number), "1", "EX", "3600"}
+                                           : redis::Request{"GET", key(0)},
+                     now);
 }
 
-void Client::drop(const std::string& why, TimePoint now) {
-    if (at_ == At::asking_master) answers_.refusals[why]++;
-    line_.reset();
-    asked_ = false;
-    next_at_ = now + between_tries;
+void Client::look_for_master(TimePoint now) {
+    if (way_.fixed) return try_at(*way_.fixed, now);
+    // Libraries leave a master that has served them only when the connection breaks, or they give up.
+    if (std::ranges::any_of(tries_, [](const Try& one) { return one.served && !one.failed; })) return;
+    for (size_t i = 0; i < sentinels_.size(); i++) {
+        const std::optional<Result<redis::Value>> reply = sentinels_[i].tick(now);
+        if (!reply) continue;
+        named_[i].reset();
+        if (!*reply || (*reply)->elements.size() != 2) continue;
+        const std::string& host = (*reply)->elements[0].text;
+        const int64_t port = parse_int((*reply)->elements[1].text).value_or(0);
+        const fleet::Node* known = whereabouts_.find(host, port, sentinels_[i].node());
+        named_[i] = known ? *known : whereabouts_.like_a_node({host, static_cast<uint16_t>(port)});
+    }
+    for (const std::optional<fleet::Node>& place : named_)
+        if (place) try_at(*place, now);
+}
+
+// Unless it is at it already, or was a moment ago.
+void Client::try_at(const fleet::Node& place, TimePoint now) {
+    if (std::ranges::any_of(tries_, [&](const Try& one) { return one.to->address == place.address; })) return;
+    auto to = std::make_unique<fleet::Node>(place);
+    Exchange exchange(context_, *to);
+    Try one{std::move(to), std::move(exchange)};
+    ask(one, now);
+    tries_.push_back(std::move(one));
 }
 
 }  // namespace redisctl::drill

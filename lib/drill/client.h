@@ -1,9 +1,12 @@
 // One client of a drill: it writes or reads every ten milliseconds, finds the master in its own way, as applications
-// do, and remembers when it was answered.
+// do, and remembers when it was answered. Whoever has lost its master tries again every ten milliseconds, so that its
+// time without an answer is the system's, and not that of its own patience.
 #pragma once
 
 #include "base/time.h"
+#include "drill/question.h"
 #include "drill/verdict.h"
+#include "drill/whereabouts.h"
 #include "fleet/node.h"
 #include "fleet/pipeline.h"
 #include "session/context.h"
@@ -12,53 +15,59 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace redisctl::drill {
 
 // How it finds the master.
 struct Way {
-    std::string name;                       // "sentinel", "node", "haproxy"
-    std::optional<fleet::Node> fixed = {};  // always this one; nullopt: whom the Sentinels name
-    std::string master_name = {};           // of the master in Sentinel
+    std::string name;                    // "sentinel", "node", "haproxy"
+    const fleet::Node* fixed = nullptr;  // always this one, wherever it is; nullptr: whom the Sentinels name
+    std::string master_name = {};        // of the master in Sentinel
+    bool may_fail = false;               // nobody asked for it: without an answer it is not measured
 };
 
 class Client {
   public:
     enum class Does { writes, reads };
 
-    // The instance and the context outlive it. Its keys are PREFIX:NUMBER.
-    Client(Context& context, const fleet::Instance& instance, Way way, Does does, std::string prefix);
+    // Context, whereabouts and the fixed node outlive it. Its keys are PREFIX:NUMBER.
+    Client(Context& context, const Whereabouts& whereabouts, Way way, Does does, std::string prefix);
 
     // Goes on with whatever it is at, without waiting. Called by the loop, every few milliseconds.
     void tick(TimePoint now);
+    // Closes its connections.
+    void end();
 
     const Way& way() const { return way_; }
     Does does() const { return does_; }
     const Answers& answers() const { return answers_; }
+    std::string key(int64_t number) const { return prefix_ + ':' + std::to_string(number); }
     int64_t last_number() const { return number_; }  // of its keys; it may have been written, and not acknowledged
 
   private:
-    enum class At { nothing, asking_sentinel, asking_master };
+    struct Try {
+        std::unique_ptr<fleet::Node> to;  // older than the exchange
+        Exchange exchange;
+        int64_t number = 0;                   // of the key
+        bool failed = false, served = false;  // served: it has answered before
+    };
 
-    void connect(TimePoint now);
-    void ask(const redis::Request& request, TimePoint now);
-    void take(const redis::Value& reply, TimePoint now);
-    void follow(const redis::Value& address);
-    void drop(const std::string& why, TimePoint now);
+    bool hear(Try& one, TimePoint now);
+    void ask(Try& one, TimePoint now);
+    void look_for_master(TimePoint now);
+    void try_at(const fleet::Node& place, TimePoint now);
 
     Context& context_;
-    const fleet::Instance& instance_;
+    const Whereabouts& whereabouts_;
     const Way way_;
     const Does does_;
     const std::string prefix_;
     Answers answers_;
-    std::unique_ptr<fleet::Node> to_;  // whom the line leads to; older than the line
-    std::unique_ptr<fleet::Pipeline> line_;
-    At at_ = At::nothing;
-    bool asked_ = false;  // and not answered yet
-    TimePoint next_at_{}, asked_at_{};
+    std::vector<Try> tries_;  // one, as long as it is answered
+    std::vector<Question> sentinels_;
+    std::vector<std::optional<fleet::Node>> named_;  // by each of the Sentinels, since the last answer of a master
     int64_t number_ = 0;
-    size_t sentinel_ = 0;  // the next to be asked
 };
 
 }  // namespace redisctl::drill

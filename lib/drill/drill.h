@@ -22,6 +22,7 @@ enum class Fault {
     kill,        // the master's process ends at once
     stop,        // it ends as it always does
     hang,        // it answers nobody
+    isolate,     // replicas and Sentinels do not reach it, applications do
     switchover,  // a planned switch
 };
 std::string_view fault_name(Fault fault);  // as commands have it

@@ -65,12 +65,12 @@ Result<std::vector<failover::Check>> guards(const GuardFacts& facts, const std::
             .good_if(facts.backup_age && *facts.backup_age <= oldest_backup,
                      facts.backup_age ? fmt::format("{} h old", *facts.backup_age / 3600) : "none in --backups");
         checks.back().overridable = true;
-        Verdicts(
-            checks, "persistence", picture.master, "the master saves its data",
-            "restarted faster than anybody notices, it would empty its replicas: redisctl config set save '3600 1'")
-            .good_if(facts.persistent, facts.persistent ? "yes" : "no");
+        Verdicts(checks, "persistence", picture.master, "the master saves its data",
+                 "restarted faster than anybody notices, it would empty its replicas: redisctl doctor")
+            .good_if(facts.unsaved.empty(), facts.unsaved.empty() ? "yes" : facts.unsaved);
+        checks.back().overridable = true;
     }
-    TRY(failover::apply_overrides(checks, overrides, {"name", "healthy", "clients", "backup"}));
+    TRY(failover::apply_overrides(checks, overrides, {"name", "healthy", "clients", "backup", "persistence"}));
     return checks;
 }
 

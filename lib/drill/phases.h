@@ -3,9 +3,10 @@
 #pragma once
 
 #include "base/time.h"
+#include "drill/question.h"
 #include "drill/verdict.h"
+#include "drill/whereabouts.h"
 #include "fleet/node.h"
-#include "fleet/pipeline.h"
 #include "fleet/subscription.h"
 #include "session/context.h"
 
@@ -23,8 +24,8 @@ struct Phase {
 
 class Phases {
   public:
-    // The instance and the context outlive it.
-    Phases(Context& context, const fleet::Instance& instance);
+    // Both outlive it.
+    Phases(Context& context, const Whereabouts& whereabouts);
 
     void tick(TimePoint now);
 
@@ -33,20 +34,17 @@ class Phases {
 
   private:
     struct Asked {
-        const fleet::Node* node;
-        std::unique_ptr<fleet::Pipeline> line;
-        bool waits = false;
-        TimePoint asked_at{}, next_at{}, answered_at{};
+        Question question;
+        TimePoint answered_at{};
         std::string role = "?";  // as it was told last
     };
 
     void ask(Asked& one, TimePoint now);
     void say_role(Asked& one, const std::string& role, TimePoint now);
-    void hear(fleet::Subscription& sentinel);
-    std::string name_of(const std::string& host, int64_t port) const;
+    void hear(fleet::Subscription& sentinel, const fleet::Node& speaker);
 
     Context& context_;
-    const fleet::Instance& instance_;
+    const Whereabouts& whereabouts_;
     std::vector<Asked> nodes_;
     std::vector<std::unique_ptr<fleet::Subscription>> sentinels_;
     std::set<std::string> told_;  // what several Sentinels say is told once

@@ -49,7 +49,9 @@ Report report_of(const Json& json) {
     report.compared_with = text_at(json, "comparedWith");
     report.nodes = integer_at(json, "nodes");
     report.sentinels = integer_at(json, "sentinels");
+    report.late_ms = number_at(json, "lateMs");
     report.two_masters_ms = integer_at(json, "twoMastersMs");
+    report.emptied = flag_at(json, "emptied", false);
     for (const Json& one : list_at(json, "clients")) {
         Felt felt;
         felt.client = text_at(one, "name");
@@ -100,7 +102,9 @@ Json to_json(const Report& report) {
               {"sentinels", report.sentinels},
               {"clients", Json::array()},
               {"events", Json::array()},
+              {"lateMs", value_or_null(report.late_ms)},
               {"twoMastersMs", report.two_masters_ms},
+              {"emptied", report.emptied},
               {"master", text_or_null(report.master)},
               {"problems", Json::array()},
               {"expected", Json::array()},
@@ -154,11 +158,11 @@ void compare(Report& now, const std::vector<Report>& before) {
     for (const Felt& felt : now.clients) {
         const auto then = std::ranges::find(last->clients, felt.client, &Felt::client);
         if (then == last->clients.end()) continue;
-        if (felt.lost.value_or(0) != then->lost.value_or(0))
-            (felt.lost.value_or(0) > then->lost.value_or(0) ? now.worse : now.better)
-                .push_back(fmt::format("{}: {} writes lost, {} then", felt.client, felt.lost.value_or(0),
-                                       then->lost.value_or(0)));
-        const int64_t away = felt.writes_away_ms.value_or(0), was = then->writes_away_ms.value_or(0);
+        if (felt.lost && then->lost && *felt.lost != *then->lost)
+            (*felt.lost > *then->lost ? now.worse : now.better)
+                .push_back(fmt::format("{}: {} writes lost, {} then", felt.client, *felt.lost, *then->lost));
+        if (!felt.writes_away_ms || !then->writes_away_ms) continue;
+        const int64_t away = *felt.writes_away_ms, was = *then->writes_away_ms;
         if (differs(away, was) || differs(was, away))
             (away > was ? now.worse : now.better)
                 .push_back(fmt::format("{}: no write for {}, {} then", felt.client, seconds(away), seconds(was)));

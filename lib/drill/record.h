@@ -40,7 +40,9 @@ struct Report {
     int64_t nodes = 0, sentinels = 0;
     std::vector<Felt> clients;
     std::vector<Happened> happened;
+    std::optional<int64_t> late_ms = {};  // how late this machine let the clients go on, at most
     int64_t two_masters_ms = 0;
+    bool emptied = false;       // all that was there before is gone
     std::string master;         // at the end; empty: there is none
     std::vector<Error> errors;  // what is not as before, and what mends it
     std::vector<Expected> expected;

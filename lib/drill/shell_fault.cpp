@@ -1,39 +1,101 @@
 #include "drill/shell_fault.h"
 
+#include "base/text.h"
+
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <string_view>
 
 #include <fcntl.h>
 #include <unistd.h>
 
 namespace redisctl::drill {
 
+namespace {
+
+// $1 makes the fault, $2 ends it; by themselves, so that `exit` or a missing quote in one cannot keep the other from
+// running. stdin ends when nobody can write to it any more. A command that cuts off its own ssh may never end, one that
+// has only begun is given the time to. stdout is for the exit code.
+constexpr const char* script = R"(trap '' INT TERM HUP
+(trap - INT TERM HUP; sh -c "$1" >&2; echo $?) & fault=$!
+cat >/dev/null
+for second in 1 2 3 4 5; do kill -0 $fault 2>/dev/null && sleep 1; done
+trap - INT TERM HUP
+exec sh -c "$2" >&2)";
+
+constexpr size_t longest_line = 300;
+
+}  // namespace
+
 Result<ShellFault> ShellFault::begin(const std::string& fault, const std::string& undo) {
-    int ends[2];
-    if (::pipe2(ends, O_CLOEXEC) != 0) return fail(ErrorCode::io, "no pipe to a shell", std::strerror(errno));
-    Fd read_end(ends[0]), write_end(ends[1]);
-    // Its output is no part of our answer. `cat` ends when nobody can write to it any more.
-    const std::string script = "trap '' INT TERM HUP\nexec >&2\n" + fault + "\ncat >/dev/null\n" + undo + "\n";
+    int to[2], from[2];
+    if (::pipe2(to, O_CLOEXEC) != 0) return fail(ErrorCode::io, "no pipe to a shell", std::strerror(errno));
+    Fd read_end(to[0]), line(to[1]);
+    if (::pipe2(from, O_CLOEXEC) != 0) return fail(ErrorCode::io, "no pipe from a shell", std::strerror(errno));
+    Fd told(from[0]), write_end(from[1]);
+    ::fcntl(told.get(), F_SETFL, O_NONBLOCK);
+    // Not our stderr: a command that outlives us would keep open what others read to its end.
+    Fd log(::memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+    if (!log) return fail(ErrorCode::io, "no memory for the output of a shell", std::strerror(errno));
     const pid_t shell = ::fork();
     if (shell < 0) return fail(ErrorCode::io, "the shell cannot be started", std::strerror(errno));
     if (shell == 0) {
         // Ctrl-C is for redisctl, which then ends the fault.
         ::setsid();
+        ::signal(SIGPIPE, SIG_DFL);
         ::dup2(read_end.get(), STDIN_FILENO);
-        ::execl("/bin/sh", "sh", "-c", script.c_str(), nullptr);
+        ::dup2(write_end.get(), STDOUT_FILENO);
+        ::dup2(log.get(), STDERR_FILENO);
+        ::execl("/bin/sh", "sh", "-c", script, "sh", fault.c_str(), undo.c_str(), nullptr);
         ::_exit(127);
     }
-    return ShellFault(std::move(write_end), shell);
+    return ShellFault(std::move(line), std::move(told), std::move(log), shell);
 }
+
+ShellFault::ShellFault(ShellFault&& other) noexcept
+    : line_(std::move(other.line_)),
+      told_(std::move(other.told_)),
+      log_(std::move(other.log_)),
+      shell_(std::exchange(other.shell_, -1)),
+      fault_code_(other.fault_code_),
+      undo_code_(other.undo_code_) {}
 
 ShellFault::~ShellFault() {
     line_.reset();
+    // What it says from now on is lost, and takes no memory.
+    if (log_) ::fcntl(log_.get(), F_ADD_SEALS, F_SEAL_GROW);
+}
+
+std::optional<int> ShellFault::fault_code() {
+    std::array<char, 16> text{};
+    if (const ssize_t n = ::read(told_.get(), text.data(), text.size()); n > 0)
+        if (const auto code = parse_int(trim({text.data(), static_cast<size_t>(n)})))
+            fault_code_ = static_cast<int>(*code);
+    return fault_code_;
+}
+
+std::optional<int> ShellFault::undo_code() {
     int status = 0;
-    while (shell_ > 0 && ::waitpid(shell_, &status, 0) < 0 && errno == EINTR) {
-    }
+    if (!undo_code_ && ::waitpid(shell_, &status, WNOHANG) == shell_)
+        undo_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+    return undo_code_;
+}
+
+std::string ShellFault::last_words() const {
+    std::string text(4096, '\0');
+    struct stat file {};
+    ::fstat(log_.get(), &file);
+    const ssize_t n = ::pread(log_.get(), text.data(), text.size(), std::max<off_t>(0, file.st_size - 4096));
+    text.resize(n > 0 ? static_cast<size_t>(n) : 0);
+    const std::string_view said = trim(text);
+    return printable(std::string(said.substr(said.rfind('\n') + 1).substr(0, longest_line)));
 }
 
 }  // namespace redisctl::drill

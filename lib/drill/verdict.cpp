@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <string_view>
 #include <utility>
 
@@ -12,19 +13,16 @@ namespace redisctl::drill {
 namespace {
 
 constexpr Millis lost_after{1'000};
+// The longest time of many is a little longer each time that one looks.
+constexpr Millis chance{50};
 
-// Between two answers that are both in the span, or from its beginning or to its end.
+// Between two answers, of which the second is in the span; or until its end.
 Millis longest_gap(const std::vector<TimePoint>& times, TimePoint from, TimePoint until) {
-    TimePoint before = from;
-    Millis longest{0};
-    const auto end_gap = [&](TimePoint at) {
-        longest = std::max(longest, std::chrono::duration_cast<Millis>(at - before));
-        before = at;
-    };
-    for (const TimePoint at : times)
-        if (at > from && at <= until) end_gap(at);
-    end_gap(until);
-    return longest;
+    auto next = std::ranges::upper_bound(times, from);
+    TimePoint before = next == times.begin() ? from : *std::prev(next);
+    std::chrono::nanoseconds longest{0};
+    for (; next != times.end() && *next <= until; before = *next++) longest = std::max(longest, *next - before);
+    return std::chrono::duration_cast<Millis>(std::max(longest, until - before));
 }
 
 }  // namespace
@@ -35,7 +33,7 @@ Millis away(const Answers& answers, TimePoint from, TimePoint until) {
                              ? Millis(0)
                              : longest_gap(answers.times, answers.times.front(), from);
     const Millis gap = longest_gap(answers.times, from, until);
-    return gap > 2 * usual ? gap : Millis(0);
+    return gap > usual + std::min(usual, chance) ? gap : Millis(0);
 }
 
 bool is_lost(const Answers& answers, TimePoint until) {

@@ -20,7 +20,8 @@ struct Answers {
     std::map<std::string, int> refusals;  // by the first word: "READONLY", "TIMEOUT"
 };
 
-// The longest time without an answer between these two; zero where it is no longer than before `from`.
+// The longest time without an answer that ended between these two, or had not by then; it may have begun before. Zero
+// where it is no longer than usual before `from`.
 Millis away(const Answers& answers, TimePoint from, TimePoint until);
 
 // Not one answer in the last second.

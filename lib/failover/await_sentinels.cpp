@@ -14,6 +14,9 @@ namespace {
 using failover::Facts;
 
 constexpr Millis look_every{250}, sentinel_look{2'000};
+// They connect again after a second, and ask each replica every ten (redis src/sentinel.c SENTINEL_PING_PERIOD,
+// SENTINEL_INFO_PERIOD).
+constexpr Millis settled_in{10'000};
 
 Result<void> sentinel_looks_again(Context& context, Facts& facts) {
     std::vector<fleet::Call> calls;
@@ -43,10 +46,10 @@ Result<Waited> await_sentinels(Context& context, OneInstance& one, const failove
     const TimePoint began = SteadyClock::now();
     TimePoint end = began + awaited.at_most;
     const auto tell = [&](const failover::Awaited& what) {
-        context.messages().note(fmt::format("{} {}; waiting up to {} s for the Sentinels to replace it ({})",
-                                          one.facts.master,
-                                          one.facts.lost_role ? "was restarted and is no longer the master" : "is down",
-                                          what.at_most.count() / 1000, what.what));
+        context.messages().note(
+            fmt::format("{} {}; waiting up to {} s for the Sentinels to replace it ({})", one.facts.master,
+                        one.facts.lost_role ? "was restarted and is no longer the master" : "is down",
+                        what.at_most.count() / 1000, what.what));
     };
     tell(awaited);
     bool begun = false;
@@ -70,6 +73,24 @@ Result<Waited> await_sentinels(Context& context, OneInstance& one, const failove
         });
         if ((!seen.awaited && !promoted) || SteadyClock::now() >= end) return Waited{{}, took};
     }
+}
+
+Result<bool> Settling::look_again(Context& context, const std::vector<failover::Check>& checks) {
+    bool refused = false;
+    for (const failover::Check& check : checks) {
+        if (!failover::refuses(check)) continue;
+        if (check.name != "sentinel-candidate" && check.name != "sentinel-calm") return false;
+        refused = true;
+    }
+    if (!refused) return false;
+    if (!until_) {
+        until_ = Deadline::after(settled_in);
+        context.messages().note(fmt::format("the Sentinels have not settled yet; checking again for up to {} s",
+                                            settled_in.count() / 1000));
+    }
+    if (until_->passed()) return false;
+    TRY(context.loop().pause(Deadline::after(look_every)));
+    return true;
 }
 
 }  // namespace redisctl

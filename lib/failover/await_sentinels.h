@@ -1,12 +1,16 @@
-// The master is dead and its Sentinels are at it, or will be soon: nothing is begun beside them.
+// The master is dead and its Sentinels are at it, or will be soon: nothing is begun beside them. Or it lives, and they
+// have not settled yet.
 #pragma once
 
 #include "base/result.h"
 #include "failover/election.h"
 #include "health/one_instance.h"
+#include "operations/check.h"
 #include "session/context.h"
 
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace redisctl {
 
@@ -19,5 +23,16 @@ struct Waited {
 // have given up. Tells what is waited for, and for how long. one.facts is as of its last look, as far as that goes:
 // roles, and the Sentinels' words. Errors: interrupted.
 Result<Waited> await_sentinels(Context& context, OneInstance& one, const failover::Awaited& awaited);
+
+// Right after a switch, and on a busy machine, a Sentinel has lost a node for a moment, or ends a failover.
+class Settling {
+  public:
+    // All that refuses is of this kind: pauses, and tells that a new look is worth it. False when they had their time.
+    // Errors: interrupted.
+    Result<bool> look_again(Context& context, const std::vector<failover::Check>& checks);
+
+  private:
+    std::optional<Deadline> until_;
+};
 
 }  // namespace redisctl

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 
 namespace redisctl::failover {
@@ -185,6 +186,19 @@ void check_history(const Facts& facts, const SwitchOptions& options, const std::
         history.block(wanted.why_not);
 }
 
+// A replica that was restarted since does not know it any more, and has what was last saved.
+void check_link_age(const SwitchOptions& options, const std::string& target, const NodeFacts& node, Checks& out) {
+    if (!options.linked_since || !node.view) return;
+    const int64_t limit =
+        std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - *options.linked_since).count();
+    Verdicts age(out, "target-link-age", target, fmt::format("linked to the master within the last {} s", limit),
+                 "to promote it with the data that it has: redisctl failover --accept-data-loss");
+    if (node.view->link_up == true) return age.good_if(true, "up");
+    const std::optional<int64_t> down = node.view->link_down_seconds;
+    if (!down || *down < 0) return age.unknown("it was not linked since its start");
+    age.good_if(*down <= limit, fmt::format("down for {} s", *down));
+}
+
 // A dead master lists nobody, and a replica does not know the others: one of them may have more.
 void check_other_replicas(const Facts& facts, const SwitchOptions& options, const std::string& target, Checks& out) {
     if (!options.one_host) return;
@@ -212,14 +226,25 @@ void check_min_replicas(const Facts& facts, const std::string& target, const Nod
 
 // The pod is deleted first: where its kubelet is silent nobody would ever say that it is gone.
 void check_old_pod(const Facts& facts, const SwitchOptions& options, Checks& out) {
+    if (!options.delete_old_pod) return;
     const auto i = facts.index_of(facts.master);
-    if (!options.delete_old_pod || !i) return;
+    Verdicts machine(out, "old-pod", facts.master, "it can be deleted: its Kubernetes node is Ready",
+                     "make sure that its machine is off, then: redisctl failover --accept-data-loss");
+    if (!i) {
+        const std::vector<std::string>& leaving = facts.kubernetes->terminating;
+        return machine.good_if(leaving.empty(), leaving.empty()
+                                                    ? "no pod has its name"
+                                                    : fmt::format("{} is being deleted, and its process may still run",
+                                                                  fmt::join(leaving, ", ")));
+    }
     const fleet::Node& place = facts.instance.nodes[*i];
-    Verdicts machine(out, "old-pod", facts.master, "its Kubernetes node is Ready",
-                     "omit --delete-old-pod, and make sure that the machine is off");
     if (place.pod.empty()) return machine.block("it has no pod");
+    if (place.k8s_node.empty()) return machine.good_if(true, "it runs on no Kubernetes node");
     const auto found = facts.kubernetes->k8s_nodes.find(place.k8s_node);
-    if (found == facts.kubernetes->k8s_nodes.end()) return machine.unknown("it is not scheduled yet");
+    if (found == facts.kubernetes->k8s_nodes.end()) return machine.unknown("it was not asked for");
+    // A namespace's own account may not read it; that the pod is gone is waited for all the same.
+    if (!found->second && found->second.error().code == ErrorCode::forbidden)
+        return machine.warn(fmt::format("unknown: {}", found->second.error().message));
     if (!found->second) return machine.unknown(found->second.error());
     machine.good_if(found->second->ready == "True",
                     fmt::format("{} is Ready: {}", place.k8s_node,
@@ -259,6 +284,7 @@ Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOpti
     Checks checks;
     judge_evidence(facts, checks);
     check_history(facts, options, target, checks);
+    check_link_age(options, target, pair.target, checks);
     check_sync(target, pair.target, checks);
     check_loading("target-loading", target, pair.target, checks);
     check_priority(target, pair.target, checks);

@@ -1,4 +1,5 @@
 #include "failover/pre_checks_parts.h"
+#include "health/logins.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -51,13 +52,10 @@ void check_logins(const Pair& pair, Checks& out) {
         else
             login.unknown(tried->error());
     };
-    // With the user that masteruser names there; without one it is the default user.
-    const auto give = [](const std::string& node) {
-        return fmt::format("redisctl config set masterauth --value-stdin --node {}", node);
-    };
-    tell("reverse-login", pair.target_name, pair.master_name(), pair.target.admits_master, give(pair.master_name()));
+    tell("reverse-login", pair.target_name, pair.master_name(), pair.target.admits_master,
+         "redisctl " + command_that_mends_login(pair.master, pair.master_name()));
     tell("rollback-login", pair.master_name(), pair.target_name, pair.target.admitted_by_master,
-         give(pair.target_name));
+         "redisctl " + command_that_mends_login(pair.target, pair.target_name));
 }
 
 // "save 3600 1 → (empty)" of each that differs; nullopt when one side did not tell.

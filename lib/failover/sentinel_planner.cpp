@@ -37,6 +37,8 @@ class SentinelPlanner : SwitchSteps {
         prefer();
         known_as_replica();
         verify();
+        // Scripts that go on writing leave no two readings that are the same.
+        const bool leaks = !options_.hold && writes_pass_fence(cast_.old.version);
         if (options_.hold) {
             hold();
             plan_.notes.push_back(fmt::format(
@@ -45,14 +47,14 @@ class SentinelPlanner : SwitchSteps {
                 "Sentinels demote the old one after about 10 s",
                 options_.timeout.count()));
         } else {
-            if (writes_pass_fence(cast_.old.version)) promise_less();
+            if (leaks) promise_less();
             fence();
         }
         // Half of the pause is for catching up and being promoted; a third of that at most for the first.
         const int64_t patience = options_.hold ? options_.timeout.count() / 6 : options_.timeout.count();
         Step& catch_up =
             add_step(plan_, "catch-up", fmt::format("Wait until {} has received everything from {}.", target, old),
-                     target, CatchUp{old, target, patience});
+                     target, CatchUp{old, target, patience, leaks});
         catch_up.already = {RoleIs{target, "master"}};
         promote_by_sentinel();
         Step& demote = add_step(plan_, "demote",

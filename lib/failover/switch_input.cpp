@@ -86,6 +86,8 @@ SwitchNode switch_node_for(const Facts& facts, size_t index) {
     if (!known.view) return player;
     player.run_id = known.view->run_id;
     player.version = known.view->version;
+    player.followed_host = known.view->master_host;
+    player.followed_port = known.view->master_port.value_or(0);
     player.min_replicas = setting_text(known, "min-replicas-to-write");
     player.min_replicas_lag = setting_text(known, "min-replicas-max-lag");
     player.priority = known.view->priority.value_or(player.priority);
@@ -98,7 +100,7 @@ namespace {
 
 // Where replicas follow a pod by its name they go on doing so: an IP is gone with the pod's next restart.
 void follow_by_name(const Facts& facts, const SwitchNode& old, SwitchNode& target) {
-    if (old.pod.empty() || target.pod.empty()) return;
+    if (old.pod.empty() || target.pod.empty() || !facts.instance.other_system.empty()) return;
     for (const topology::NodePicture& node : facts.picture.nodes) {
         if (!node.view || node.master_node != old.name || !node.view->master_host.starts_with(old.pod + ".")) continue;
         target.host = target.pod + node.view->master_host.substr(old.pod.size());
@@ -274,7 +276,13 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
 
 net::HostPort address_to_follow(const Facts& facts, const std::string& node) {
     const size_t index = *facts.index_of(node);
-    const std::string& pod = facts.instance.nodes[index].pod;
+    const fleet::Node& self = facts.instance.nodes[index];
+    const std::string& pod = self.pod;
+    // What its own replicas call it may mean nothing in the other system's namespace.
+    if (!facts.instance.other_system.empty() && !pod.empty()) {
+        const auto name = std::ranges::find(self.aliases, self.dns_name, &net::HostPort::host);
+        return name != self.aliases.end() ? *name : self.address;
+    }
     std::optional<net::HostPort> by_custom;
     for (size_t i = 0; i < facts.nodes.size(); i++) {
         const auto& view = facts.nodes[i].view;
@@ -290,7 +298,6 @@ net::HostPort address_to_follow(const Facts& facts, const std::string& node) {
     }
     if (by_custom) return *by_custom;
     // An IP is gone with the pod's next restart; this chart's pods have names.
-    const fleet::Node& self = facts.instance.nodes[index];
     if (facts.picture.traits().follows_names && !self.dns_name.empty()) return {self.dns_name, self.address.port};
     return self.address;
 }

@@ -17,7 +17,10 @@ struct SwitchOptions {
     std::vector<std::string> overrides;  // names of checks
     bool accept_data_loss = false;       // an emergency is allowed
     bool delete_old_pod = false;         // an emergency: the dead master's pod is deleted before the promotion
+    // An emergency: who lost its master before this has old data, and is not promoted; nullopt: however old.
+    std::optional<TimePoint> linked_since;
     bool planned_only = false;           // switchover: refuse when the master is dead
+    bool emergency_only = false;         // a guard: nothing is done when the master answers
     bool to_home = false;                // return-home: `promote` is the pod that the chart makes the master
     bool hold = false;                   // where a Sentinel makes it: writes wait for it, and are not refused
     bool probe = true;                   // write a probe key before and after

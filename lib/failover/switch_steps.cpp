@@ -141,6 +141,7 @@ void SwitchSteps::delete_old_pod() {
                         old.name, old.pod.empty() ? "" : "; to prevent that, use --delete-old-pod"));
         return;
     }
+    detach_replicas();
     add_step(plan_, "delete-old-pod",
              "Delete the old master's pod, so that its process ends; its workload creates a new one.", old.name,
              DeletePod{old.pod, old.uid})
@@ -148,6 +149,31 @@ void SwitchSteps::delete_old_pod() {
     Step& gone = add_step(plan_, "old-pod-gone", "Wait until the old master's pod is gone.", old.name, Wait{});
     gone.after = {PodGone{old.pod, old.uid}};
     gone.patience_ms = 60'000;
+}
+
+void SwitchSteps::detach_replicas() {
+    if (cast_.watch) return;  // Sentinels lead them back
+    Send send, back;
+    Step step;
+    std::vector<const SwitchNode*> replicas{&cast_.target};
+    for (const SwitchNode& other : cast_.others) replicas.push_back(&other);
+    for (const SwitchNode* replica : replicas) {
+        if (replica->followed_host.empty()) continue;
+        send.to.push_back({replica->name, {replicaof(redis::parking_host, redis::parking_port)}});
+        back.to.push_back({replica->name, {replicaof(replica->followed_host, replica->followed_port)}});
+        step.before.push_back(RoleIs{replica->name, "replica"});
+        step.after.push_back(FollowsAddress{replica->name, redis::parking_host, redis::parking_port});
+        step.undone.push_back(FollowsAddress{replica->name, replica->followed_host, replica->followed_port});
+    }
+    if (send.to.empty()) return;
+    step.id = "detach";
+    step.why =
+        fmt::format("Detach the replicas from {}: the pod that replaces it may be empty, and they would copy that.",
+                    cast_.old.name);
+    step.action = std::move(send);
+    step.undo = {std::move(back)};
+    step.already = step.after;
+    plan_.steps.push_back(std::move(step));
 }
 
 void SwitchSteps::lower_minimum() {

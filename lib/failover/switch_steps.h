@@ -47,8 +47,10 @@ class SwitchSteps {
 
     // An emergency's.
     void begin_emergency();  // mode, outage, what is known of the loss
-    // A process that only hangs wakes up and acknowledges writes that nobody will ever see.
+    // A process that only hangs wakes up and acknowledges writes that nobody will ever see. What takes the pod's name
+    // can be an empty master, and whoever still followed that name would copy it.
     void delete_old_pod();
+    void detach_replicas();
     // A new master that asks for more replicas than are left would refuse every write.
     void lower_minimum();
 

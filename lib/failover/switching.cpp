@@ -95,7 +95,8 @@ class Switch {
         options_.through_services = context_.route() == "direct";
         options_.one_host = context_.globals().hosts.size() == 1 && context_.globals().sentinels.empty();
         result_.to = options_.promote;
-        if (options_.promote == facts.master && result_.mode == Mode::planned) return end_early(result_, std::nullopt);
+        const bool is_good = options_.promote == facts.master || options_.emergency_only;
+        if (is_good && result_.mode == Mode::planned) return end_early(result_, std::nullopt);
         if (result_.mode == Mode::emergency && options_.planned_only)
             return refused({ErrorCode::refused, fmt::format("{} does not answer as a master", facts.master),
                             "a switchover needs a running master",
@@ -229,6 +230,10 @@ class Switch {
         TRY_ASSIGN(std::vector<failover::Check> checks, result_.mode == Mode::planned
                                                             ? failover::pre_checks(facts, options_, result_.to)
                                                             : failover::emergency_checks(facts, options_, result_.to));
+        if (result_.mode == Mode::planned && !options_.only_plan) {
+            TRY_ASSIGN(const bool again, settling_.look_again(context_, checks));
+            if (again) return run();
+        }
         Plan plan = plan_for(facts);
         plan.context = context_.kube_context();
         plan.checks = std::move(checks);
@@ -360,6 +365,7 @@ class Switch {
     static constexpr Millis look_again_in{300}, signs_get_old_in{5'000};
     std::string id_, why_not_coordinated_;
     std::optional<Deadline> signs_are_old_at_;
+    Settling settling_;
     std::vector<failover::Recorded> superseded_;
     OperationResult result_;
 };

@@ -28,17 +28,27 @@ class DirectTls final : public net::Stream {
     net::CurlStream stream_;
 };
 
+bool is_direct(const kube::Client* client, Via via) {
+    return !client || via == Via::direct || (via == Via::automatic && client->config().in_cluster);
+}
+
 }  // namespace
 
-Dialer::Dialer(net::Loop& loop, kube::Client* client, Via via)
-    : loop_(loop),
-      client_(client),
-      direct_(!client || via == Via::direct || (via == Via::automatic && client->config().in_cluster)) {}
+Dialer::Dialer(net::Loop& loop, kube::Client* client, Via via, kube::Client* others)
+    : loop_(loop), client_(client), others_(others), via_(via), direct_(is_direct(client, via)) {}
+
+kube::Client* Dialer::client_of(const Node& node) const {
+    return node.pod.empty() ? nullptr : node.of_other_system ? others_ : client_;
+}
+
+bool Dialer::forwards(const Node& node) const {
+    return !is_direct(client_of(node), via_);
+}
 
 std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<net::TlsOptions>& tls,
                                           Deadline connect_deadline) {
     std::unique_ptr<net::Stream> tunnel;
-    if (direct_) {
+    if (!forwards(node)) {
         // libcurl verifies one name, and a pod has two.
         const bool its_tls = tls && node.pod.empty();
         net::TransferOptions options;
@@ -48,7 +58,8 @@ std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<
         if (its_tls) return std::make_unique<DirectTls>(loop_, options, *tls);
         tunnel = std::make_unique<net::CurlStream>(loop_, options);
     } else {
-        tunnel = std::make_unique<kube::PortForward>(*client_, node.ns, node.pod, node.address.port, connect_deadline);
+        tunnel = std::make_unique<kube::PortForward>(*client_of(node), node.ns, node.pod, node.address.port,
+                                                     connect_deadline);
     }
     if (!tls) return tunnel;
     return std::make_unique<net::TlsStream>(std::move(tunnel), *tls,

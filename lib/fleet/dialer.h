@@ -18,8 +18,8 @@ enum class Via { automatic, port_forward, direct };
 class Dialer {
   public:
     // client: nullptr without Kubernetes, where everything is direct. Automatic means direct when this program itself
-    // runs in the cluster, else port-forward.
-    Dialer(net::Loop& loop, kube::Client* client, Via via);
+    // runs in the cluster, else port-forward. `others`: for the pods of the other system of a migration.
+    Dialer(net::Loop& loop, kube::Client* client, Via via, kube::Client* others = nullptr);
 
     net::Loop& loop() { return loop_; }
     bool direct() const { return direct_; }
@@ -27,12 +27,21 @@ class Dialer {
     // How many to have open at once: each costs the API server a stream, a plain host next to nothing.
     size_t in_flight() const { return direct_ ? 256 : 128; }
 
+    // Of the cluster that the node's pod is in; nullptr: a plain host.
+    kube::Client* client_of(const Node& node) const;
+    // Of two systems one may be reached by port-forward, the other directly.
+    bool forwards(const Node& node) const;
+    // How long a connection may take to come about. A port-forward needs the API server, the kubelet and the container
+    // runtime: where one of them is busy, all of it takes seconds, and says nothing of the node.
+    Millis connect_timeout(const Node& node) const { return Millis(forwards(node) ? 5'000 : 2'000); }
+
     std::unique_ptr<net::Stream> dial(const Node& node, const std::optional<net::TlsOptions>& tls,
                                       Deadline connect_deadline);
 
   private:
     net::Loop& loop_;
-    kube::Client* client_;
+    kube::Client *client_, *others_;
+    Via via_;
     bool direct_;
 };
 

@@ -37,8 +37,8 @@ std::string key_of(const Node& node) {
 
 }  // namespace
 
-Fleet::Fleet(Dialer& dialer, Keyring& keyring, std::string client_name, Millis connect_timeout)
-    : dialer_(dialer), keyring_(keyring), client_name_(std::move(client_name)), connect_timeout_(connect_timeout) {}
+Fleet::Fleet(Dialer& dialer, Keyring& keyring, std::string client_name)
+    : dialer_(dialer), keyring_(keyring), client_name_(std::move(client_name)) {}
 
 Fleet::~Fleet() {
     close_idle();
@@ -56,7 +56,7 @@ void Fleet::close_idle() {
 }
 
 std::unique_ptr<Subscription> Fleet::subscribe(const Node& node) {
-    return std::make_unique<Subscription>(node, dialer_, keyring_, client_name_, connect_timeout_);
+    return std::make_unique<Subscription>(node, dialer_, keyring_, client_name_);
 }
 
 std::unique_ptr<Link> Fleet::link_for(const Call& call, Deadline deadline) {
@@ -69,7 +69,7 @@ std::unique_ptr<Link> Fleet::link_for(const Call& call, Deadline deadline) {
         }
     }
     return std::make_unique<Link>(*call.node, dialer_, keyring_, client_name_,
-                                  Deadline::after(connect_timeout_).earlier(deadline), call.login);
+                                  Deadline::after(dialer_.connect_timeout(*call.node)).earlier(deadline), call.login);
 }
 
 void Fleet::put_away(const Call& call, std::unique_ptr<Link> link) {

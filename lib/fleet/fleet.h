@@ -42,7 +42,7 @@ struct Outcome {
 class Fleet {
   public:
     // client_name: what CLIENT LIST shows for our connections.
-    Fleet(Dialer& dialer, Keyring& keyring, std::string client_name, Millis connect_timeout);
+    Fleet(Dialer& dialer, Keyring& keyring, std::string client_name);
     ~Fleet();
 
     // From now on connections stay open for the next exec(); a change asks the same few nodes again and again. One that
@@ -51,9 +51,9 @@ class Fleet {
     // What CLIENT LIST shows for connections made from now on.
     void rename(std::string client_name);
 
-    // One outcome a call, in order. Errors in outcomes: unreachable, timeout (no connection within connect_timeout, or
-    // no answer before the deadline), forbidden, unauthenticated, protocol, not_found; a pod that is not running gives
-    // its own. After Ctrl-C the unfinished ones are `interrupted`.
+    // One outcome a call, in order. Errors in outcomes: unreachable, timeout (no connection within the dialer's
+    // connect_timeout(), or no answer before the deadline), forbidden, unauthenticated, protocol, not_found; a pod that
+    // is not running gives its own. After Ctrl-C the unfinished ones are `interrupted`.
     std::vector<Outcome> exec(std::span<const Call> calls, Deadline deadline);
 
     // How it logs in at this node; nullopt: without a password. Errors: those of a Secret that cannot be read, timeout,
@@ -67,7 +67,7 @@ class Fleet {
 
     // snapshot.h
     Snapshot snapshot(const Node& node, Waiting waiting) {
-        const Deadline connect = Deadline::after(connect_timeout_).earlier(waiting.end);
+        const Deadline connect = Deadline::after(dialer_.connect_timeout(node)).earlier(waiting.end);
         return Snapshot(std::make_unique<ReplicationClient>(dialer_, keyring_, client_name_, node, connect, waiting));
     }
 
@@ -83,7 +83,6 @@ class Fleet {
     Dialer& dialer_;
     Keyring& keyring_;
     std::string client_name_;
-    Millis connect_timeout_;
     bool keep_ = false;
     std::map<std::string, std::vector<std::unique_ptr<Link>>> idle_;  // by the node's namespace, name and address
 };

@@ -4,11 +4,16 @@
 
 namespace redisctl::fleet {
 
-Keyring::Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, GivenTls tls)
-    : client_(client), redis_(std::move(redis)), sentinel_(std::move(sentinel)), tls_(std::move(tls)) {}
+Keyring::Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, GivenTls tls, kube::Client* others)
+    : client_(client),
+      others_(others),
+      redis_(std::move(redis)),
+      sentinel_(std::move(sentinel)),
+      tls_(std::move(tls)) {}
 
-Keyring::Lookup& Keyring::look_up(const std::string& ns, const std::string& name) {
-    const auto [found, is_new] = secrets_.try_emplace({ns, name});
+Keyring::Lookup& Keyring::look_up(const Node& node, const std::string& name) {
+    const std::string& ns = node.ns;
+    const auto [found, is_new] = secrets_.try_emplace({client_of(node), ns, name});
     Lookup& lookup = found->second;
     if (is_new) {
         auto consume = [&lookup](std::string_view body) -> Result<std::string> {
@@ -16,14 +21,15 @@ Keyring::Lookup& Keyring::look_up(const std::string& ns, const std::string& name
             return std::string();
         };
         lookup.fetch =
-            std::make_unique<kube::Fetch>(*client_, fmt::format("/api/v1/namespaces/{}/secrets/{}", ns, name),
+            std::make_unique<kube::Fetch>(*client_of(node), fmt::format("/api/v1/namespaces/{}/secrets/{}", ns, name),
                                           kube::Access{"get", "", "secrets", ns, name}, std::move(consume), nullptr);
     }
     return lookup;
 }
 
-Keyring::FailoverLookup& Keyring::look_up_failover(const std::string& ns, const std::string& name) {
-    const auto [found, is_new] = failovers_.try_emplace({ns, name});
+Keyring::FailoverLookup& Keyring::look_up_failover(const Node& node, const std::string& name) {
+    const std::string& ns = node.ns;
+    const auto [found, is_new] = failovers_.try_emplace({client_of(node), ns, name});
     FailoverLookup& lookup = found->second;
     if (is_new) {
         auto consume = [&lookup](std::string_view body) -> Result<std::string> {
@@ -31,7 +37,7 @@ Keyring::FailoverLookup& Keyring::look_up_failover(const std::string& ns, const 
             return std::string();
         };
         lookup.fetch = std::make_unique<kube::Fetch>(
-            *client_, fmt::format("/apis/databases.spotahome.com/v1/namespaces/{}/redisfailovers/{}", ns, name),
+            *client_of(node), fmt::format("/apis/databases.spotahome.com/v1/namespaces/{}/redisfailovers/{}", ns, name),
             kube::Access{"get", "databases.spotahome.com", "redisfailovers", ns, name}, std::move(consume), nullptr);
     }
     return lookup;
@@ -39,12 +45,12 @@ Keyring::FailoverLookup& Keyring::look_up_failover(const std::string& ns, const 
 
 std::optional<std::optional<SecretRef>> Keyring::secret_for(const Node& node, net::Task& waiter) {
     std::optional<SecretRef> named = secret_of(node);
-    const auto failover = node.labels.find("redisfailovers.databases.spotahome.com/name");
+    const auto failover = node.labels.find(std::string(kube::failover_label));
     // The operator's Sentinels never have a password.
-    if (named || !client_ || failover == node.labels.end() || node.kind == NodeKind::sentinel ||
+    if (named || !client_of(node) || failover == node.labels.end() || node.kind == NodeKind::sentinel ||
         !node.spelled_password.empty())
         return named;
-    FailoverLookup& lookup = look_up_failover(node.ns, failover->second);
+    FailoverLookup& lookup = look_up_failover(node, failover->second);
     if (!lookup.fetch->done()) {
         lookup.fetch->wake_when_done(&waiter);
         return std::nullopt;
@@ -57,8 +63,8 @@ std::optional<std::optional<SecretRef>> Keyring::secret_for(const Node& node, ne
 }
 
 std::optional<SecretRef> Keyring::secret_of(const Node& node) const {
-    if (node.ns.empty() || !client_) return std::nullopt;
-    if (trusted_ && given(node).secret) return given(node).secret;
+    if (node.ns.empty() || !client_of(node)) return std::nullopt;
+    if (trusted_ && !node.of_other_system && given(node).secret) return given(node).secret;
     return node.password;
 }
 
@@ -78,7 +84,7 @@ std::optional<Result<std::optional<redis::Login>>> Keyring::login(const Node& no
         places.insert(places.begin(), **named);
     }
     for (const SecretRef& ref : places) {
-        Lookup& lookup = look_up(node.ns, ref.name);
+        Lookup& lookup = look_up(node, ref.name);
         if (!lookup.fetch->done()) {
             lookup.fetch->wake_when_done(&waiter);
             return std::nullopt;
@@ -95,6 +101,7 @@ std::optional<Result<std::optional<redis::Login>>> Keyring::login(const Node& no
                                      "choose another with --password-secret NAME:KEY", "PASSWORD_SECRET"}));
         if (!absent && !lookup.object.data.at(ref.key).empty()) {
             const std::string user = trusted_ && !flags.user.empty() ? flags.user : node.acl_user;
+            in_use_.insert_or_assign(net::to_string(node.address), ref);
             return Answer(redis::Login{user, lookup.object.data.at(ref.key), true});
         }
         // An empty password in the Secret means that there is none: charts write it so.
@@ -110,10 +117,11 @@ std::optional<Result<std::optional<net::TlsOptions>>> Keyring::tls(const Node& n
     if (!tls_.enabled && !node.tls.enabled) return Answer(std::optional<net::TlsOptions>());
     net::TlsOptions options = tls_.options;
     if (options.server_name.empty()) options.server_name = node.dns_name;
-    const bool from_pod = !node.tls.secret.empty() && client_ && options.ca_pem.empty() && options.cert_pem.empty();
+    const bool from_pod =
+        !node.tls.secret.empty() && client_of(node) && options.ca_pem.empty() && options.cert_pem.empty();
     if (!from_pod) return Answer(std::move(options));
 
-    Lookup& lookup = look_up(node.ns, node.tls.secret);
+    Lookup& lookup = look_up(node, node.tls.secret);
     if (!lookup.fetch->done()) {
         lookup.fetch->wake_when_done(&waiter);
         return std::nullopt;
@@ -136,6 +144,11 @@ bool Keyring::try_other(const Node& node) {
 void Keyring::forget(net::Task& waiter) {
     for (auto& [name, lookup] : secrets_) lookup.fetch->forget(&waiter);
     for (auto& [name, lookup] : failovers_) lookup.fetch->forget(&waiter);
+}
+
+const SecretRef* Keyring::secret_in_use(const Node& node) const {
+    const auto found = in_use_.find(net::to_string(node.address));
+    return found == in_use_.end() ? nullptr : &found->second;
 }
 
 std::string Keyring::password_source(const Node& node) const {

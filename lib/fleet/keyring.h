@@ -16,7 +16,7 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
+#include <tuple>
 
 namespace redisctl::fleet {
 
@@ -36,8 +36,8 @@ struct GivenTls {
 
 class Keyring {
   public:
-    // client: nullptr without Kubernetes.
-    Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, GivenTls tls);
+    // client: nullptr without Kubernetes. `others`: for the pods of the other system of a migration.
+    Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, GivenTls tls, kube::Client* others = nullptr);
     // The user named these nodes, or exactly one instance is selected: what the flags and the environment give may be
     // offered.
     void trust_nodes(bool trusted) { trusted_ = trusted; }
@@ -50,6 +50,10 @@ class Keyring {
     // The node has refused what login() gave. From now on that gives the other password; false: there is none, or that
     // was it.
     bool try_other(const Node& node);
+    bool uses_other(const Node& node) const { return refused_first_.contains(net::to_string(node.address)); }
+
+    // The Secret that login() took the node's password from; nullptr: none.
+    const SecretRef* secret_in_use(const Node& node) const;
 
     // "flag --password-file", "Secret redis/redis-password (env REDIS_PASSWORD of container redis)", "none": for `pods`
     // and error hints.
@@ -64,20 +68,23 @@ class Keyring {
         kube::FailoverSpec object;
         std::unique_ptr<kube::Fetch> fetch;
     };
-    Lookup& look_up(const std::string& ns, const std::string& name);
-    FailoverLookup& look_up_failover(const std::string& ns, const std::string& name);
+    kube::Client* client_of(const Node& node) const { return node.of_other_system ? others_ : client_; }
+    Lookup& look_up(const Node& node, const std::string& name);
+    FailoverLookup& look_up_failover(const Node& node, const std::string& name);
     // The Secret to read; nullopt while the CR that names it is under way, an empty one when none is named anywhere.
     std::optional<std::optional<SecretRef>> secret_for(const Node& node, net::Task& waiter);
     const GivenLogin& given(const Node& node) const { return node.kind == NodeKind::sentinel ? sentinel_ : redis_; }
     std::optional<SecretRef> secret_of(const Node& node) const;
 
-    kube::Client* client_;
+    kube::Client *client_, *others_;
     GivenLogin redis_, sentinel_;
     GivenTls tls_;
     bool trusted_ = false;
+    std::map<std::string, SecretRef> in_use_;  // by the node's address
     std::set<std::string> refused_first_;  // addresses of nodes that want the other password
-    std::map<std::pair<std::string, std::string>, Lookup> secrets_;
-    std::map<std::pair<std::string, std::string>, FailoverLookup> failovers_;
+    using ObjectKey = std::tuple<kube::Client*, std::string, std::string>;  // namespace, name
+    std::map<ObjectKey, Lookup> secrets_;
+    std::map<ObjectKey, FailoverLookup> failovers_;
 };
 
 }  // namespace redisctl::fleet

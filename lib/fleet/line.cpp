@@ -1,5 +1,7 @@
 #include "fleet/line.h"
 
+#include <fmt/core.h>
+
 namespace redisctl::fleet {
 
 Line::Line(const Node& node, Dialer& dialer, Keyring& keyring, std::string client_name, Deadline connect_deadline,
@@ -35,6 +37,12 @@ Result<void> Line::pump(std::span<const redis::Request> questions) {
         if (connection_) connection_->ask(questions, out);
     }
     return stream_->pump(out, in);
+}
+
+Error Line::not_connected_in_time() const {
+    return {ErrorCode::timeout, fmt::format("no connection to {} in time", net::to_string(node_.address)),
+            dialer_.forwards(node_) ? "the way there is a port-forward through the API server and the kubelet" : "", "",
+            "CONNECT_TIMEOUT"};
 }
 
 }  // namespace redisctl::fleet

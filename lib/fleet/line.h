@@ -33,6 +33,8 @@ class Line {
     bool encrypted() const { return encrypted_; }
     net::Interest interest() const { return stream_ ? stream_->interest(!out.empty()) : net::Interest{}; }
     Deadline connect_deadline() const { return connect_deadline_; }
+    // Once that has passed without a connection.
+    Error not_connected_in_time() const;
     // For as long as questions and answers alternate.
     std::optional<redis::Connection>& connection() { return connection_; }
     const std::optional<redis::Connection>& connection() const { return connection_; }

@@ -1,7 +1,5 @@
 #include "fleet/link.h"
 
-#include <fmt/core.h>
-
 namespace redisctl::fleet {
 
 Link::Link(const Node& node, Dialer& dialer, Keyring& keyring, const std::string& client_name,
@@ -71,12 +69,7 @@ void Link::advance() {
     }
     if (Result<void> moved = move(); !moved) return finish(fail(std::move(moved).error()));
     if (auto& connection = line_.connection(); connection && connection->complete()) return finish(connection->take());
-    if (!connected() && line_.connect_deadline().passed())
-        finish(fail(Error{ErrorCode::timeout,
-                          fmt::format("no connection to {} in time", net::to_string(node_->address)),
-                          {},
-                          {},
-                          "CONNECT_TIMEOUT"}));
+    if (!connected() && line_.connect_deadline().passed()) finish(fail(line_.not_connected_in_time()));
 }
 
 Result<void> Link::move() {

@@ -52,6 +52,7 @@ struct Node {
     std::optional<Error> not_running;
     // Nobody named it, and no server reports it: only Sentinels or an earlier change know of it (plain hosts).
     bool remembered = false;
+    bool of_other_system = false;  // other_system.h
 };
 
 // One whom a node of ours follows, or who follows one, and who is another system's.
@@ -73,6 +74,7 @@ struct Instance {
     std::vector<Node> leaving;   // Redis in pods of the namespace that are being deleted: no nodes, yet whom others
                                  // follow and who may still serve
     std::vector<Stranger> strangers;  // plain hosts; nobody changes them
+    std::string other_system;         // the name of the one whose nodes joined these; empty: none (other_system.h)
     bool services_known = true;  // false when listing Services or EndpointSlices was not permitted: no witness then,
                                  // rather than a false one
 

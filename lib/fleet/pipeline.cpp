@@ -35,12 +35,7 @@ Deadline Pipeline::deadline() const {
 void Pipeline::advance() {
     if (error_) return;
     Result<void> moved = move();
-    if (moved && !line_.connected() && line_.connect_deadline().passed())
-        moved = fail(Error{ErrorCode::timeout,
-                           fmt::format("no connection to {} in time", net::to_string(node_.address)),
-                           {},
-                           {},
-                           "CONNECT_TIMEOUT"});
+    if (moved && !line_.connected() && line_.connect_deadline().passed()) moved = fail(line_.not_connected_in_time());
     if (moved) return;
     error_ = std::move(moved).error();
     line_.close();

@@ -1,14 +1,14 @@
 #include "fleet/relay.h"
 
-#include <arpa/inet.h>
+#include "net/listener.h"
+
 #include <fmt/core.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstring>
+#include <utility>
 
 namespace redisctl::fleet {
 
@@ -26,13 +26,14 @@ constexpr Millis kSilentFor{5'000};
 // Two sockets need two tasks, for a task waits for one; either of them moves everything.
 class Relay::Connection {
   public:
-    Connection(Dialer& dialer, Fd client, const Node& node, Millis connect_timeout)
+    Connection(Dialer& dialer, Fd client, const Node& node, std::unique_ptr<Passage> passage, Millis connect_timeout)
         : loop_(dialer.loop()),
           client_(std::move(client)),
           connect_deadline_(Deadline::after(connect_timeout)),
           node_(node.name),
           near_(*this),
           far_(*this),
+          passage_(std::move(passage)),
           stream_(dialer.dial(node, std::nullopt, connect_deadline_)) {
         stream_->set_owner(&far_);
         loop_.add(near_);
@@ -77,9 +78,11 @@ class Relay::Connection {
         move_again_at_ = Deadline::after(kSilentFor);
         read_client();
         if (!ended_ && in_.size() < kMostWaiting) {
-            const Result<void> pumped = stream_->pump(out_, in_);
+            const Result<void> pumped = stream_->pump(out_, passage_ ? raw_ : in_);
             if (!pumped && pumped.error().reason != "CLOSED") error_ = pumped.error();
             far_done_ = !pumped;
+            if (passage_) pass(passage_->to_client(raw_, in_));
+            raw_.clear();
         }
         if (!ended_) write_client();
         if (ended_) return;
@@ -96,7 +99,11 @@ class Relay::Connection {
         while (!client_done_ && !ended_ && out_.size() < kMostWaiting) {
             const ssize_t got = ::recv(client_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
             if (got > 0) {
-                out_.append(buffer.data(), static_cast<size_t>(got));
+                const std::string_view bytes(buffer.data(), static_cast<size_t>(got));
+                if (passage_)
+                    pass(passage_->to_node(bytes, out_));
+                else
+                    out_ += bytes;
             } else if (got == 0) {
                 client_done_ = true;
             } else if (errno == EAGAIN) {
@@ -105,6 +112,13 @@ class Relay::Connection {
                 return end();
             }
         }
+    }
+
+    // Half a value is of no use to anybody.
+    void pass(const Result<void>& passed) {
+        if (passed || error_) return;
+        error_ = passed.error();
+        in_.clear();
     }
 
     void write_client() {
@@ -132,38 +146,27 @@ class Relay::Connection {
     std::string node_;
     Near near_;
     Far far_;
+    std::unique_ptr<Passage> passage_;
     std::unique_ptr<net::Stream> stream_;
-    std::string out_, in_;  // to the node; to the client
+    std::string out_, in_, raw_;  // to the node; to the client; the same before its passage
     Deadline last_replies_ = Deadline::never(), move_again_at_ = Deadline::never();
     bool client_done_ = false, far_done_ = false, ended_ = false;
     std::optional<Error> error_;
 };
 
-Result<std::unique_ptr<Relay>> Relay::listen(Dialer& dialer, uint16_t port, Millis connect_timeout) {
-    const auto failed = [&](int number) {
-        Error error{ErrorCode::unreachable, fmt::format("cannot listen on 127.0.0.1:{}", port), std::strerror(number),
-                    number == EADDRINUSE ? "use another port, or 0 for a free one" : "",
-                    number == EADDRINUSE ? "PORT_IN_USE" : ""};
+Result<std::unique_ptr<Relay>> Relay::listen(Dialer& dialer, ListenAt at, Millis connect_timeout) {
+    Result<net::Listener> listener = net::listen_on({at.host, at.port});
+    if (!listener) {
+        Error& error = listener.error();
+        if (error.reason == "PORT_IN_USE") error.hint = "use another port, or 0 for a free one";
         return fail(std::move(error));
-    };
-    Fd listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    if (!listener) return failed(errno);
-    const int yes = 1;
-    ::setsockopt(listener.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof address;
-    auto* generic = reinterpret_cast<sockaddr*>(&address);
-    if (::bind(listener.get(), generic, size) != 0 || ::listen(listener.get(), SOMAXCONN) != 0 ||
-        ::getsockname(listener.get(), generic, &size) != 0)
-        return failed(errno);
-    return std::unique_ptr<Relay>(new Relay(dialer, std::move(listener), ntohs(address.sin_port), connect_timeout));
+    }
+    at.port = listener->port;
+    return std::unique_ptr<Relay>(new Relay(dialer, std::move(listener->socket), std::move(at), connect_timeout));
 }
 
-Relay::Relay(Dialer& dialer, Fd listener, uint16_t port, Millis connect_timeout)
-    : dialer_(dialer), listener_(std::move(listener)), port_(port), connect_timeout_(connect_timeout) {
+Relay::Relay(Dialer& dialer, Fd listener, ListenAt at, Millis connect_timeout)
+    : dialer_(dialer), listener_(std::move(listener)), at_(std::move(at)), connect_timeout_(connect_timeout) {
     dialer_.loop().add(*this);
 }
 
@@ -178,10 +181,11 @@ net::Interest Relay::interest() const {
 void Relay::advance() {
     bury_ended();
     for (;;) {
-        Fd client(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
+        auto [client, from] = net::accept_from(listener_);
         if (!client) return;
-        if (node_)
-            connections_.push_back(std::make_unique<Connection>(dialer_, std::move(client), *node_, connect_timeout_));
+        if (!node_ || (!at_.only_from.empty() && from != at_.only_from)) continue;
+        connections_.push_back(std::make_unique<Connection>(dialer_, std::move(client), *node_,
+                                                            at_.passage ? at_.passage() : nullptr, connect_timeout_));
     }
 }
 

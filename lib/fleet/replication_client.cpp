@@ -67,11 +67,7 @@ void ReplicationClient::advance() {
         error_ = std::move(moved).error();
         line_.close();
     } else if (!line_.connected() && line_.connect_deadline().passed()) {
-        error_ = Error{ErrorCode::timeout,
-                       fmt::format("no connection to {} in time", net::to_string(node_.address)),
-                       {},
-                       {},
-                       "CONNECT_TIMEOUT"};
+        error_ = line_.not_connected_in_time();
         line_.close();
     }
 }

@@ -16,11 +16,6 @@ namespace {
 constexpr Millis between_acks{1'000};  // as replicas do (replicationCron)
 constexpr size_t mark_size = 40;  // redis src/server.h CONFIG_RUN_ID_SIZE
 constexpr std::string_view mark_word = "$EOF:";
-// A port that does not exist. INFO of the server shows us among its replicas, and a Sentinel that reads a master's INFO
-// adds what it finds there for good; this one it cannot add (sentinel.c createSentinelAddr). Tried with Redis 6.0, 7.0,
-// 8.0 and Valkey 8.1; without it each of their Sentinels kept a ghost of port 0.
-constexpr const char* no_port = "65536";
-
 Error not_understood(const Node& node, std::string_view line) {
     return {ErrorCode::protocol,
             fmt::format("{} did not send its data", node.name),
@@ -80,7 +75,7 @@ Result<SnapshotStart> Snapshot::begin(SnapshotOf what) {
     questions.push_back({"REPLCONF", "version", "9.0.0"});
     questions.push_back({"INFO", "keyspace"});
     questions.push_back({"REPLCONF", "capa", "eof"});
-    questions.push_back({"REPLCONF", "listening-port", no_port});
+    questions.push_back({"REPLCONF", "listening-port", redis::no_listening_port});
     // 0 asks for nothing, and says whether it is known.
     questions.push_back({"REPLCONF", "rdb-only", what == SnapshotOf::rdb ? "1" : "0"});
     TRY_ASSIGN(const std::vector<redis::Value> replies, client_->ask(questions));

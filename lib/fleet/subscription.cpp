@@ -33,11 +33,10 @@ std::optional<Told> told_by(redis::Value& reply, Topic topic, TimePoint now) {
 
 }  // namespace
 
-Subscription::Subscription(Node node, Dialer& dialer, Keyring& keyring, const std::string& client_name,
-                           Millis connect_timeout)
+Subscription::Subscription(Node node, Dialer& dialer, Keyring& keyring, const std::string& client_name)
     : node_(std::move(node)),
       dialer_(dialer),
-      line_(node_, dialer, keyring, client_name, Deadline::after(connect_timeout), *this) {
+      line_(node_, dialer, keyring, client_name, Deadline::after(dialer.connect_timeout(node_)), *this) {
     ended_ = node_.not_running;
     dialer_.loop().add(*this);
 }

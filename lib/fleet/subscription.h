@@ -27,7 +27,7 @@ struct Told {
 // whether it is there, so that a line which broke in silence ends too.
 class Subscription final : public net::Task {
   public:
-    Subscription(Node node, Dialer& dialer, Keyring& keyring, const std::string& client_name, Millis connect_timeout);
+    Subscription(Node node, Dialer& dialer, Keyring& keyring, const std::string& client_name);
     ~Subscription() override;
 
     // Before the loop runs; what it publishes by default.

@@ -164,8 +164,7 @@ int64_t count_applications(Context& context, const Look& seen) {
         if (!clients) continue;
         const auto own = outcome.replies->at(1).as_integer();
         count += std::ranges::count_if(*clients, [&](const redis::ConnectedClient& client) {
-            return client.id != own && (client.type == "normal" || client.type == "pubsub") &&
-                   !client.name.starts_with("sentinel-") && !client.name.starts_with("redisctl");
+            return client.id != own && client.is_application();
         });
     }
     return count;

@@ -101,7 +101,7 @@ Result<Look> examine(Context& context) {
     // Connections stay open: the survey asks over them.
     context.begin_operation("doctor");
     TRY_ASSIGN(Look seen, look(context, LookFor::everything));
-    TRY(look_for_operator(context, seen.pictures));
+    TRY(look_for_operator(context, seen.pictures, OperatorRights::reviewed));
     TRY_ASSIGN(auto by_council, council_findings(context, seen));
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     for (size_t i = 0; i < instances.size(); i++) {

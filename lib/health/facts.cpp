@@ -196,7 +196,9 @@ const AttachedReplica* line_of(const Facts& facts, std::string_view replica) {
     size_t without = 0;
     for (size_t n = 0; n < facts.nodes.size(); n++) {
         const Result<NodeView>& other = facts.nodes[n].view;
-        without += book.first_of(n) == n && !has_line[n] && other && other->role == Role::replica;
+        const std::string& followed = facts.picture.nodes[n].master_node;
+        without += book.first_of(n) == n && !has_line[n] && other && other->role == Role::replica &&
+                   (followed.empty() || followed == facts.master);
     }
     return strange.size() == 1 && without == 1 ? strange.front() : nullptr;
 }

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "health/facts.h"
+#include "health/logins.h"
 #include "topology/findings.h"
 #include "topology/lag.h"
 #include "topology/system.h"
@@ -87,7 +88,7 @@ class Examination {
                             : facts_.picture.sentinels.empty() || !comes_back_as_master
                                 ? ", and its replicas copy that"
                                 : ", and its replicas copy that before a Sentinel notices the restart"),
-                out_.command("failover --dry-run"));
+                line_that_saves());
         if (text(i, "rdb_last_bgsave_status") == "err")
             out_.add(is_master(i) ? Severity::critical : Severity::warning, "SAVE_FAILED", name(i),
                      fmt::format("the last save of {} failed; a master with stop-writes-on-bgsave-error refuses all "
@@ -102,6 +103,15 @@ class Examination {
             out_.add(Severity::warning, "AOF_REWRITE_FAILED", name(i),
                      fmt::format("the last AOF rewrite of {} failed: the file grows until the disk is full", name(i)),
                      out_.look_at(facts_.instance.nodes[i]));
+    }
+
+    // A node that saves can take over. Where none does, all are to; until the first save a crash still empties them.
+    std::string line_that_saves() const {
+        if (std::ranges::any_of(facts_.nodes,
+                                [](const NodeFacts& node) { return node.view && persists(node) != false; }))
+            return out_.command("failover --dry-run");
+        return fmt::format("{}; {}", out_.command(R"(config set save "3600 1 300 100 60 10000")"),
+                           out_.command("bgsave --wait"));
     }
 
     // A Sentinel replaces a master that is away for down-after-milliseconds; a supervisor has it back sooner.
@@ -202,12 +212,12 @@ class Examination {
                      fmt::format("{} cannot log in to {} with its masterauth ({}): its link stays down, or does not "
                                  "come back after its next interruption",
                                  name(i), facts_.master, there->error().message),
-                     out_.command("resync-replica " + name(i) + " --dry-run"));
+                     out_.command(command_that_mends_login(facts_.nodes[i], name(i))));
         if (wrong(back))
             out_.add(Severity::warning, "MASTER_CANNOT_LOG_IN", name(i),
                      fmt::format("after a switch {} could not follow {}, which refuses its masterauth ({})",
                                  facts_.master, name(i), back->error().message),
-                     out_.command("failover --promote " + name(i) + " --dry-run"));
+                     out_.command(command_that_mends_login(*facts_.find(facts_.master), facts_.master)));
     }
 
     void about_replica(size_t i) {

@@ -48,8 +48,7 @@ std::string line_that_sets_a_password(const topology::Findings& out, const Facts
         return out.kubectl(
             fmt::format(R"(patch redisfailover {} --type merge -p '{{"spec":{{"auth":{{"secretPath":"SECRET"}}}}}}')",
                         instance.name));
-    return fmt::format("{}; {}", out.command("config set masterauth --value-file FILE"),
-                       out.command("config set requirepass --value-file FILE"));
+    return out.command("password rotate --new-password-file FILE");
 }
 
 void about_password(topology::Findings& out, const Facts& facts, const std::vector<std::string>& open) {

@@ -53,11 +53,22 @@ void check_databases(const StartFacts& start, const NodeFacts& source, const Nod
     databases.good_if(*there >= *here, fmt::format("{}, the source has {}", *there, *here));
 }
 
+redis::Release release_of(const NodeFacts& node) {
+    return {node.view->server, node.view->version};
+}
+
 void check_format(const StartFacts& start, const NodeFacts& source, const NodeFacts& target, Checks& out) {
     Verdicts format(out, "format", start.sides.target, "can load the source's data",
-                    "choose a target that is not older; Valkey loads nothing from Redis 7.4 and later");
-    const redis::Release reader{target.view->server, target.view->version};
-    redis::Release writer{source.view->server, source.view->version};
+                    "choose a target that is not older");
+    if (start.untranslated) {
+        if (const auto& why = *start.untranslated)
+            format.hint(why->hint).block(failover::shown(*why));
+        else
+            format.good_if(true, release(target) + " takes it, as redisctl translates it on its way");
+        return;
+    }
+    const redis::Release reader = release_of(target);
+    redis::Release writer = release_of(source);
     // To a replica that is no Valkey 9 it writes as its versions before did.
     if (writer.server == "valkey" && failover::at_least(writer.version, "9.0") == true &&
         !(reader.server == "valkey" && failover::at_least(reader.version, "9.0") == true))
@@ -82,9 +93,14 @@ void check_lacking(const StartFacts& start, Checks& out) {
         return;
     }
     const Lacking& lacking = *start.lacking;
-    modules.good_if(lacking.modules.empty(), lacking.modules.empty()
-                                                 ? "none is missing"
-                                                 : fmt::format("missing: {}", fmt::join(lacking.modules, ", ")));
+    const std::string missing = fmt::format("missing: {}", fmt::join(lacking.modules, ", "));
+    if (lacking.modules.empty())
+        modules.good_if(true, "none is missing");
+    else if (start.untranslated)
+        // Redis 8 has some of its own. A translation stops in front of the first value of one.
+        modules.hint("a value of theirs ends the copy, and everything is undone").warn(missing);
+    else
+        modules.block(missing);
     Verdicts(out, "users", name, "those of the source",
              "their clients could not log in: copy each line of ACL LIST there, with its hashes, by ACL SETUSER")
         .warn_unless(lacking.users.empty(), lacking.users.empty()
@@ -168,6 +184,10 @@ void only_tell(Checks& checks) {
 
 }  // namespace
 
+bool needs_translation(const failover::Facts& facts, const Sides& sides) {
+    return redis::only_number_differs(release_of(*facts.find(sides.target)), release_of(*facts.find(sides.source)));
+}
+
 std::optional<int64_t> refused_commands(const redis::InfoFields& stats) {
     return redis::count_of(stats, "unexpected_error_replies");
 }
@@ -186,7 +206,7 @@ std::vector<Check> start_checks(const StartFacts& start) {
     check_format(start, source, target, out);
     check_lacking(start, out);
     check_buffer(start, source, out);
-    check_address(start, out);
+    if (!start.relayed) check_address(start, out);
     check_login(start, out);
     check_sentinels(start, target, out);
     check_fence(start.sides.source, source, out);
@@ -207,9 +227,10 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
                                          const failover::SwitchOptions& options, Lending lending,
                                          const std::string& way_out) {
     TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(facts, options, target));
-    // It follows, and that tells more than versions do.
+    // It follows, and that tells more than versions and pods do.
     std::erase_if(checks, [&](const Check& check) {
-        return check.name == "version" || (check.name == "reverse-login" && lending != Lending::refused);
+        return check.name == "version" || check.name == "pod" ||
+               (check.name == "reverse-login" && lending != Lending::refused);
     });
     only_tell(checks);
     const NodeFacts *next = facts.find(target), *master = facts.find(facts.master);

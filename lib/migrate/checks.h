@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace redisctl::migrate {
@@ -21,7 +22,12 @@ struct StartFacts {
     const Result<Lacking>& lacking;
     Lending lending = Lending::none;  // to the target
     bool replace_all = false;
+    // The copy needs a Translation: nullopt where it has one, else why there is none. nullptr: it needs none.
+    const std::optional<Error>* untranslated = nullptr;
+    bool relayed = false;
 };
+// Does the target load what the source writes only by a Translation?
+bool needs_translation(const failover::Facts& facts, const Sides& sides);
 std::vector<failover::Check> start_checks(const StartFacts& start);
 
 // A switch to `target`, which follows facts.master. `way_out`: what to type where its data have come to differ.

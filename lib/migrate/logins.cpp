@@ -25,6 +25,37 @@ void add_lending(failover::Plan& plan, Lending lending, const std::string& repli
     step.undo = {LogInAs{replica, lending == Lending::to_own ? replica : ""}};
 }
 
+namespace {
+
+failover::SendPassword to_each(const std::vector<std::string>& nodes, const std::string& rule,
+                               const std::string& source) {
+    failover::SendPassword send{{}, {.node = source}};
+    for (const std::string& node : nodes)
+        send.to.push_back({node, {{"ACL", "SETUSER", "default", rule + std::string(failover::SendPassword::blank)}}});
+    return send;
+}
+
+}  // namespace
+
+void add_second_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
+    failover::Step& step = failover::add_step(
+        plan, "second-password", fmt::format("Accept the password of {} too: its Sentinels have no other one.", source),
+        "", to_each(nodes, ">", source));
+    step.undo = {to_each(nodes, "<", source)};
+    for (const std::string& node : nodes) {
+        step.after.emplace_back(failover::LogsIn{node, {.node = source}});
+        step.undone.emplace_back(failover::LogsIn{node, {.node = source}, false});
+    }
+}
+
+void add_one_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
+    failover::Step& step =
+        failover::add_step(plan, "one-password", fmt::format("Accept the password of {} no more.", source), "",
+                           to_each(nodes, "<", source));
+    for (const std::string& node : nodes) step.already.emplace_back(failover::LogsIn{node, {.node = source}, false});
+    step.essential = false;
+}
+
 std::optional<failover::Action> giving_back(const failover::NodeFacts& replica, const std::string& name,
                                             const std::optional<redis::Login>& own,
                                             const std::optional<redis::Login>& others) {

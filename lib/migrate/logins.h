@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace redisctl::migrate {
 
@@ -24,6 +25,12 @@ Lending lending_to(const failover::NodeFacts& replica, const std::optional<Resul
 
 // At the end of the plan: the replica logs in as we do at `master`; nothing where it needs nothing.
 void add_lending(failover::Plan& plan, Lending lending, const std::string& replica, const std::string& master);
+
+// Sentinels of the old system have one password for all that they watch. So the new system, all of `nodes`, accepts
+// that of `source` beside its own until the migration is over; an action that takes it back is passed over where it is
+// gone.
+void add_second_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source);
+void add_one_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source);
 
 // What gives the replica's own back, whatever it was lent since; nothing where it has only its own.
 std::optional<failover::Action> giving_back(const failover::NodeFacts& replica, const std::string& name,

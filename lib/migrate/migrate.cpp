@@ -1,16 +1,22 @@
 #include "migrate/migrate.h"
 
 #include "base/text.h"
+#include "changes/exclusive.h"
+#include "changes/unfinished.h"
 #include "failover/access_needed.h"
+#include "failover/await_sentinels.h"
 #include "failover/pre_checks.h"
 #include "health/one_instance.h"
 #include "health/survey_redis.h"
 #include "migrate/checks.h"
 #include "migrate/copying.h"
+#include "migrate/doors.h"
 #include "migrate/lacking.h"
+#include "migrate/led_systems.h"
 #include "migrate/logins.h"
 #include "migrate/places.h"
 #include "migrate/plans.h"
+#include "migrate/translation.h"
 #include "migrate/watchers.h"
 #include "operations/journal.h"
 #include "operations/same_system.h"
@@ -18,6 +24,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <iterator>
+#include <memory>
 
 namespace redisctl::migrate {
 
@@ -51,13 +59,18 @@ class Migration {
     }
 
     Result<Ended> run() {
-        TRY_ASSIGN(const Places places, places_of(context_, options_.to_host));
+        TRY_ASSIGN(const Places places, places_of(context_, options_.target));
         context_.begin_operation(id_);
         TRY_ASSIGN(one_, one_instance(context_));
         Facts& facts = one_->facts;
         result_.instance = facts.picture.name;
-        TRY(survey(context_, *one_, "redisctl:" + id_, failover::access_for(options_.of_switch)));
-        const Result<Sides> sides = sides_of(facts, places.source, places.target);
+        const failover::AccessNeeded needed = [&](const Facts& known) {
+            std::vector<kube::Access> all = failover::access_needed(known, options_.of_switch);
+            std::ranges::move(access_to_led(known), std::back_inserter(all));
+            return all;
+        };
+        TRY(survey(context_, *one_, "redisctl:" + id_, needed));
+        const Result<Sides> sides = sides_of(facts, places);
         if (!sides) return refused(sides.error());
         sides_ = *sides;
         // While both are masters the survey cannot know which one it is about.
@@ -100,11 +113,36 @@ class Migration {
         if (sides_.stage == Stage::moved)
             return not_now(fmt::format("{} has taken over from {} already", sides_.target, sides_.source), "back");
         const Facts& facts = one_->facts;
+        if (options_.relayed && (is_led(facts, sides_.source) || is_led(facts, sides_.target)))
+            return refused({ErrorCode::refused, "a system of an operator cannot move through a relay",
+                            "the operator lets all of its nodes follow the other system, and the relay leads only one",
+                            "let the two systems reach each other, and omit --link", "LED"});
         const failover::NodeFacts& target = *facts.find(sides_.target);
+        // A start that was killed while redisctl passed the copy on leaves it so.
+        if (target.view->role != redis::Role::master)
+            if (const Result<void> clear =
+                    none_unfinished(context_.environment(), head_of(context_, facts.picture, result_.command));
+                !clear)
+                return refused(clear.error());
         start_.lending = lending_to(target, target.admitted_by_master, login_at(sides_.target));
         start_.over_tls = context_.globals().tls;
+        start_.other_password = other_password();
         const Result<Lacking> lacking = lacking_in(context_, node(sides_.source), node(sides_.target));
-        std::vector<Check> checks = start_checks({facts, sides_, lacking, start_.lending, options_.replace_all});
+        // As long as the copy takes.
+        std::unique_ptr<Translation> translation;
+        std::optional<Error> untranslated;
+        const bool translated = needs_translation(facts, sides_);
+        if (options_.relayed) {
+            TRY_ASSIGN(start_.door, door_beside(node(sides_.target), fleet::door_to_old));
+        } else if (translated) {
+            auto begun = Translation::start(context_, node(sides_.source), node(sides_.target));
+            if (begun)
+                start_.copied_through = (translation = std::move(*begun))->address();
+            else
+                untranslated = begun.error();
+        }
+        std::vector<Check> checks = start_checks({facts, sides_, lacking, start_.lending, options_.replace_all,
+                                                  translated ? &untranslated : nullptr, options_.relayed});
         TRY(failover::apply_overrides(checks, options_.of_switch.overrides, failover::overridable_checks()));
         Plan plan = plan_start(facts, sides_, start_);
         const int64_t keys = redis::count_keys(target.info);
@@ -112,6 +150,16 @@ class Migration {
             plan.notes.push_back(
                 fmt::format("{} keys of {} are deleted, and no undo brings them back", keys, sides_.target));
         TRY_ASSIGN(Ended started, carry_out(std::move(plan), std::move(checks), "the start", keys > 0));
+        if (started && translation && translation->error()) {
+            std::vector<Error>& errors = started->report.errors;
+            errors.insert(errors.begin(), *translation->error());
+        }
+        if (started && !started->report.steps.empty() && started->report.steps.back().id == "reached" &&
+            started->report.steps.back().error)
+            started->report.errors.front().hint =
+                (start_.door ? "the relay has to run meanwhile: "
+                             : "if no network leads there, redisctl can carry the replication: ") +
+                sides_.line("relay");
         return await_data(std::move(started));
     }
 
@@ -140,9 +188,21 @@ class Migration {
         if (sides_.stage == Stage::apart)
             return not_now(fmt::format("{} does not follow {}", to, from), verb_ == Verb::back ? "" : "start");
         if (sides_.stage != wanted) return end_early(result_, std::nullopt);
+        const bool led = is_led(one_->facts, to) || (verb_ == Verb::back && is_led(one_->facts, from));
+        if (led) leave_out_led_sentinels(one_->facts);
         const Facts& facts = one_->facts;
         const failover::NodeFacts& next = *facts.find(to);
         MoveInput input{result_.command, id_, to, Lending::none, false, {}};
+        if (sides_.door) {
+            const uint16_t port = verb_ == Verb::back ? fleet::door_to_old : fleet::door_to_new;
+            TRY_ASSIGN(input.door, door_beside(node(from), port));
+            if (verb_ == Verb::move)
+                input.forgetting = watchers_of(facts, from);
+            else
+                input.watching_again = told_to_forget_by(Verb::move);
+            for (failover::SentinelFacts& sentinel : one_->facts.sentinels)
+                sentinel.word = fail(ErrorCode::refused, "it forgets the master for the migration");
+        }
         const std::optional<redis::Login> here = login_at(from), there = login_at(to);
         input.other_password = there && (!here || !(here->password == there->password));
         input.lending = lending_to(*facts.find(from), next.admits_master, here);
@@ -154,29 +214,48 @@ class Migration {
                           "when no client is left behind: " + sides_.line("finish")};
         const std::string way_out = verb_ == Verb::back ? fmt::format("{} lacks data: stay with {}", to, from)
                                                         : sides_.line("cancel") + "\n" + sides_.line("start");
-        TRY_ASSIGN(const std::vector<Check> checks,
-                   switch_checks(facts, to, options_.of_switch, input.lending, way_out));
-        return carry_out(plan_move(facts, input, options_.of_switch), checks, "the switch", false);
+        failover::SwitchOptions options = options_.of_switch;
+        if (failover::watched_by_sentinels(facts)) options.engine = engine_beside_sentinels(facts, to, options);
+        TRY_ASSIGN(std::vector<Check> checks, switch_checks(facts, to, options, input.lending, way_out));
+        if (!options.only_plan) {
+            TRY_ASSIGN(const bool again, settling_.look_again(context_, checks));
+            if (again) return run();
+        }
+        // It has barred all that follow one outside.
+        if (led)
+            std::erase_if(checks, [](const Check& check) {
+                return check.name == "target-priority" || check.name == "sentinels";
+            });
+        if (sides_.door) std::erase_if(checks, [](const Check& check) { return check.name.starts_with("sentinels"); });
+        return carry_out(plan_move(facts, input, options), checks, "the switch", false);
     }
 
     Result<Ended> finish() {
         if (sides_.stage == Stage::follows)
             return not_now(fmt::format("{} is still the master", sides_.source), "switch");
         if (sides_.stage == Stage::apart) return end_early(result_, std::nullopt);
-        return carry_out(plan_finish(one_->facts, sides_, own_watchers(), own_settings()), {}, "the end", false);
+        return carry_out(
+            plan_finish(one_->facts, sides_, told_to_forget_by(Verb::start), own_settings(), lent_password()), {},
+            "the end", false);
     }
 
     Result<Ended> cancel() {
         if (sides_.stage == Stage::moved)
             return not_now(fmt::format("{} is the master already", sides_.target), "back");
         if (sides_.stage == Stage::apart && superseded_.empty()) return end_early(result_, std::nullopt);
+        Plan plan = plan_cancel(one_->facts, sides_, told_to_forget_by(Verb::start), own_settings(), lent_password());
+        // It may still follow the address by which redisctl passed the copy on.
+        for (const failover::Recorded& start : superseded_)
+            for (const auto& [node, addresses] : start.plan.addresses)
+                plan.addresses[node].insert(plan.addresses[node].end(), addresses.begin(), addresses.end());
         // It empties a replica. Where no start of it is known that may be one which was always the old system's.
-        return carry_out(plan_cancel(one_->facts, sides_, own_watchers(), own_settings()), {}, "the cancellation",
-                         !last_start());
+        return carry_out(std::move(plan), {}, "the cancellation", !last(Verb::start));
     }
 
     Result<Ended> carry_out(Plan plan, std::vector<Check> checks, std::string_view what, bool loses) {
         plan.checks = std::move(checks);
+        plan.context = context_.kube_context();
+        plan.other = context_.other_system();
         Operation operation{id_, &one_->facts.instance, std::move(plan)};
         operation.proposal.what = what;
         operation.proposal.only_plan = options_.of_switch.only_plan;
@@ -205,23 +284,38 @@ class Migration {
         return login ? *login : std::nullopt;
     }
 
+    // The old system has one that the new one does not accept. Pods name their own; what a flag gives is offered to
+    // both systems, so that nobody can tell whose it is.
+    bool other_password() const {
+        if (node(sides_.source).pod.empty() || node(sides_.target).pod.empty() || context_.globals().redis.given())
+            return false;
+        const auto source = login_at(sides_.source), target = login_at(sides_.target);
+        return source && !source->password.empty() && target && !(source->password == target->password);
+    }
+
+    // The new system accepts it since the start of this migration; one that somebody else gave it stays.
+    bool lent_password() const {
+        const auto start = last(Verb::start);
+        return start && start->intended.contains("second-password");
+    }
+
     // As its journal has it; nullopt where that is on another machine.
-    std::optional<failover::Recorded> last_start() const {
+    std::optional<failover::Recorded> last(Verb verb) const {
         const Facts& facts = one_->facts;
         const failover::SystemId system = failover::system_of(facts.instance, facts.picture);
         std::vector<Error> unreadable;
         for (failover::Recorded& recorded : failover::read_journals(context_.environment(), unreadable))
-            if (recorded.plan.command == name_of(Verb::start) && failover::concerns(recorded, system))
+            if (recorded.plan.command == name_of(verb) && failover::concerns(recorded, system))
                 return std::move(recorded);
         return std::nullopt;
     }
 
     // They are asked by name then, and nothing on the target leads to them any more.
-    std::vector<failover::Monitor> own_watchers() {
-        const std::optional<failover::Recorded> start = last_start();
-        if (!start) return {};
+    std::vector<failover::Monitor> told_to_forget_by(Verb verb) {
+        const std::optional<failover::Recorded> change = last(verb);
+        if (!change) return {};
         Facts& facts = one_->facts;
-        std::vector<failover::Monitor> watchers = told_to_forget(*start);
+        std::vector<failover::Monitor> watchers = told_to_forget(*change);
         for (const failover::Monitor& one : watchers)
             if (const auto address = net::parse_host_port(one.node, 26379);
                 address && std::ranges::find(facts.instance.sentinels, one.node, &fleet::Node::name) ==
@@ -239,7 +333,7 @@ class Migration {
             back.push_back(*action);
         if (auto action = giving_back(*facts.find(sides_.target), sides_.target, target, source))
             back.push_back(*action);
-        if (const auto start = last_start())
+        if (const auto start = last(Verb::start))
             for (const failover::Step& step : start->plan.steps)
                 if (step.id == "replicate-over-tls" && start->intended.contains(step.id))
                     back.insert(back.end(), step.undo.begin(), step.undo.end());
@@ -255,6 +349,7 @@ class Migration {
     Sides sides_;
     StartOptions start_;
     std::vector<failover::Recorded> superseded_;
+    Settling settling_;
     OperationResult result_;
 };
 

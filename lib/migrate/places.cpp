@@ -1,20 +1,46 @@
 #include "migrate/places.h"
 
+#include "base/shell_words.h"
+
+#include <utility>
+#include <vector>
+
 namespace redisctl::migrate {
 
-Result<Places> places_of(Context& context, const std::vector<std::string>& to_host) {
-    if (context.globals().hosts.empty())
-        return fail(ErrorCode::usage, "migrate needs a server of the old system",
-                    "it works between plain hosts, and not in Kubernetes yet", "--host HOST:PORT");
-    if (to_host.empty())
-        return fail(ErrorCode::usage, "migrate needs a server of the new system", {}, "--to-host HOST:PORT");
-    std::vector<net::HostPort> hosts;
-    for (const std::string& text : to_host) {
-        TRY_ASSIGN(net::HostPort host, net::parse_host_port(text, 6379));
-        hosts.push_back(std::move(host));
+namespace {
+
+std::string flags_of(const fleet::OtherSystem& system) {
+    std::vector<std::string> words;
+    for (const auto& [flag, value] : {std::pair{"--to-context", &system.context},
+                                      {"--to-kubeconfig", &system.kubeconfig},
+                                      {"--to-namespace", &system.ns},
+                                      {"--to-instance", &system.instance}})
+        if (!value->empty()) words.insert(words.end(), {flag, *value});
+    return shell_line(words);
+}
+
+}  // namespace
+
+Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
+    if (!target.given())
+        return fail(ErrorCode::usage, "migrate needs the new system", {},
+                    "--to-host HOST:PORT, or in Kubernetes --to-namespace NAMESPACE --to-instance NAME");
+    if (target.in_kubernetes() && !target.hosts.empty())
+        return fail(ErrorCode::usage, "--to-host and --to-instance are two systems", {}, "name one of them");
+    Places places;
+    if (target.in_kubernetes()) places.to_instance = flags_of(target);
+    TRY_ASSIGN(const std::vector<net::HostPort> hosts, target.addresses());
+    if (!hosts.empty()) places.target = hosts.front();
+    if (context.globals().without_kubernetes()) {
+        if (context.globals().hosts.empty())
+            return fail(ErrorCode::usage, "migrate needs a server of the old system", {}, "--host HOST:PORT");
+        places.source = context.globals().hosts.front();
+        if (places.target) {
+            context.add_hosts(hosts);
+            return places;
+        }
     }
-    const Places places{context.globals().hosts.front(), hosts.front()};
-    context.add_hosts(hosts);
+    context.add_system(target);
     return places;
 }
 

@@ -1,20 +1,22 @@
-// Where a migration goes from and to, as the user named it.
+// The two systems of a migration as the user named them: each by hosts, or as one in Kubernetes.
 #pragma once
 
 #include "base/result.h"
+#include "fleet/other_system.h"
 #include "net/endpoint.h"
 #include "session/context.h"
 
+#include <optional>
 #include <string>
-#include <vector>
 
 namespace redisctl::migrate {
 
 struct Places {
-    net::HostPort source, target;
+    std::optional<net::HostPort> source, target;  // nullopt: in Kubernetes, where all nodes of a system are known
+    std::string to_instance;  // "--to-namespace new --to-instance valkey"; empty: the new system has hosts
 };
 
-// Before Context::find(), which then finds both systems as one. Errors: usage.
-Result<Places> places_of(Context& context, const std::vector<std::string>& to_host);
+// Before Context::find(), which then finds both systems. Errors: usage.
+Result<Places> places_of(Context& context, const fleet::OtherSystem& target);
 
 }  // namespace redisctl::migrate

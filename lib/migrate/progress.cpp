@@ -15,26 +15,6 @@ namespace redisctl::migrate {
 
 namespace {
 
-bool is_application(const redis::ConnectedClient& client) {
-    return (client.type == "normal" || client.type == "pubsub") && !client.name.starts_with("redisctl:") &&
-           !client.name.starts_with("sentinel-");
-}
-
-failover::Facts facts_of(const Look& seen) {
-    failover::Facts facts;
-    facts.instance = seen.found.inventory.instances.front();
-    facts.picture = seen.pictures.front();
-    for (const topology::NodePicture& node : facts.picture.nodes) {
-        failover::NodeFacts& known = facts.nodes.emplace_back();
-        if (node.view)
-            known.view = *node.view;
-        else
-            known.view =
-                fail(node.error.value_or(Error{ErrorCode::unreachable, node.name + " does not answer", {}, {}, {}}));
-    }
-    return facts;
-}
-
 class Progressing {
   public:
     Progressing(Context& context, const failover::Facts& facts, Sides sides) : context_(context), facts_(facts) {
@@ -83,7 +63,7 @@ class Progressing {
         if (!clients) return;
         side.clients.emplace();
         for (const redis::ConnectedClient& client : *clients)
-            if (is_application(client))
+            if (client.is_application())
                 side.clients->push_back(client.name.empty() ? client.address
                                                             : fmt::format("{} ({})", client.address, client.name));
     }
@@ -99,7 +79,10 @@ class Progressing {
         const Stage stage = progress_.sides.stage;
         if (stage == Stage::apart) {
             progress_.let_go = redis::is_parked(*picture(progress_.sides.source).view);
-            if (!progress_.let_go) go_on_by("start", "makes the new system follow the old one");
+            if (picture(progress_.sides.target).view->role != redis::Role::master)
+                go_on_by("cancel", "undoes a start that was interrupted");
+            else if (!progress_.let_go)
+                go_on_by("start", "makes the new system follow the old one");
             return;
         }
         const bool diverged = find_divergence(), linked = find_link();
@@ -133,7 +116,7 @@ class Progressing {
         if (!progress_.link_up && !progress_.copying)
             find("MIGRATION_LINK_DOWN", Severity::critical, progress_.follower,
                  fmt::format("{} has no link to {}", progress_.follower, master()),
-                 fmt::format("redisctl replication-info --host {}", progress_.follower));
+                 "redisctl replication-info " + flags_to(facts_, progress_.follower));
         return progress_.link_up && !progress_.copying;
     }
 
@@ -143,7 +126,7 @@ class Progressing {
         if (left == 0) return false;
         find("MIGRATION_CLIENTS_LEFT", Severity::warning, old,
              fmt::format("{} clients are still connected to {}, which refuses their writes", left, old),
-             fmt::format("redisctl clients --host {}", old));
+             "redisctl clients " + flags_to(facts_, old));
         return true;
     }
 
@@ -153,6 +136,21 @@ class Progressing {
 };
 
 }  // namespace
+
+failover::Facts facts_of(const Look& seen) {
+    failover::Facts facts;
+    facts.instance = seen.found.inventory.instances.front();
+    facts.picture = seen.pictures.front();
+    for (const topology::NodePicture& node : facts.picture.nodes) {
+        failover::NodeFacts& known = facts.nodes.emplace_back();
+        if (node.view)
+            known.view = *node.view;
+        else
+            known.view =
+                fail(node.error.value_or(Error{ErrorCode::unreachable, node.name + " does not answer", {}, {}, {}}));
+    }
+    return facts;
+}
 
 std::string Progress::sentence() const {
     if (let_go) return fmt::format("{} is let go: {} is on its own", sides.source, sides.target);
@@ -166,11 +164,11 @@ std::string Progress::sentence() const {
     return fmt::format("{} follows {}, {}", follower, master, state);
 }
 
-Result<ProgressLook> look_at_progress(Context& context, const std::vector<std::string>& to_host) {
-    TRY_ASSIGN(const Places places, places_of(context, to_host));
+Result<ProgressLook> look_at_progress(Context& context, const fleet::OtherSystem& target) {
+    TRY_ASSIGN(const Places places, places_of(context, target));
     TRY_ASSIGN(Look seen, look_at_one(context, "a migration is about one"));
     const failover::Facts facts = facts_of(seen);
-    TRY_ASSIGN(Sides sides, sides_of(facts, places.source, places.target));
+    TRY_ASSIGN(Sides sides, sides_of(facts, places));
     Progress progress = Progressing(context, facts, std::move(sides)).take();
     return ProgressLook{std::move(seen), std::move(progress)};
 }

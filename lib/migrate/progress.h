@@ -38,11 +38,14 @@ struct Progress {
     std::string sentence() const;  // "new:6379 follows old:6379, 0B behind"
 };
 
+// As far as a look tells them.
+failover::Facts facts_of(const Look& seen);
+
 struct ProgressLook {
     Look look;
     Progress progress;
 };
 // Errors: usage; those of a look, and of sides_of().
-Result<ProgressLook> look_at_progress(Context& context, const std::vector<std::string>& to_host);
+Result<ProgressLook> look_at_progress(Context& context, const fleet::OtherSystem& target);
 
 }  // namespace redisctl::migrate

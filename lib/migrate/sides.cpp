@@ -4,6 +4,7 @@
 #include "session/reported_nodes.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <vector>
@@ -31,15 +32,55 @@ Result<std::string> named_node(const Facts& facts, const net::HostPort& address)
     return fail(ErrorCode::not_found, fmt::format("{} was not found", net::to_string(address)));
 }
 
-// The node, whom it follows, and so on; only nodes that are known.
+// The node, whom it follows, and so on; only nodes that are known and answer.
 std::vector<std::string> chain_from(const Facts& facts, const std::string& node) {
     std::vector<std::string> chain{node};
     for (;;) {
         const auto i = facts.index_of(chain.back());
         const std::string next = i ? facts.picture.nodes[*i].master_node : std::string();
-        if (next.empty() || !facts.index_of(next) || std::ranges::find(chain, next) != chain.end()) return chain;
+        if (next.empty() || facts.view_of(next) == nullptr || std::ranges::find(chain, next) != chain.end())
+            return chain;
         chain.push_back(next);
     }
+}
+
+// Of one of the systems the node whom its others follow: its master, or who follows the other system. Where Sentinels
+// have moved the master all of them may do that: then one that gets the data.
+Result<std::string> top_of(const Facts& facts, bool other_system) {
+    std::vector<std::string> masters, followers, cut_off;
+    const Error* silent = nullptr;
+    const auto is_ours = [&](const std::string& node) {
+        return facts.instance.nodes[*facts.index_of(node)].of_other_system == other_system;
+    };
+    for (size_t i = 0; i < facts.instance.nodes.size(); i++) {
+        const std::string& name = facts.instance.nodes[i].name;
+        if (!is_ours(name)) continue;
+        const auto& view = facts.nodes[i].view;
+        if (!view) {
+            silent = &view.error();
+            continue;
+        }
+        const std::vector<std::string> chain = chain_from(facts, name);
+        if (chain.size() > 1 && is_ours(chain[1])) continue;
+        if (view->role == redis::Role::master)
+            masters.push_back(name);
+        else
+            (view->link_up == true ? followers : cut_off).push_back(name);
+    }
+    followers.insert(followers.end(), cut_off.begin(), cut_off.end());
+    if (masters.size() == 1) return masters.front();
+    if (masters.empty() && !followers.empty()) return followers.front();
+    if (masters.empty() && silent) return fail(*silent);
+    return fail(
+        Error{ErrorCode::refused, fmt::format("the {} system has no single master", other_system ? "new" : "old"),
+              masters.empty() ? "its nodes follow each other" : fmt::format("masters: {}", fmt::join(masters, ", ")),
+              "redisctl status", "SPLIT_BRAIN"});
+}
+
+// One that stands in both systems has two names.
+bool same_process(const Facts& facts, const std::string& a, const std::string& b) {
+    const redis::NodeView *one = facts.view_of(a), *other = facts.view_of(b);
+    return a == b || (one && other && !one->run_id.empty() && one->run_id == other->run_id);
 }
 
 }  // namespace
@@ -49,22 +90,47 @@ std::string_view stage_name(Stage stage) {
 }
 
 std::string Sides::line(std::string_view verb) const {
-    return fmt::format("redisctl migrate {} --host {} --to-host {}", verb, source, target);
+    return fmt::format("redisctl migrate {}{} {}", verb, from_hosts ? " --host " + source : "",
+                       to_instance.empty() ? "--to-host " + target : to_instance);
 }
 
-Result<Sides> sides_of(const Facts& facts, const net::HostPort& source, const net::HostPort& target) {
-    TRY_ASSIGN(const std::string from, named_node(facts, source));
-    TRY_ASSIGN(const std::string to, named_node(facts, target));
-    if (from == to)
+std::string flags_to(const Facts& facts, const std::string& name) {
+    const fleet::Node& node = facts.instance.nodes[*facts.index_of(name)];
+    if (node.pod.empty()) return "--host " + name;
+    return fmt::format("-n {} --instance {}", node.ns,
+                       node.of_other_system ? facts.instance.other_system : facts.instance.name);
+}
+
+Result<Sides> sides_of(const Facts& facts, const Places& places) {
+    TRY_ASSIGN(const std::string from, places.source ? named_node(facts, *places.source) : top_of(facts, false));
+    TRY_ASSIGN(const std::string to, places.target ? named_node(facts, *places.target) : top_of(facts, true));
+    if (same_process(facts, from, to))
         return fail(Error{ErrorCode::refused,
-                          fmt::format("--host and --to-host are the same server, {}", from),
+                          fmt::format("the old and the new system are the same server, {}", from),
                           {},
-                          "name a server of the new system with --to-host",
+                          "name another system as the new one, with --to-host or --to-instance",
                           "SAME_SERVER"});
+    Sides sides{from, to, Stage::apart, places.source.has_value(), places.to_instance};
     const std::vector<std::string> up = chain_from(facts, from), to_up = chain_from(facts, to);
-    if (up.back() != to_up.back()) return Sides{up.back(), to_up.back(), Stage::apart};
-    if (to_up.back() == from) return Sides{from, to_up[to_up.size() - 2], Stage::follows};
-    if (up.back() == to) return Sides{up[up.size() - 2], to, Stage::moved};
+    if (up.back() != to_up.back()) {
+        sides.source = up.back(), sides.target = to_up.back();
+        return sides;
+    }
+    const auto door_of = [&](const std::string& node) -> std::optional<net::HostPort> {
+        const redis::NodeView& view = *facts.view_of(node);
+        if (!fleet::is_door(view.master_port.value_or(0))) return std::nullopt;
+        return net::HostPort{view.master_host, static_cast<uint16_t>(*view.master_port)};
+    };
+    if (to_up.back() == from) {
+        sides.target = to_up[to_up.size() - 2], sides.stage = Stage::follows;
+        sides.door = door_of(sides.target);
+        return sides;
+    }
+    if (up.back() == to) {
+        sides.source = up[up.size() - 2], sides.stage = Stage::moved;
+        sides.door = door_of(sides.source);
+        return sides;
+    }
     return fail(Error{ErrorCode::refused, fmt::format("{} and {} are both replicas of {}", from, to, up.back()),
                       "once a migration has begun the master has to be named, as the old one or as the new one",
                       fmt::format("--host {}", up.back()), "BOTH_REPLICAS"});

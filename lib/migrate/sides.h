@@ -3,8 +3,9 @@
 
 #include "base/result.h"
 #include "health/facts.h"
-#include "net/endpoint.h"
+#include "migrate/places.h"
 
+#include <optional>
 #include <string>
 
 namespace redisctl::migrate {
@@ -20,12 +21,21 @@ struct Sides {
     std::string source, target;  // of each system the node at its top: the master, or who follows the other system
     Stage stage = Stage::apart;
 
+    bool from_hosts = true;   // the source is named by its host; else the command line has it already
+    std::string to_instance;  // as of Places
+
+    // Where who follows finds the other one, when that is a port of redisctl (doors.h).
+    std::optional<net::HostPort> door = {};
+
     // "redisctl migrate VERB" with both, to paste.
     std::string line(std::string_view verb) const;
 };
 
-// `source` and `target` are addresses that the user named, of any node of each system while they are apart, and of its
-// top later. Errors: refused, when one does not answer, belongs to Sentinels that are not named, or both are one node.
-Result<Sides> sides_of(const failover::Facts& facts, const net::HostPort& source, const net::HostPort& target);
+// The flags that lead any command to the system of this node: "--host db1:6379", "-n shop --instance redis".
+std::string flags_to(const failover::Facts& facts, const std::string& node);
+
+// A host that the user named may be any node of its system while the two are apart, and has to be its top later.
+// Errors: refused, when one does not answer, belongs to Sentinels that are not named, or both are one node.
+Result<Sides> sides_of(const failover::Facts& facts, const Places& places);
 
 }  // namespace redisctl::migrate

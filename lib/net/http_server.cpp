@@ -1,9 +1,9 @@
 #include "net/http_server.h"
 
 #include "base/text.h"
+#include "net/listener.h"
 
 #include <fmt/format.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -11,8 +11,6 @@
 #include <cerrno>
 #include <cstring>
 #include <optional>
-
-#include <netdb.h>
 
 namespace redisctl::net {
 
@@ -142,29 +140,8 @@ class HttpServer::Connection final : public Task {
 };
 
 Result<std::unique_ptr<HttpServer>> HttpServer::listen(Loop& loop, const HostPort& address) {
-    const addrinfo hints{AI_PASSIVE | AI_NUMERICSERV, AF_UNSPEC, SOCK_STREAM, 0, 0, nullptr, nullptr, nullptr};
-    addrinfo* found = nullptr;
-    if (const int code = ::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found))
-        return fail(ErrorCode::usage, fmt::format("{} is not an address to listen on", address.host),
-                    ::gai_strerror(code));
-    const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned(found, &::freeaddrinfo);
-    Fd socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    const int on = 1;
-    if (socket) ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    if (!socket || ::bind(socket.get(), found->ai_addr, found->ai_addrlen) != 0 || ::listen(socket.get(), 64) != 0) {
-        const int error = errno;
-        return fail(Error{ErrorCode::unreachable,
-                          fmt::format("cannot listen on {}", to_string(address)),
-                          std::strerror(error),
-                          {},
-                          error == EADDRINUSE ? "PORT_IN_USE" : ""});
-    }
-    sockaddr_storage bound{};
-    socklen_t size = sizeof bound;
-    ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&bound), &size);
-    const uint16_t port = bound.ss_family == AF_INET6 ? ntohs(reinterpret_cast<sockaddr_in6*>(&bound)->sin6_port)
-                                                      : ntohs(reinterpret_cast<sockaddr_in*>(&bound)->sin_port);
-    return std::unique_ptr<HttpServer>(new HttpServer(loop, std::move(socket), port));
+    TRY_ASSIGN(Listener listener, listen_on(address, 64));
+    return std::unique_ptr<HttpServer>(new HttpServer(loop, std::move(listener.socket), listener.port));
 }
 
 HttpServer::HttpServer(Loop& loop, Fd socket, uint16_t port) : loop_(loop), socket_(std::move(socket)), port_(port) {

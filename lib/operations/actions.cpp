@@ -1,8 +1,10 @@
 #include "operations/actions.h"
 
+#include "base/interrupt.h"
 #include "net/endpoint.h"
 #include "operations/conditions.h"
 #include "operations/divergent_writes.h"
+#include "operations/passwords.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -15,7 +17,7 @@ namespace redisctl::failover {
 namespace {
 
 constexpr Millis action_answered_in{3'000}, one_look{100};
-constexpr Millis promoted_at_once{250};
+constexpr Millis promoted_at_once{250}, busy_at_most{60'000};
 
 Error unsure(Error error) {
     error.reason = uncertain;
@@ -132,6 +134,33 @@ class Performer {
                     fmt::format("{} did not catch up within {} ms", catch_up.replica, catch_up.timeout_ms),
                     gap ? fmt::format("{} bytes are missing", *gap) : "one of the two nodes does not answer",
                     "redisctl replica-lag");
+    }
+
+    Result<void> operator()(const LeadOperator& lead) { return world_.lead_operator(lead); }
+
+    Result<void> operator()(const AwaitCopy& copy) {
+        const std::vector<std::string> nodes{copy.node};
+        Deadline silent_until = Deadline::after(Millis(copy.silent_ms)), busy_until = Deadline::after(busy_at_most);
+        for (;;) {
+            const auto views = look_at(world_, nodes, Deadline::after(action_answered_in));
+            const Result<redis::NodeView>& replica = views.at(copy.node);
+            if (replica && replica->link_up == true) return {};
+            if (replica) busy_until = Deadline::after(busy_at_most);
+            // One that loads what it has got may be too busy to answer.
+            const bool at_it = replica ? replica->sync_in_progress == true || replica->loading == true
+                                       : replica.error().code == ErrorCode::timeout && !busy_until.passed();
+            if (at_it) silent_until = Deadline::after(Millis(copy.silent_ms));
+            if (silent_until.passed() && !replica) return fail(replica.error());
+            if (silent_until.passed())
+                return fail(ErrorCode::unreachable, fmt::format("nobody sends {} the data any more", copy.node), {},
+                            "redisctl status");
+            // It can take hours: the first Ctrl-C ends it, and all is undone.
+            if (interrupt::count() > 0)
+                return fail(ErrorCode::interrupted, fmt::format("stopped before {} had all data", copy.node));
+            // Others take a lock for abandoned that is not renewed.
+            TRY(world_.hold_lock(Millis(0)));
+            TRY(world_.pause(one_look));
+        }
     }
 
     Result<void> operator()(const PatchSelector& patch) {
@@ -282,6 +311,15 @@ class Performer {
         }
         return {};
     }
+
+    Result<void> operator()(const KeepPassword& keep) { return world_.keep_password(keep); }
+
+    Result<void> operator()(const SendPassword& send) {
+        TRY_ASSIGN(const Send filled, with_password(world_, send));
+        return (*this)(filled);
+    }
+
+    Result<void> operator()(const CopyKeys& copy) { return world_.copy_keys(copy); }
 
   private:
     static constexpr Millis endpoints_in{30'000};

@@ -1,6 +1,7 @@
 #include "operations/conditions.h"
 
 #include "base/text.h"
+#include "operations/passwords.h"
 #include "operations/sentinel_conditions.h"
 #include "redis/info_fields.h"
 #include "redis/sentinel_view.h"
@@ -110,7 +111,8 @@ class Examiner {
                           role_of(c.node, view));
         });
     }
-    // By any address of the node; or by one that is nobody else's, with its port: the master sees where it comes from.
+    // By any address of the node; or by one that is nobody else's, with its port, or none where redisctl stands between
+    // the two: the master sees where it comes from.
     Holds operator()(const ListedBy& c) const {
         return with(c.master, [&](const NodeView& master) {
             return with(c.node, [&](const NodeView& node) {
@@ -121,7 +123,7 @@ class Examiner {
                 };
                 const bool listed = std::ranges::any_of(master.replicas, [&](const redis::AttachedReplica& line) {
                     return is_address_of(plan_, c.node, line.host, line.port) ||
-                           (line.port == node.tcp_port && !of_another(line));
+                           ((line.port == node.tcp_port || line.port == 0) && !of_another(line));
                 });
                 return yes_if(listed, fmt::format("{} does not reach {}, or is not let in", c.node, c.master));
             });
@@ -254,6 +256,11 @@ class Examiner {
     Holds operator()(const SentinelForgot& c) const { return by_word_of(c); }
     Holds operator()(const SentinelWatches& c) const { return by_word_of(c); }
     Holds operator()(const SentinelSettings& c) const { return by_word_of(c); }
+
+    Holds operator()(const PasswordKept& c) const { return holds(world_, c); }
+    Holds operator()(const SamePassword& c) const { return holds(world_, c); }
+    Holds operator()(const LogsIn& c) const { return holds(world_, c, deadline_); }
+    Holds operator()(const OnePassword& c) const { return holds(world_, c, deadline_); }
 
   private:
     // One with `replica-announced no` is in no list of a Sentinel, and can be promoted all the same. What it last told

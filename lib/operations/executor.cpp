@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "net/endpoint.h"
 #include "operations/conditions.h"
+#include "redis/node_view.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -19,6 +20,7 @@ namespace {
 constexpr Millis longest_look{5'000}, shortest_look{200};
 constexpr Millis condition_answered_in{1'000};
 constexpr Millis loads_within{30'000};
+constexpr Millis renew_lock_every{5'000};
 constexpr Millis look_again_in{500}, look_again_at_once_in{20};
 // Behind the switch: as long as a container takes to come back.
 constexpr Millis master_gone_after{4'000};
@@ -97,11 +99,7 @@ class Run {
         if (Result<void> read = committed_before(); !read) return unknown(std::move(read).error());
         if (report_.committed) {
             report_.outcome = Outcome::refused;
-            report_.errors.push_back({ErrorCode::refused,
-                                      fmt::format("{} is already the master, so the change cannot be undone", plan_.to),
-                                      {},
-                                      "redisctl resume\nredisctl failover --promote " + plan_.from,
-                                      {}});
+            report_.errors.push_back(too_late());
             return std::move(report_);
         }
         Report report = back(plan_.steps.size(), std::nullopt);
@@ -124,6 +122,20 @@ class Run {
         for (size_t i = 0; i < plan_.steps.size(); i++)
             if (plan_.steps[i].commits) return i + 1;
         return 0;
+    }
+
+    Error too_late() const {
+        if (!plan_.to.empty())
+            return {ErrorCode::refused,
+                    fmt::format("{} is already the master, so the change cannot be undone", plan_.to),
+                    {},
+                    "redisctl resume\nredisctl failover --promote " + plan_.from,
+                    {}};
+        return {ErrorCode::refused,
+                fmt::format("{} is done, so the change cannot be undone", plan_.steps[behind_commit() - 1].id),
+                {},
+                "redisctl resume",
+                {}};
     }
 
     // Did the killed run pass the point of no return? The servers say so, not the journal.
@@ -241,7 +253,17 @@ class Run {
             if (std::exchange(look_in, look_again_at_once_in) == look_again_in) end = Deadline::after(2 * patience);
         }
         if (kept == nullptr && report_.committed) return wait_behind_switch(step, end);
-        return await(world_, plan_, step.after, kept == nullptr ? end : Deadline::after(Millis(0)));
+        return kept == nullptr ? wait_before_switch(step, end)
+                               : await(world_, plan_, step.after, Deadline::after(Millis(0)));
+    }
+
+    // Others take a lock for abandoned that is not renewed.
+    Holds wait_before_switch(const Step& step, Deadline end) {
+        for (;;) {
+            Holds after = await(world_, plan_, step.after, end.earlier(Deadline::after(renew_lock_every)));
+            if (after.truth == Truth::yes || end.passed() || !world_.pause(Millis(1))) return after;
+            if (!world_.hold_lock(Millis(0))) return after;
+        }
     }
 
     // All that is waited for needs the new master: when it has died as well nobody waits for the rest.
@@ -323,8 +345,30 @@ class Run {
         return fail(not_so(step, after, "after"));
     }
 
+    // The old master's pod is deleted, and its replicas were detached for that: what takes its name may be empty, and
+    // if they were led back they would copy it.
+    bool only_forward_is_safe() const {
+        bool deleted = false, detached = false;
+        for (const Step& step : plan_.steps) {
+            if (!begun_.contains(step.id) || refused_.contains(step.id)) continue;
+            deleted = deleted || std::holds_alternative<DeletePod>(step.action);
+            detached = detached || std::ranges::any_of(step.after, [](const Condition& condition) {
+                           const auto* follows = std::get_if<FollowsAddress>(&condition);
+                           return follows != nullptr && follows->host == redis::parking_host &&
+                                  follows->port == redis::parking_port;
+                       });
+        }
+        return deleted && detached;
+    }
+
     // Undoes what was begun among the first `end` steps, newest first.
     Report back(size_t end, std::optional<Error> why) {
+        if (why && only_forward_is_safe()) {
+            why->hint = "when the pod is gone: redisctl resume";
+            report_.errors.push_back(std::move(*why));
+            report_.outcome = Outcome::incomplete;
+            return std::move(report_);
+        }
         if (why) report_.errors.push_back(std::move(*why));
         bool clean = true;
         for (size_t i = end; i-- > 0;) {

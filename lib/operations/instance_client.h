@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/secret.h"
 #include "base/time.h"
 #include "fleet/replication_stream.h"
 #include "kube/objects.h"
@@ -53,6 +54,14 @@ class InstanceClient {
     // How we log in at a node; nullopt: without a password. Errors: those of a Secret that cannot be read.
     virtual Result<std::optional<redis::Login>> login(const std::string& node) = 0;
 
+    // Errors: not_found where there is none; those of a Secret or a file that cannot be read.
+    virtual Result<Secret> password(const PasswordAt& at) = 0;
+    // Errors: usage, for a text that is no password; conflict, where one is kept already; those of the API; io.
+    virtual Result<void> keep_password(const KeepPassword& keep) = 0;
+    virtual Result<void> copy_keys(const CopyKeys& copy) = 0;
+    // On a connection of its own that logs in like this. Errors: also unauthenticated.
+    virtual Answer ask_as(const Ask& ask, const redis::Login& login, Deadline deadline) = 0;
+
     // Lets time pass. Errors: interrupted.
     virtual Result<void> pause(Millis duration) = 0;
 
@@ -72,6 +81,7 @@ class InstanceClient {
                                          const std::function<bool(const std::vector<kube::EndpointSlice>&)>& predicate,
                                          Deadline deadline) = 0;
     virtual Result<void> delete_pod(const std::string& name, const std::string& uid) = 0;
+    virtual Result<void> lead_operator(const LeadOperator& lead) = 0;
 };
 
 }  // namespace redisctl::failover

@@ -5,6 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include <utility>
+
 namespace redisctl::failover {
 
 namespace {
@@ -40,6 +42,14 @@ std::string essence_of(const Plan& plan, const std::string& operation) {
     nlohmann::ordered_json whole = to_json(plan);
     whole.erase("instead");  // an annotation holds 256 KiB
     return nlohmann::ordered_json{{"operation", operation}, {"plan", std::move(whole)}}.dump();
+}
+
+Result<std::optional<Noted>> read_essence(const std::string& essence) {
+    const auto note = nlohmann::ordered_json::parse(essence, nullptr, false);
+    if (!note.is_object() || !note.contains("plan") || !note.contains("operation") || !note["operation"].is_string())
+        return std::nullopt;
+    TRY_ASSIGN(Plan plan, plan_from_json(note["plan"]));
+    return Noted{note["operation"], std::move(plan)};
 }
 
 Result<std::unique_ptr<Lock>> lock_instance(InstanceClient& world, const Environment& environment, kube::Client* client,

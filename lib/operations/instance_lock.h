@@ -8,6 +8,7 @@
 #include "operations/plan.h"
 
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace redisctl::failover {
@@ -19,5 +20,12 @@ Result<std::unique_ptr<Lock>> lock_instance(InstanceClient& world, const Environ
 
 // What is noted on a lock for a colleague who has to go on with the plan.
 std::string essence_of(const Plan& plan, const std::string& operation);
+
+struct Noted {
+    std::string operation;
+    Plan plan;
+};
+// What essence_of wrote; nullopt: nothing is noted. Errors: protocol, for a plan that is none of this version.
+Result<std::optional<Noted>> read_essence(const std::string& essence);
 
 }  // namespace redisctl::failover

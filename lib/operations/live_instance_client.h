@@ -31,6 +31,10 @@ class LiveInstanceClient final : public InstanceClient {
                                        Deadline deadline) override;
     Result<std::string> save_all(const std::string& node, const std::string& folder) override;
     Result<std::optional<redis::Login>> login(const std::string& node) override;
+    Result<Secret> password(const PasswordAt& at) override;
+    Result<void> keep_password(const KeepPassword& keep) override;
+    Result<void> copy_keys(const CopyKeys& copy) override;
+    Answer ask_as(const Ask& ask, const redis::Login& login, Deadline deadline) override;
     Result<void> pause(Millis duration) override;
     Result<void> hold_lock(Millis at_least) override;
     Result<kube::Service> service(const std::string& name) override;
@@ -41,7 +45,8 @@ class LiveInstanceClient final : public InstanceClient {
     Result<void> await_endpoints(const std::string& service,
                                  const std::function<bool(const std::vector<kube::EndpointSlice>&)>& predicate,
                                  Deadline deadline) override;
-    Result<void> delete_pod(const std::string& name, const std::string& uid) override;
+    Result<void> delete_pod(const std::string& node, const std::string& uid) override;
+    Result<void> lead_operator(const LeadOperator& lead) override;
 
   private:
     const fleet::Node* find(const std::string& name) const;

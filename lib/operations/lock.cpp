@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 #include <sys/file.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -28,6 +29,13 @@ Error held(const std::string& instance, const std::string& holder) {
     return Error{ErrorCode::refused, fmt::format("another change of {} is running", instance),
                  fmt::format("{} holds the lock", holder),
                  "redisctl history; if its process was killed, the lock is free after 60 s", "LOCKED"};
+}
+
+// Whose name is in the file: who holds the lock; or, where we do, who has died with it.
+std::string named_in(const Fd& file) {
+    std::array<char, 512> who{};
+    const ssize_t n = ::pread(file.get(), who.data(), who.size(), 0);
+    return {who.data(), static_cast<size_t>(std::max<ssize_t>(n, 0))};
 }
 
 std::string_view operation_of(std::string_view holder) {
@@ -58,15 +66,15 @@ Result<std::unique_ptr<Lock>> HostLock::acquire(const Environment& environment, 
         return fail(Error{ErrorCode::refused, fmt::format("the lock {} cannot be created", path), std::strerror(errno),
                           "use another folder: XDG_STATE_HOME=/var/tmp redisctl …", "JOURNAL"});
     if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) {
-        std::array<char, 512> who{};
-        const ssize_t n = ::pread(file.get(), who.data(), who.size() - 1, 0);
-        return fail(held(instance, n > 0 ? who.data() : "a process on this machine"));
+        const std::string who = named_in(file);
+        return fail(held(instance, who.empty() ? "a process on this machine" : who));
     }
+    const std::string dead = named_in(file);
     std::unique_ptr<HostLock> lock(new HostLock(std::move(file), holder, std::move(on_master)));
     if (const auto set = lock->on_master_({"SET", key, holder, "NX", "PX", lives_ms}); set && *set != "OK") {
         const std::string other = lock->on_master_({"GET", key}).value_or("");
         // A master that takes no writes for another reason (a fence that was left) has no other holder.
-        if (!other.empty() && !takeover.dead.contains(other)) {
+        if (!other.empty() && other != dead && !takeover.dead.contains(other)) {
             lock->on_master_ = nullptr;
             return fail(held(instance, other));
         }

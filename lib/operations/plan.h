@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "fleet/other_system.h"
 #include "operations/check.h"
 
 #include <nlohmann/json_fwd.hpp>
@@ -22,6 +23,12 @@ namespace redisctl::failover {
 enum class Mode { planned, emergency };
 
 using Words = std::vector<std::string>;  // a command as it is sent
+
+// Where a password is found when it is needed; it stands in no plan. `node`: as we log in there, or its setting of this
+// name; else a key of a Secret, or a file.
+struct PasswordAt {
+    std::string node = {}, setting = {}, secret = {}, key = {}, file = {};
+};
 
 // --- What must hold. Every one is read fresh from the server or the API. ---
 
@@ -124,10 +131,29 @@ struct SentinelSettings {
     std::string node, master;
     std::map<std::string, std::string> settings;
 };
-using Condition = std::variant<RoleIs, SameProcess, Follows, FollowsAddress, ListedBy, SettingIs, WritesRefused,
-                               HandsOver, OffsetGapAtMost, SelectorIs, EndpointsAre, LabelIs, AnnotationIs, PodGone,
-                               SentinelsName, SentinelSees, SentinelsSeeReplica, SentinelAtIt, SentinelCalm,
-                               SentinelKnows, SentinelForgot, SentinelWatches, SentinelSettings>;
+// Is there a password at this place?
+struct PasswordKept {
+    PasswordAt password;
+    bool kept = true;
+};
+struct SamePassword {
+    PasswordAt one, other;
+};
+// Does the node accept a new connection that logs in with this password? One that wants none accepts none.
+struct LogsIn {
+    std::string node;
+    PasswordAt password;
+    bool accepted = true;
+};
+// The user default has one password, no second one and no third.
+struct OnePassword {
+    std::string node;
+};
+using Condition =
+    std::variant<RoleIs, SameProcess, Follows, FollowsAddress, ListedBy, SettingIs, WritesRefused, HandsOver,
+                 OffsetGapAtMost, SelectorIs, EndpointsAre, LabelIs, AnnotationIs, PodGone, SentinelsName, SentinelSees,
+                 SentinelsSeeReplica, SentinelAtIt, SentinelCalm, SentinelKnows, SentinelForgot, SentinelWatches,
+                 SentinelSettings, PasswordKept, SamePassword, LogsIn, OnePassword>;
 
 // --- What is done. ---
 
@@ -243,6 +269,18 @@ struct ServiceProbe {
 struct Wait {
     int64_t timeout_ms = 5'000;
 };
+// Wait until a new replica has all data, for as long as somebody sends it any. Without a sign for so long nobody does.
+struct AwaitCopy {
+    std::string node;
+    int64_t silent_ms = 10'000;
+};
+// The Spotahome operator makes all nodes of this RedisFailover follow one outside (spec.bootstrapNode); with an empty
+// host it sees to a master among them again.
+struct LeadOperator {
+    std::string ns, failover, host;
+    int64_t port = 0;
+    bool sentinels = false;  // these watch the one outside too
+};
 // Delete the pod of this uid, so that its process is gone for certain.
 struct DeletePod {
     std::string pod, uid;
@@ -272,9 +310,29 @@ struct Monitor {
 struct LogInAs {
     std::string node, of;
 };
+// A new password is kept at this place: the one of a file, "-" for stdin, or one that is made. In a Secret it stands
+// beside the one that is used, which is kept under `before`, and the time under `since`.
+struct KeepPassword {
+    PasswordAt at;
+    std::string from;
+    std::string used, before, since;  // keys of that Secret
+};
+// As Send; "…" in a word stands for the password.
+struct SendPassword {
+    static constexpr std::string_view blank = "…";
+    std::vector<Send::To> to;
+    PasswordAt password;
+    PasswordAt spared = {};  // refused where it is this one: it is still needed to log in
+};
+// Keys of a Secret get the value of other ones; from an empty one: the key is removed.
+struct CopyKeys {
+    std::string secret;
+    std::map<std::string, std::string> to_from;
+};
 using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, TellSentinels, Promote,
                             CatchUp, PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe,
-                            DeletePod, SaveUnshared, Monitor, LogInAs>;
+                            DeletePod, SaveUnshared, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys,
+                            AwaitCopy, LeadOperator>;
 
 // Does it change anything? What only waits needs no journal and no lock.
 bool changes(const Action& action);
@@ -328,6 +386,7 @@ struct Plan {
     std::string instance, ns, system;
     std::string full_name() const { return ns.empty() ? instance : ns + "/" + instance; }
     std::string context;  // of the kubeconfig; empty without Kubernetes
+    fleet::OtherSystem other;  // where two systems are one for this plan, and one of them is in Kubernetes
     Mode mode = Mode::planned;
     std::string engine;    // failover-command | fenced | sentinel | sentinel-coordinated | sentinel-ahead | emergency;
                            // empty when only repairing
@@ -367,6 +426,9 @@ std::vector<Words> monitor_words(const Monitor& monitor);
 
 // What this one of the Sentinels is told.
 Words hello_words(const TellSentinels& tell, const TellSentinels::Word& word);
+
+// spec.bootstrapNode as JSON; "null": there is none.
+std::string bootstrap_node(const LeadOperator& lead);
 
 // The exact words per node, patches as kubectl would take them, waits in words; one line each.
 std::vector<std::string> lines_of(const Action& action);

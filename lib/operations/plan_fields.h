@@ -55,6 +55,15 @@ REDISCTL_NAMED(DeletePod, "deletePod")
 REDISCTL_NAMED(SaveUnshared, "saveUnshared")
 REDISCTL_NAMED(Monitor, "monitor")
 REDISCTL_NAMED(LogInAs, "logInAs")
+REDISCTL_NAMED(PasswordKept, "passwordKept")
+REDISCTL_NAMED(SamePassword, "samePassword")
+REDISCTL_NAMED(LogsIn, "logsIn")
+REDISCTL_NAMED(OnePassword, "onePassword")
+REDISCTL_NAMED(KeepPassword, "keepPassword")
+REDISCTL_NAMED(SendPassword, "sendPassword")
+REDISCTL_NAMED(CopyKeys, "copyKeys")
+REDISCTL_NAMED(AwaitCopy, "awaitCopy")
+REDISCTL_NAMED(LeadOperator, "leadOperator")
 #undef REDISCTL_NAMED
 
 template <class F>
@@ -243,6 +252,46 @@ void fields(F& f, LogInAs& x) {
     f("node", x.node), f("of", x.of);
 }
 template <class F>
+void fields(F& f, PasswordAt& x) {
+    f("node", x.node), f("setting", x.setting), f("secret", x.secret), f("key", x.key), f("file", x.file);
+}
+template <class F>
+void fields(F& f, PasswordKept& x) {
+    f("password", x.password), f("kept", x.kept);
+}
+template <class F>
+void fields(F& f, SamePassword& x) {
+    f("one", x.one), f("other", x.other);
+}
+template <class F>
+void fields(F& f, LogsIn& x) {
+    f("node", x.node), f("password", x.password), f("accepted", x.accepted);
+}
+template <class F>
+void fields(F& f, OnePassword& x) {
+    f("node", x.node);
+}
+template <class F>
+void fields(F& f, KeepPassword& x) {
+    f("at", x.at), f("from", x.from), f("used", x.used), f("before", x.before), f("since", x.since);
+}
+template <class F>
+void fields(F& f, SendPassword& x) {
+    f("to", x.to), f("password", x.password), f("spared", x.spared);
+}
+template <class F>
+void fields(F& f, CopyKeys& x) {
+    f("secret", x.secret), f("toFrom", x.to_from);
+}
+template <class F>
+void fields(F& f, AwaitCopy& x) {
+    f("node", x.node), f("silentMs", x.silent_ms);
+}
+template <class F>
+void fields(F& f, LeadOperator& x) {
+    f("namespace", x.ns), f("failover", x.failover), f("host", x.host), f("port", x.port), f("sentinels", x.sentinels);
+}
+template <class F>
 void fields(F& f, DivergentWrites& x) {
     f("node", x.node), f("versus", x.versus), f("bytes", x.bytes), f("writes", x.writes), f("commands", x.commands),
         f("prefixes", x.prefixes), f("whole", x.whole), f("reason", x.reason), f("file", x.file);
@@ -269,14 +318,19 @@ void fields(F& f, Step& x) {
         f("achieved", x.achieved), f("essential", x.essential);
 }
 template <class F>
+void fields(F& f, fleet::OtherSystem& x) {
+    f("context", x.context), f("kubeconfig", x.kubeconfig), f("namespace", x.ns), f("instance", x.instance),
+        f("hosts", x.hosts);
+}
+template <class F>
 void fields(F& f, Plan& x) {
     f("command", x.command), f("instance", x.instance), f("namespace", x.ns), f("system", x.system),
-        f("context", x.context), f("mode", x.mode), f("engine", x.engine), f("from", x.from), f("to", x.to),
-        f("replica", x.replica), f("master", x.master), f("others", x.others), f("sentinels", x.sentinels),
-        f("addresses", x.addresses), f("probeKey", x.probe_key), f("checks", x.checks), f("candidates", x.candidates),
-        f("notes", x.notes), f("expectedOutage", x.expected_outage), f("lossBoundBytes", x.loss_bound),
-        f("lossReason", x.loss_reason), f("baseline", x.baseline), f("unshared", x.unshared), f("steps", x.steps),
-        f("instead", x.instead), f("wanted", x.wanted);
+        f("context", x.context), f("otherSystem", x.other), f("mode", x.mode), f("engine", x.engine), f("from", x.from),
+        f("to", x.to), f("replica", x.replica), f("master", x.master), f("others", x.others),
+        f("sentinels", x.sentinels), f("addresses", x.addresses), f("probeKey", x.probe_key), f("checks", x.checks),
+        f("candidates", x.candidates), f("notes", x.notes), f("expectedOutage", x.expected_outage),
+        f("lossBoundBytes", x.loss_bound), f("lossReason", x.loss_reason), f("baseline", x.baseline),
+        f("unshared", x.unshared), f("steps", x.steps), f("instead", x.instead), f("wanted", x.wanted);
 }
 
 }  // namespace redisctl::failover

@@ -59,6 +59,9 @@ struct Writer {
 
     template <class T>
     void operator()(const char* name, const T& value) {
+        // Only a migration has a second system.
+        if constexpr (requires { value.given(); })
+            if (!value.given()) return;
         json[name] = of(value);
     }
 };

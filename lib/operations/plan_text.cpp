@@ -58,6 +58,13 @@ std::vector<std::string> lines_of_monitor(const Monitor& monitor) {
     return lines;
 }
 
+std::string place_of(const PasswordAt& at) {
+    if (!at.setting.empty()) return fmt::format("{} of {}", at.setting, at.node);
+    if (!at.node.empty()) return fmt::format("the password that redisctl uses for {}", at.node);
+    if (!at.secret.empty()) return fmt::format("the password in Secret {}, key {}", at.secret, at.key);
+    return "the password in " + at.file;
+}
+
 std::string json_of(const std::map<std::string, std::string>& values) {
     nlohmann::ordered_json object = nlohmann::ordered_json::object();
     for (const auto& [key, value] : values)
@@ -99,9 +106,17 @@ Words hello_words(const TellSentinels& tell, const TellSentinels::Word& word) {
                         word.host, word.port, tell.epoch)};
 }
 
+std::string bootstrap_node(const LeadOperator& lead) {
+    if (lead.host.empty()) return "null";
+    return nlohmann::ordered_json{
+        {"host", lead.host}, {"port", std::to_string(lead.port)}, {"allowSentinels", lead.sentinels}}
+        .dump();
+}
+
 bool changes(const Action& action) {
     return !std::holds_alternative<Wait>(action) && !std::holds_alternative<CatchUp>(action) &&
-           !std::holds_alternative<AwaitEndpoints>(action) && !std::holds_alternative<SaveUnshared>(action);
+           !std::holds_alternative<AwaitEndpoints>(action) && !std::holds_alternative<SaveUnshared>(action) &&
+           !std::holds_alternative<AwaitCopy>(action);
 }
 
 std::vector<std::string> lines_of(const Action& action) {
@@ -198,6 +213,30 @@ std::vector<std::string> lines_of(const Action& action) {
                                  : fmt::format("{}> CONFIG SET masterauth …: the password that redisctl uses for {}",
                                                login.node, login.of)};
             },
+            [](const KeepPassword& keep) {
+                return Lines{fmt::format("{} is {}", place_of(keep.at),
+                                         keep.from.empty()  ? "a new one: 32 random bytes"
+                                         : keep.from == "-" ? "that of stdin"
+                                                            : "that of " + keep.from)};
+            },
+            [](const SendPassword& send) {
+                Lines lines = lines_of(Send{send.to});
+                for (std::string& line : lines) line += ": " + place_of(send.password);
+                return lines;
+            },
+            [](const CopyKeys& copy) {
+                Lines lines;
+                for (const auto& [to, from] : copy.to_from)
+                    lines.push_back(from.empty() ? fmt::format("Secret {}: remove key {}", copy.secret, to)
+                                                 : fmt::format("Secret {}: key {} = key {}", copy.secret, to, from));
+                return lines;
+            },
+            [](const LeadOperator& lead) {
+                return Lines{fmt::format(
+                    R"(kubectl patch redisfailover {} -n {} --type=merge -p '{{"spec":{{"bootstrapNode":{}}}}}')",
+                    lead.failover, lead.ns, bootstrap_node(lead))};
+            },
+            [](const AwaitCopy& copy) { return Lines{fmt::format("wait until {} has copied everything", copy.node)}; },
         },
         action);
 }
@@ -279,6 +318,14 @@ std::string sentence_of(const Condition& condition) {
                                       : fmt::format("{} watches {} at {}:{}", c.node, c.master, c.host, c.port);
             },
             [](const SentinelSettings& c) { return fmt::format("{} has {}", c.node, settings_text(c.settings)); },
+            [](const PasswordKept& c) {
+                return fmt::format("{} {}", place_of(c.password), c.kept ? "is there" : "is gone");
+            },
+            [](const SamePassword& c) { return fmt::format("{} is {}", place_of(c.one), place_of(c.other)); },
+            [](const LogsIn& c) {
+                return fmt::format("{} {} {}", c.node, c.accepted ? "accepts" : "rejects", place_of(c.password));
+            },
+            [](const OnePassword& c) { return fmt::format("{} accepts one password", c.node); },
         },
         condition);
 }

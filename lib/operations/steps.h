@@ -17,6 +17,8 @@ struct SwitchNode {
     int64_t port = 0;
     std::string listed_host;  // as its master lists it, which FAILOVER TO wants byte by byte
     int64_t listed_port = 0;
+    std::string followed_host;  // of a replica: its master, as it was told
+    int64_t followed_port = 0;
     std::vector<std::string> addresses;          // all "host:port" by which it is called
     std::string min_replicas, min_replicas_lag;  // settings; empty when unknown
     int64_t priority = 100;                      // replica-priority

@@ -21,6 +21,10 @@ std::string ConnectedClient::host() const {
     return address.substr(0, address.rfind(':'));
 }
 
+bool ConnectedClient::is_application() const {
+    return (type == "normal" || type == "pubsub") && !name.starts_with("redisctl:") && !name.starts_with("sentinel-");
+}
+
 Result<std::vector<ConnectedClient>> read_client_list(const Value& reply) {
     if (reply.is_error()) return fail(reply_error(reply, "CLIENT"));
     TRY_ASSIGN(const std::string_view text, reply.as_text());

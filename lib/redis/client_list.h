@@ -22,6 +22,8 @@ struct ConnectedClient {
     std::optional<int64_t> output_bytes;  // waiting to be sent
 
     std::string host() const;  // the address without its port
+    // Of somebody who uses the data: no node, no Sentinel, and no redisctl.
+    bool is_application() const;
 };
 
 // Errors: an error reply, protocol. A line without an id is left out.

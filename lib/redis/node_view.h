@@ -80,6 +80,10 @@ inline constexpr int64_t fencing_minimum = 1000;
 // Where a parked master is sent: nobody lives there, so it takes no writes and follows nobody.
 inline constexpr const char* parking_host = "127.0.0.1";
 inline constexpr int64_t parking_port = 1;
+// A port that does not exist, for who takes a copy and is no server. INFO of the master shows it among its replicas, and a
+// Sentinel that reads that adds what it finds there for good; this one it cannot add (sentinel.c createSentinelAddr).
+// Tried with Redis 6.0, 7.0, 8.0 and Valkey 8.1; without it each of their Sentinels kept a ghost of port 0.
+inline constexpr const char* no_listening_port = "65536";
 inline bool is_parked(const NodeView& view) {
     return view.master_host == parking_host && view.master_port == parking_port;
 }

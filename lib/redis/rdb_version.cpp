@@ -50,6 +50,10 @@ std::optional<int> rdb_version_of(const Release& release) {
     return release.server == "valkey" ? format_of(valkey_formats, *minor) : format_of(redis_formats, *minor);
 }
 
+bool only_number_differs(const Release& reader, const Release& writer) {
+    return reader.server == "valkey" && writer.server != "valkey" && rdb_version_of(writer) == first_foreign;
+}
+
 std::optional<bool> can_load(const Release& reader, const Release& writer) {
     const auto own = minor_of(reader.version), other = minor_of(writer.version);
     if (own && own == other && reader.server == writer.server) return true;

@@ -15,6 +15,9 @@ struct Release {
 // nullopt: not known of this release.
 std::optional<int> rdb_version_of(const Release& release);
 
+// Could the reader load it if only its number were another one? Valkey loads nothing from Redis 7.4 and later for that.
+bool only_number_differs(const Release& reader, const Release& writer);
+
 // nullopt when it is not known of one of them, save for two of the same minor version, who can.
 std::optional<bool> can_load(const Release& reader, const Release& writer);
 

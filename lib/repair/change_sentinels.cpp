@@ -140,7 +140,11 @@ std::optional<std::vector<std::string>> renamed_on(Context& context, const Counc
 Result<Ended> reset_sentinels(Context& context, const SentinelChangeOptions& options, ChangeObserver& observer) {
     const failover::ResetWish wish{options.sentinels, options.overrides, options.patience};
     SentinelChange change(context, options, observer, "sentinel reset");
-    TRY_ASSIGN(const CouncilFacts facts, change.look());
+    TRY_ASSIGN(CouncilFacts facts, change.look());
+    for (topology::CouncilMember& member : facts.council.members)
+        for (auto* list : {&member.replicas, &member.sentinels})
+            for (topology::Recalled& one : *list)
+                if (options.is_gone && options.is_gone(one.told.host)) one.standing = topology::Standing::ghost;
     if (failover::to_reset(facts, wish).empty() && failover::unread(facts, wish).empty())
         return change.nothing_to_do(failover::not_gone_yet(facts));
     TRY_ASSIGN(std::vector<Check> checks, failover::reset_checks(facts, wish));

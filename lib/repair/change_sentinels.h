@@ -8,6 +8,7 @@
 #include "changes/operation.h"
 #include "session/context.h"
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,8 @@ struct SentinelChangeOptions {
     std::vector<std::string> sentinels;  // reset: only these; sync: the last one's settings count where none have most
     std::vector<std::string> overrides;
     Millis patience{60'000};  // until a changed one knows all nodes again
+    // reset: hosts whose pods are certainly gone for good; nullptr: who falls silent counts as gone after a while.
+    std::function<bool(const std::string& host)> is_gone = nullptr;
     bool only_plan = false;
 };
 

@@ -4,6 +4,7 @@
 #include "failover/election.h"
 #include "failover/planner.h"
 #include "failover/pre_checks_parts.h"
+#include "health/logins.h"
 #include "operations/divergent_writes.h"
 #include "redis/history.h"
 #include "redis/node_view.h"
@@ -350,12 +351,9 @@ void check_logins(const Facts& facts, Diagnosis& diagnosis) {
             continue;
         }
         if (*tried) continue;
-        diagnosis.checks.push_back(
-            {"login", Verdict::block, name, tried->error().message,
-             fmt::format("{} can log in to {}", name, diagnosis.survivor),
-             fmt::format("run CONFIG SET masteruser and masterauth on {}, with a login that {} accepts", name,
-                         diagnosis.survivor),
-             false, false});
+        diagnosis.checks.push_back({"login", Verdict::block, name, tried->error().message,
+                                    fmt::format("{} can log in to {}", name, diagnosis.survivor),
+                                    "redisctl " + command_that_mends_login(node, name), false, false});
     }
 }
 

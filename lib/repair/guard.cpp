@@ -135,9 +135,17 @@ void Guard::remember() {
         // It stays what it was before it came back, until it is attached.
         if (node.view->role == Role::master && node.name != master_ && !master_.empty()) continue;
         Known& known = known_[node.name];
-        if (known.run_id != node.view->run_id) known = {node.view->run_id, false};
+        if (known.run_id != node.view->run_id) known = {node.view->run_id};
         if (!master_.empty() && node.master_node == master_ && node.view->link_up == true) known.followed = true;
     }
+}
+
+void Guard::was_promoted(const std::string& node, const std::string& old) {
+    const NodePicture* promoted = find(node);
+    if (promoted == nullptr || !promoted->view) return;  // the next look shows it
+    master_ = node;
+    master_run_id_ = promoted->view->run_id;
+    known_[old] = {{}, false, true};
 }
 
 bool Guard::restarted(const NodePicture& node) const {
@@ -201,13 +209,14 @@ std::optional<Error> Guard::why_not_attach(const NodePicture& node, const Result
             two,
             fmt::format("{} has accepted writes since it came back, and attaching it would delete them", node.name),
             "DIVERGED");
+    const auto known = known_.find(node.name);
+    if (known != known_.end() && known->second.given_up) return std::nullopt;
     const Relation related = relation(*node.view, *find(master_)->view);
     if (related.beyond > 0)
         return alarm(two,
                      fmt::format("{} has {} bytes that {} never had, and attaching it would delete them", node.name,
                                  related.beyond, master_),
                      "DIVERGED");
-    const auto known = known_.find(node.name);
     const bool followed = known != known_.end() && known->second.followed;
     if (related.known || followed || writes->keys == 0) return std::nullopt;
     return alarm(two,
@@ -219,8 +228,8 @@ std::optional<Error> Guard::why_not_attach(const NodePicture& node, const Result
 Judgement Guard::judge(const std::map<std::string, Result<OwnWrites>>& writes) const {
     Judgement judgement;
     if (!lost_.empty()) {
-        judgement.alarms.push_back({master_, alarm(fmt::format("{} has no master", picture_.name),
-                                                   lost_ + "; the guard never promotes a node", "NO_MASTER")});
+        judgement.alarms.push_back(
+            {master_, alarm(fmt::format("{} has no master", picture_.name), lost_ + "; " + outlook_, "NO_MASTER")});
         return judgement;
     }
     bool home_is_safe = true;

@@ -1,6 +1,6 @@
 // What guards a master that is away from home: the chart gives out roles at every start, so a pod that comes back is a
-// second master, or follows one. Pure: what is to be done is decided from what was seen, now and before. Nobody is ever
-// promoted, and nobody who may have writes of its own is made to follow: that would destroy them.
+// second master, or follows one. Pure: what is to be done is decided from what was seen, now and before. It promotes
+// nobody, and nobody who may have writes of its own is made to follow: that would destroy them.
 #pragma once
 
 #include "base/error.h"
@@ -13,6 +13,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace redisctl::failover {
@@ -45,9 +46,16 @@ struct Judgement {
 
 class Guard {
   public:
+    // What it says of an instance without a master: who promotes another one, and when.
+    explicit Guard(std::string outlook = "the guard never promotes a node") : outlook_(std::move(outlook)) {}
+
     // One look. `services_lead_to`: the one node that all Services for writes lead to; empty when it is not known. Only
     // asked for when several nodes call themselves master and nothing is remembered.
     void see(const fleet::Instance& instance, const topology::Picture& picture, const std::string& services_lead_to);
+
+    // `node` was made the master instead of `old`, whose process is gone. What the next process of that name brings
+    // back was given up by that; what it has written itself was not.
+    void was_promoted(const std::string& node, const std::string& old);
 
     // The node that the others are to follow; empty while nobody knows.
     const std::string& master() const { return master_; }
@@ -64,6 +72,7 @@ class Guard {
     struct Known {
         std::string run_id;
         bool followed = false;  // a linked replica of the master, so that it has nothing that the master has not
+        bool given_up = false;  // see was_promoted
     };
 
     const topology::NodePicture* find(const std::string& name) const;
@@ -73,6 +82,7 @@ class Guard {
     bool restarted(const topology::NodePicture& node) const;
     std::optional<Error> why_not_attach(const topology::NodePicture& node, const Result<OwnWrites>& writes) const;
 
+    std::string outlook_;
     topology::Picture picture_;
     std::string master_, master_run_id_, home_, host_;
     int64_t port_ = 0;

@@ -8,10 +8,11 @@
 #include "operations/lease_lock.h"
 #include "repair/guard.h"
 #include "repair/guard_attach.h"
+#include "repair/guard_failover.h"
 #include "session/look.h"
 #include "session/views.h"
-#include "topology/home.h"
 #include "topology/join.h"
+#include "topology/system_traits.h"
 
 #include <fmt/core.h>
 
@@ -32,32 +33,60 @@ using failover::LeaseLock;
 using failover::StepReport;
 using failover::StepStatus;
 
+constexpr Millis lease_read_in{5'000};
+// The deposed master's pod comes back as a master: it takes writes until it is attached.
+constexpr Millis look_closely_every{100}, returns_within{60'000};
+// A node that hangs must not keep the guard from the others.
+constexpr Millis node_answers_in{3'000};
+
 class Watching {
   public:
-    Watching(Context& context, Millis interval, ChangeObserver& observer)
-        : context_(context), interval_(interval), observer_(observer), id_(failover::new_operation()) {}
+    Watching(Context& context, const GuardOptions& options, ChangeObserver& observer)
+        : context_(context),
+          options_(options),
+          interval_(options.interval),
+          observer_(observer),
+          id_(failover::new_operation()) {
+        if (options.failover_after)
+            guard_ = failover::Guard(fmt::format("a replica becomes the master after {} s",
+                                                 static_cast<double>(options.failover_after->count()) / 1000));
+    }
 
     Result<OperationResult> run() {
         // Not by its id: switches refuse while another operation is connected, and may go on beside a guard, which does
         // nothing while the instance is locked.
         context_.begin_operation("guard");
+        context_.answer_within(node_answers_in);
         result_.operation = id_;
         result_.command = "guard";
         TRY_ASSIGN(OneInstance one, one_instance(context_));
         const topology::Picture& picture = one.facts.picture;
         result_.instance = name_ = picture.name;
         result_.ns = ns_ = picture.ns;
+        if (options_.failover_after) {
+            TRY_ASSIGN(const std::optional<Error> why, why_no_failover_by_guard(context_, one));
+            if (why) return end_early(result_, why);
+        }
         if (const std::optional<Error> why = why_not(one)) return end_early(result_, why);
         if (const Result<void> agreed = observer_.agree(picture.full_name(), {}); !agreed)
             return end_early(result_, agreed.error());
-        auto lease = take_lease();
-        if (!lease) return end_early(result_, lease.error());
+        context_.choose(ns_, name_);
+        Result<void> taken = take_lease();
+        if (!taken) return end_early(result_, taken.error());
+        if (options_.failover_after) {
+            failover_.emplace(context_, *options_.failover_after, ns_, name_, observer_,
+                              [this] { (void)lease_->keep(); });
+            // What was seen before is not so any more.
+            if (failover_->end_left()) {
+                TRY_ASSIGN(one, one_instance(context_));
+            }
+        }
         guard_.see(one.facts.instance, picture, where_services_lead(picture));
         say({"watch", guard_.master(), StepStatus::started, {}, {}},
             fmt::format("watching {} every {} ms", picture.full_name(), interval_.count()));
-        act(one.facts.instance);
+        raise(act(one.facts.instance).alarms);
         while (pause()) {
-            const Result<void> kept = (*lease)->keep(2 * interval_);
+            const Result<void> kept = lease_->keep(2 * interval_);
             if (kept)
                 look_again();
             else if (kept.error().reason == "LOCK_LOST")
@@ -71,8 +100,7 @@ class Watching {
   private:
     std::optional<Error> why_not(const OneInstance& one) const {
         const topology::Picture& picture = one.facts.picture;
-        if (context_.in_kubernetes() && !topology::home_pod(one.facts.instance, picture.system).empty())
-            return std::nullopt;
+        if (context_.in_kubernetes() && picture.traits().home != topology::Home::none) return std::nullopt;
         return Error{ErrorCode::refused, fmt::format("{} needs no guard", picture.full_name()),
                      fmt::format("its system is {}: no pod becomes the master at every start", picture.system),
                      "redisctl status", "NO_HOME"};
@@ -92,23 +120,39 @@ class Watching {
     std::string guard_name() const { return "guard-" + name_; }
     std::string holder() const { return failover::holder_identity(context_.environment(), id_); }
 
-    Result<std::unique_ptr<LeaseLock>> take_lease() {
+    Result<void> take_lease() {
         failover::Takeover takeover;
         takeover.any = true;
         takeover.wait = [this](const std::string& other) {
             context_.messages().note(fmt::format(
                 "another guard ({}) holds the lock; waiting to see whether it still runs", printable(other)));
         };
+        const auto before = LeaseLock::peek(*context_.client(), ns_, guard_name(), Deadline::after(lease_read_in));
         auto lease = LeaseLock::acquire(*context_.client(), ns_, guard_name(), holder(), takeover);
         if (!lease && lease.error().reason == "LOCKED")
             return fail(Error{ErrorCode::refused, fmt::format("another guard already watches {}", name_),
                               lease.error().cause, "one guard is enough", "LOCKED"});
-        return lease;
+        TRY(lease);
+        lease_ = std::move(*lease);
+        if (before && *before) free_lock_of((*before)->holder);
+        return {};
+    }
+
+    // The guard before this one was killed, or its Lease would not be ours: what it had locked nobody else gives back.
+    // What is noted there stays.
+    void free_lock_of(const std::string& dead) {
+        const auto process = [](const std::string& one) { return one.substr(0, one.rfind('/')); };
+        const auto lock = LeaseLock::peek(*context_.client(), ns_, name_, Deadline::after(lease_read_in));
+        if (dead.empty() || !lock || !*lock || process((*lock)->holder) != process(dead)) return;
+        failover::Takeover takeover;
+        takeover.dead.insert((*lock)->holder);
+        (void)LeaseLock::acquire(*context_.client(), ns_, name_, holder(), takeover);
     }
 
     // False when it is to end.
     bool pause() {
-        const Result<void> slept = context_.loop().pause(Deadline::after(interval_));
+        const Millis between = old_returns_.passed() ? interval_ : std::min(interval_, look_closely_every);
+        const Result<void> slept = context_.loop().pause(Deadline::after(between));
         return interrupt::count() == 0 && slept;
     }
 
@@ -123,18 +167,51 @@ class Watching {
         std::vector<Views> views(1);
         ask_views(context_, instances, views);
         const std::string before = guard_.master();
-        guard_.see(instances.front(), picture_of(context_, instances.front(), views.front()), {});
-        if (guard_.master() != before)
-            say({"master", guard_.master(), StepStatus::done, {}, {}},
-                fmt::format("{} is the master now, not {}", guard_.master(), before));
-        act(instances.front());
+        const topology::Picture picture = picture_of(context_, instances.front(), views.front());
+        guard_.see(instances.front(), picture, {});
+        tell_master(before);
+        Judgement judgement = act(instances.front());
+        if (failover_) fail_over(instances.front(), picture, views.front(), judgement);
+        raise(judgement.alarms);
+    }
+
+    void tell_master(const std::string& before) {
+        if (guard_.master() == before) return;
+        say({"master", guard_.master(), StepStatus::done, {}, {}},
+            fmt::format("{} is the master now, not {}", guard_.master(), before));
+    }
+
+    // One change at a time: the next look shows what came of it.
+    void fail_over(const fleet::Instance& instance, const topology::Picture& picture, const Views& views,
+                   Judgement& judgement) {
+        const auto has_its_own = [](const Judgement::Alarm& alarm) {
+            return alarm.error.reason == "DIVERGED" || alarm.error.reason == "UNRELATED";
+        };
+        std::optional<GuardFailover::Change> change = failover_->end_left();
+        if (!change) change = failover_->look(instance, picture, views);
+        if (!change && std::ranges::any_of(judgement.alarms, has_its_own))
+            change = failover_->bring_together(guard_.master());
+        if (change) take(*change, judgement);
+    }
+
+    void take(const GuardFailover::Change& change, Judgement& judgement) {
+        const std::string before = guard_.master();
+        result_.report.changed = result_.report.changed || change.changed;
+        if (!change.master.empty()) {
+            guard_.was_promoted(change.master, change.from);
+            old_returns_ = Deadline::after(returns_within);
+        }
+        tell_master(before);
+        if (change.changed || change.error) judgement.alarms.clear();
+        if (change.error) judgement.alarms.push_back({before, *change.error});
     }
 
     void cannot_look(const Error& error) {
+        if (failover_) failover_->cannot_look();
         if (error.code != ErrorCode::interrupted) raise({{"", error}});
     }
 
-    void act(const fleet::Instance& instance) {
+    Judgement act(const fleet::Instance& instance) {
         const interrupt::Patience patience(2);  // the first Ctrl-C waits for what was begun
         std::map<std::string, Result<failover::OwnWrites>> writes =
             failover::ask_own_writes(context_.fleet(), instance, guard_.suspects());
@@ -149,7 +226,7 @@ class Watching {
                     judgement.alarms.push_back({one.node, lock.error()});
             }
         }
-        raise(judgement.alarms);
+        return judgement;
     }
 
     void attach(const fleet::Instance& instance, const Judgement::Attach& one) {
@@ -193,10 +270,14 @@ class Watching {
     }
 
     Context& context_;
+    const GuardOptions options_;
     const Millis interval_;
     ChangeObserver& observer_;
     std::string id_, name_, ns_;
     failover::Guard guard_;
+    std::unique_ptr<LeaseLock> lease_;  // of the guard; the instance's own is taken for each change
+    std::optional<GuardFailover> failover_;
+    Deadline old_returns_ = Deadline::after(Millis(0));
     OperationResult result_;
     std::map<std::string, std::string> alarms_;  // by node: what was told
     int seq_ = 0;
@@ -204,8 +285,8 @@ class Watching {
 
 }  // namespace
 
-Result<OperationResult> keep_guard(Context& context, Millis interval, ChangeObserver& observer) {
-    return Watching(context, interval, observer).run();
+Result<OperationResult> keep_guard(Context& context, const GuardOptions& options, ChangeObserver& observer) {
+    return Watching(context, options, observer).run();
 }
 
 }  // namespace redisctl

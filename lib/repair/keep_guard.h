@@ -8,10 +8,18 @@
 #include "changes/observer.h"
 #include "session/context.h"
 
+#include <optional>
+
 namespace redisctl {
+
+struct GuardOptions {
+    Millis interval{1'000};
+    // A master that is dead for so long is replaced; nullopt: nobody is ever promoted.
+    std::optional<Millis> failover_after = {};
+};
 
 // The observer hears of each attachment, and of each alarm when it begins ("alarm") and ends ("calm"). What refuses the
 // guard, or ends it, is in the result. Errors: those of the look.
-Result<OperationResult> keep_guard(Context& context, Millis interval, ChangeObserver& observer);
+Result<OperationResult> keep_guard(Context& context, const GuardOptions& options, ChangeObserver& observer);
 
 }  // namespace redisctl

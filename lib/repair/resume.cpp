@@ -5,6 +5,7 @@
 #include "health/one_instance.h"
 #include "net/endpoint.h"
 #include "operations/conditions.h"
+#include "operations/instance_lock.h"
 #include "operations/journal.h"
 #include "operations/lease_lock.h"
 #include "operations/live_instance_client.h"
@@ -101,16 +102,16 @@ Result<std::optional<Recorded>> recorded_here(const Context& context, const std:
 Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& instance, const std::string& wanted) {
     TRY_ASSIGN(const auto holder, failover::LeaseLock::peek(*context.client(), instance.ns, instance.name,
                                                             Deadline::after(Millis(10'000))));
-    const auto note = nlohmann::ordered_json::parse(holder ? holder->essence : "", nullptr, false);
-    if (!note.is_object() || !note.contains("plan") || !note.contains("operation") || !note["operation"].is_string())
+    TRY_ASSIGN(std::optional<failover::Noted> noted, failover::read_essence(holder ? holder->essence : ""));
+    if (!noted)
         return fail(ErrorCode::not_found, fmt::format("no unfinished operation of {} found", instance.full_name()),
                     "neither this machine nor the Lease has one", "redisctl status");
     Recorded recorded;
-    recorded.operation = note["operation"];
+    recorded.operation = std::move(noted->operation);
     if (!wanted.empty() && wanted != recorded.operation)
         return fail(ErrorCode::not_found, fmt::format("there is no operation {}", wanted),
                     "the unfinished one is " + recorded.operation, "redisctl resume " + recorded.operation);
-    TRY_ASSIGN(recorded.plan, failover::plan_from_json(note["plan"]));
+    recorded.plan = std::move(noted->plan);
     if (recorded.plan.steps.empty())
         return fail(Error{ErrorCode::refused,
                           fmt::format("a {} cannot be resumed", recorded.plan.command),
@@ -127,12 +128,14 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
 
 // Where the operation was, unless the user says where it is.
 void aim(Context& context, const Plan& plan) {
+    context.add_system(plan.other);
     if (!plan.ns.empty()) return context.aim_at_instance(plan.context, plan.ns, plan.instance);
     std::vector<net::HostPort> hosts;
     std::vector<std::string> names{plan.from, plan.to};
     names.insert(names.end(), plan.others.begin(), plan.others.end());
     names.push_back(plan.master);
     for (const std::string& name : names)
+        // In a migration to Kubernetes the others are pods, "shop/redis-0".
         if (const auto host = net::parse_host_port(name, 6379)) hosts.push_back(*host);
     std::vector<net::HostPort> sentinels;
     for (const std::string& name : plan.sentinels)

@@ -5,6 +5,7 @@
 #include "failover/save_steps.h"
 #include "failover/switch_input.h"
 #include "fleet/replication_stream.h"
+#include "health/logins.h"
 #include "operations/divergent_writes.h"
 #include "operations/steps.h"
 #include "redis/history.h"
@@ -99,7 +100,7 @@ void check_copy(const Case& one, const std::string& node, Checks& out) {
 void check_login(const Case& one, const std::string& node, Checks& out) {
     const std::optional<Result<void>>& tried = one.node().admitted_by_master;
     Verdicts login(out, "login", node, fmt::format("can log in to {}", one.facts().master),
-                   "set a masteruser and masterauth that the master accepts: CONFIG SET masterauth");
+                   "redisctl " + command_that_mends_login(one.node(), node));
     if (!tried)
         login.warn("not tested, because its settings could not be read");
     else if (*tried)

@@ -110,7 +110,8 @@ std::string text_of_steps(const Plan& plan, PlanDetail detail) {
             for (const std::string& line : failover::lines_of(action)) text += fmt::format("       undo  {}\n", line);
     }
     if (!commit.empty() && !plan.master.empty())
-        text += fmt::format("steps from {} on cannot be undone: what a Sentinel forgot cannot be restored\n", commit);
+        text += fmt::format("steps from {} on cannot be undone: what a {} forgot cannot be restored\n", commit,
+                            plan.command.starts_with("password") ? "server" : "Sentinel");
     else if (!commit.empty())
         text += fmt::format(
             "if a step up to {} fails, everything is rolled back; after it only another switch goes back\n", commit);

@@ -93,9 +93,11 @@ Json kubernetes_events_item() {
 Json drill_item() {
     const Json client = object(
         {{"name",
-          text("sentinel: asks the Sentinels; node: keeps to the address of the old master; else as --client says")},
+          text("sentinel: asks the Sentinels; node: keeps to the address of the old master; a Service's name; else as "
+               "--client says")},
          {"follows", boolean("whether it is meant to find the new master")},
-         {"writesAwayMs", integer_or_null("longest time without an acknowledged write; 0: none that was unusual")},
+         {"writesAwayMs",
+          integer_or_null("longest time without an acknowledged write; 0: none that was unusual; null: not measured")},
          {"readsAwayMs", integer_or_null()},
          {"acknowledged", integer("writes")},
          {"lost", integer_or_null("acknowledged writes that the master does not have at the end")},
@@ -104,7 +106,7 @@ Json drill_item() {
     const Json problem = object(
         {{"code", text()}, {"message", text()}, {"cause", text_or_null()}, {"hint", text_or_null("what mends it")}});
     return object({{"id", text()},
-                   {"fault", one_of({"kill", "stop", "hang", "switch"})},
+                   {"fault", one_of({"kill", "stop", "hang", "isolate", "switch"})},
                    {"instance", text()},
                    {"namespace", text_or_null()},
                    {"context", text_or_null()},
@@ -113,7 +115,10 @@ Json drill_item() {
                    {"sentinels", integer()},
                    {"clients", array(client)},
                    {"events", array(object({{"afterMs", integer("after the fault")}, {"what", text()}}))},
+                   {"lateMs", integer_or_null("how late the machine let the clients go on, at most: times are no more "
+                                              "exact than that")},
                    {"twoMastersMs", integer("how long two nodes called themselves master")},
+                   {"emptied", boolean("whether the data that were there before are gone")},
                    {"master", text_or_null("at the end")},
                    {"problems", array(problem)},
                    {"expected", array(object({{"text", text("as --expect")}, {"holds", boolean()}}))},

@@ -37,7 +37,7 @@ TemporaryServer::TemporaryServer(Context& context, kube::TemporaryServer wanted,
       password_(new_password(32)),
       // Of its own: what flags give is for the user's servers.
       keyring_(context.client(), {}, {}, {}),
-      fleet_(context.dialer(), keyring_, "redisctl:" + wanted_.operation, context.globals().connect_timeout) {
+      fleet_(context.dialer(), keyring_, "redisctl:" + wanted_.operation) {
     wanted_.name = "redisctl-restore-" + lower(wanted_.operation);
     wanted_.command = {program, kube::settings_path};
     std::string settings(wanted_.settings.reveal());

@@ -1,9 +1,9 @@
 #include "session/context.h"
 
+#include "base/input_text.h"
 #include "base/shell_words.h"
 #include "output/output.h"
 #include "session/choice.h"
-#include "session/input_text.h"
 #include "session/kube_flags.h"
 
 #include <fmt/core.h>
@@ -81,7 +81,8 @@ kube::ConfigFlags config_flags(const Globals& globals) {
 // In the order in which each needs the ones before it.
 struct Context::Wiring {
     net::Loop loop;
-    std::optional<kube::Client> client;
+    std::optional<kube::Client> client, second_client;
+    kube::Client* others = nullptr;  // of the other system of a migration
     std::optional<fleet::Keyring> keyring;
     std::optional<fleet::Dialer> dialer;
     std::optional<fleet::Fleet> fleet;
@@ -128,17 +129,27 @@ Result<void> Context::wire() {
         if (flags->from_stdin) from_stdin_ = *login->password;
     TRY_ASSIGN(fleet::GivenTls tls, given_tls(globals_));
     kube::Client* client = nullptr;
+    kube::ConfigSources sources;
+    sources.env = [this](const std::string& name) { return environment_(name.c_str()); };
     if (!globals_.without_kubernetes()) {
-        kube::ConfigSources sources;
-        sources.env = [this](const std::string& name) { return environment_(name.c_str()); };
         TRY_ASSIGN(kube::ClusterConfig config, kube::load_config(config_flags(globals_), sources));
         kube_context_ = config.context;
         client = &wiring->client.emplace(wiring->loop, std::move(config), globals_.request_timeout);
         TRY(client->authenticate());
     }
-    wiring->keyring.emplace(client, std::move(redis), std::move(sentinel), std::move(tls));
-    wiring->dialer.emplace(wiring->loop, client, globals_.via);
-    wiring->fleet.emplace(*wiring->dialer, *wiring->keyring, connection_name(), globals_.connect_timeout);
+    wiring->others = client;
+    if (other_.in_kubernetes() && (!client || !other_.context.empty() || !other_.kubeconfig.empty())) {
+        kube::ConfigFlags flags = config_flags(globals_);
+        if (!other_.context.empty()) flags.context = other_.context;
+        if (!other_.kubeconfig.empty()) flags.kubeconfig = other_.kubeconfig;
+        flags.ns = other_.ns;
+        TRY_ASSIGN(kube::ClusterConfig config, kube::load_config(flags, sources));
+        wiring->others = &wiring->second_client.emplace(wiring->loop, std::move(config), globals_.request_timeout);
+        TRY(wiring->others->authenticate());
+    }
+    wiring->keyring.emplace(client, std::move(redis), std::move(sentinel), std::move(tls), wiring->others);
+    wiring->dialer.emplace(wiring->loop, client, globals_.via, wiring->others);
+    wiring->fleet.emplace(*wiring->dialer, *wiring->keyring, connection_name());
     if (!operation_.empty()) wiring->fleet->keep_connections();
     wiring_ = std::move(wiring);
     return {};
@@ -176,7 +187,39 @@ Result<fleet::Found> Context::find(Services services) {
         if (!limited) deadline_ = Deadline::after(looking_timeout);
     }
     wiring_->keyring->trust_nodes(!wiring_->client || found.inventory.instances.size() == 1);
+    if (other_.given()) TRY(find_other(found));
     return found;
+}
+
+Result<void> Context::find_other(fleet::Found& found) {
+    std::vector<fleet::Instance>& instances = found.inventory.instances;
+    if (!other_.in_kubernetes()) {
+        TRY_ASSIGN(const std::vector<net::HostPort> hosts, other_.addresses());
+        instances.push_back(std::move(fleet::take_hosts(hosts, {}, "").inventory.instances.front()));
+        mark_as_other(instances.back(), "");
+        return {};
+    }
+    kube::Client& client = *wiring_->others;
+    fleet::Selection selection;
+    selection.ns = other_.ns.empty() ? client.config().ns : other_.ns;
+    selection.instance = other_.instance;
+    selection.choose = [this](const std::vector<std::string>& names) { return choose_at_terminal(output_, names); };
+    selection.port_forwards = false;
+    Result<fleet::Found> other = fleet::find_in_kubernetes(client, selection, Deadline::after(looking_timeout));
+    if (!other) {
+        Error& error = other.error();
+        if (error.code == ErrorCode::not_found)
+            error.hint = "name the new system: --to-namespace NAMESPACE --to-instance NAME";
+        return fail(std::move(error));
+    }
+    std::string place = instances.front().ns == selection.ns ? "" : selection.ns;
+    if (wiring_->client && wiring_->second_client) place = client.config().context + "/" + selection.ns;
+    for (fleet::Instance& instance : other->inventory.instances) {
+        mark_as_other(instance, place);
+        instance.pods.clear();  // they end here
+        instances.push_back(std::move(instance));
+    }
+    return {};
 }
 
 std::vector<fleet::Outcome> Context::ask(std::span<const fleet::Call> calls) {
@@ -195,6 +238,14 @@ std::string_view Context::route() const {
 
 std::string Context::password_source(const fleet::Node& node) const {
     return wiring_->keyring->password_source(node);
+}
+
+bool Context::uses_other_password(const fleet::Node& node) const {
+    return wiring_->keyring->uses_other(node);
+}
+
+const fleet::SecretRef* Context::password_secret(const fleet::Node& node) const {
+    return wiring_->keyring->secret_in_use(node);
 }
 
 namespace {
@@ -281,7 +332,7 @@ kube::Client* Context::client() {
 }
 
 std::unique_ptr<fleet::Pipeline> Context::pipeline(const fleet::Node& node, fleet::Waiting waiting) {
-    const Deadline connect = Deadline::after(globals_.connect_timeout).earlier(waiting.end);
+    const Deadline connect = Deadline::after(wiring_->dialer->connect_timeout(node)).earlier(waiting.end);
     return std::make_unique<fleet::Pipeline>(*wiring_->dialer, *wiring_->keyring, connection_name(), node, connect,
                                              waiting);
 }

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "fleet/finder.h"
 #include "fleet/fleet.h"
+#include "fleet/other_system.h"
 #include "fleet/pipeline.h"
 #include "output/messages.h"
 #include "session/globals.h"
@@ -52,6 +53,13 @@ class Context {
     // Before find(): these are a part of the target too, also for whoever goes on with the operation.
     void add_hosts(const std::vector<net::HostPort>& hosts);
 
+    // Before find(): how long silent nodes are waited for, unless --timeout says it.
+    void answer_within(Millis timeout) { globals_.timeout = globals_.timeout.value_or(timeout); }
+
+    // Before find(): the second system of a migration, which look() makes one with the target.
+    void add_system(fleet::OtherSystem other) { other_ = std::move(other); }
+    const fleet::OtherSystem& other_system() const { return other_; }
+
     // For the next find(): this one of several, whatever was typed.
     void choose(const std::string& ns, const std::string& instance);
 
@@ -75,6 +83,10 @@ class Context {
     bool in_kubernetes() const;
     std::string_view route() const;
     std::string password_source(const fleet::Node& node) const;
+    // The Secret and key that its password was read from; nullptr: none.
+    const fleet::SecretRef* password_secret(const fleet::Node& node) const;
+    // It refused the first password, and accepted that of --to-password-file.
+    bool uses_other_password(const fleet::Node& node) const;
     // What --password-stdin read; empty without it.
     const Secret& stdin_password() const { return from_stdin_; }
     // With what the look logged in to the node, nullopt for nothing. Errors: its Secret was not read.
@@ -98,6 +110,7 @@ class Context {
     struct Wiring;
 
     Result<void> wire();
+    Result<void> find_other(fleet::Found& found);
 
     std::string connection_name() const;
 
@@ -108,6 +121,7 @@ class Context {
     Deadline deadline_;
     bool asked_ = false;  // since find()
     std::string kube_context_;
+    fleet::OtherSystem other_;
     Secret from_stdin_;
     std::unique_ptr<Wiring> wiring_;
     std::optional<Deadline> end_;

@@ -42,7 +42,6 @@ struct Globals {
     std::string to_password_file;  // of servers that refuse the first password: during a migration two systems are one
     bool tls = false, insecure = false;
     std::string cacert, cert, key, sni;
-    Millis connect_timeout{2'000};
     std::optional<Millis> timeout;  // --timeout; without it 10 s for looking
 
     // The flags above as they were typed, for another run that is to go the same way. No password is ever among them.

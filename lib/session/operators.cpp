@@ -1,5 +1,6 @@
 #include "session/operators.h"
 
+#include "kube/access_review.h"
 #include "topology/operator.h"
 
 #include <algorithm>
@@ -14,7 +15,7 @@ constexpr Millis operators_read_in{5'000};
 
 std::string failover_name(const fleet::Instance& instance) {
     for (const kube::Pod* pod : instance.pods) {
-        const auto found = pod->meta.labels.find("redisfailovers.databases.spotahome.com/name");
+        const auto found = pod->meta.labels.find(std::string(kube::failover_label));
         if (found != pod->meta.labels.end()) return found->second;
     }
     return {};
@@ -70,7 +71,7 @@ Result<std::vector<kube::Pod>> operator_pods(Context& context) {
     return found;
 }
 
-Result<void> look_for_operator(Context& context, std::vector<topology::Picture>& pictures) {
+Result<void> look_for_operator(Context& context, std::vector<topology::Picture>& pictures, OperatorRights rights) {
     const auto operated = [](const topology::Picture& picture) { return picture.traits().has_operator(); };
     if (context.client() == nullptr || std::none_of(pictures.begin(), pictures.end(), operated)) return {};
     const Deadline deadline = Deadline::after(operators_read_in);
@@ -81,7 +82,15 @@ Result<void> look_for_operator(Context& context, std::vector<topology::Picture>&
         deployments = std::move(page->items);
     else
         deployments = fail(page.error());
-    for (topology::Picture& picture : pictures) topology::add_operator(picture, deployments);
+    for (topology::Picture& picture : pictures) {
+        topology::add_operator(picture, deployments);
+        if (rights == OperatorRights::ignored || !operated(picture) || !deployments || deployments->empty()) continue;
+        const kube::Deployment& found = deployments->front();
+        TRY_ASSIGN(const std::vector<kube::Review> reviews,
+                   kube::review_access_of(*context.client(), {found.meta.ns, found.service_account},
+                                          topology::operator_access(picture.ns), deadline));
+        topology::add_operator_rights(picture, found, reviews);
+    }
     return {};
 }
 

@@ -36,7 +36,10 @@ class FailoverSpecs {
 // its name; those of the API: Deployments are listed in all namespaces, which only a ClusterRole can allow.
 Result<std::vector<kube::Pod>> operator_pods(Context& context);
 
-// Does the operator itself run? Asks nothing where it made none of these. Errors: interrupted.
-Result<void> look_for_operator(Context& context, std::vector<topology::Picture>& pictures);
+// Does the operator itself run, and (costs a review for each right) may it do its work? Asks nothing where it made none
+// of these. Errors: interrupted.
+enum class OperatorRights { ignored, reviewed };
+Result<void> look_for_operator(Context& context, std::vector<topology::Picture>& pictures,
+                               OperatorRights rights = OperatorRights::ignored);
 
 }  // namespace redisctl

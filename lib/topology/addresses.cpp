@@ -28,18 +28,34 @@ std::string key(std::string_view host, int64_t port) {
     return plain_host(host) + " " + std::to_string(port);
 }
 
+// Without its namespace a name counts in that namespace only.
+std::string within(const std::string& ns, std::string_view name) {
+    return ns + "/" + std::string(name);
+}
+
 // What a pod is called in DNS, from the bare name to the one with namespace.
 std::vector<std::string> names_of(const fleet::Node& node) {
     if (node.pod.empty()) return {};
-    std::vector<std::string> names = {node.pod};
+    std::vector<std::string> names = {within(node.ns, node.pod)};
     auto full = plain_host(node.dns_name);
     if (full.size() <= node.ns.size() + 1) return names;
-    names.push_back(full.substr(0, full.size() - node.ns.size() - 1));
+    names.push_back(within(node.ns, full.substr(0, full.size() - node.ns.size() - 1)));
     names.push_back(full);
     return names;
 }
 
+Answers answers_of(const Picture& picture) {
+    Answers answers;
+    for (const NodePicture& node : picture.nodes)
+        answers.nodes.push_back(node.view ? Result<redis::NodeView>(*node.view)
+                                          : fail(node.error.value_or(Error{ErrorCode::unreachable, "", {}, {}, {}})));
+    return answers;
+}
+
 }  // namespace
+
+AddressBook::AddressBook(const fleet::Instance& instance, const Picture& picture)
+    : AddressBook(instance, answers_of(picture)) {}
 
 AddressBook::AddressBook(const fleet::Instance& instance, const Answers& answers) {
     std::unordered_map<std::string, size_t> by_run_id;
@@ -90,6 +106,7 @@ std::optional<size_t> AddressBook::find(std::string_view host, int64_t port, con
     auto plain = plain_host(host);
     if (plain == "127.0.0.1" && !speaker.address.host.empty()) plain = plain_host(speaker.address.host);
     if (auto it = by_address_.find(key(plain, port)); it != by_address_.end()) return it->second;
+    if (auto it = by_address_.find(key(within(speaker.ns, plain), port)); it != by_address_.end()) return it->second;
     if (auto it = by_service_.find(plain); it != by_service_.end()) return it->second;
     return std::nullopt;
 }
@@ -102,8 +119,9 @@ void AddressBook::add_leaving(const fleet::Instance& instance) {
     }
 }
 
-std::optional<size_t> AddressBook::find_leaving(std::string_view host, int64_t port) const {
+std::optional<size_t> AddressBook::find_leaving(std::string_view host, int64_t port, const fleet::Node& speaker) const {
     auto it = leaving_.find(key(host, port));
+    if (it == leaving_.end()) it = leaving_.find(key(within(speaker.ns, plain_host(host)), port));
     return it == leaving_.end() || by_address_.contains(it->first) ? std::nullopt : it->second;
 }
 

@@ -20,13 +20,15 @@ bool is_loopback(std::string_view host);
 class AddressBook {
   public:
     AddressBook(const fleet::Instance& instance, const Answers& answers);
+    // `picture`: of that instance.
+    AddressBook(const fleet::Instance& instance, const Picture& picture);
 
     // The index in instance.nodes; nullopt when no node has the address, or more than one. Loopback is the speaker's
     // own host. A process that stands in the instance twice (localhost and 127.0.0.1) is always its first node.
     std::optional<size_t> find(std::string_view host, int64_t port, const fleet::Node& speaker) const;
 
     // The index in instance.leaving, where no node has the address.
-    std::optional<size_t> find_leaving(std::string_view host, int64_t port) const;
+    std::optional<size_t> find_leaving(std::string_view host, int64_t port, const fleet::Node& speaker) const;
 
     // The Redis node of a pod, by the pod's name.
     std::optional<size_t> of_pod(std::string_view pod) const;

@@ -118,7 +118,8 @@ std::vector<FindingCode> instance_finding_codes() {
          critical,
          "warning if the link is up and the instance has no master of its own",
          "the replica follows an address outside the instance: an old pod IP, another system or an external master",
-         "`heal` makes it follow the master; do nothing if the external master is intended",
+         "`heal` makes it follow the master; do nothing if the external master is intended, as in a migration "
+         "(`migrate status`)",
          {"redisctl role", "redisctl heal"}},
         {"OTHER_SYSTEM",
          replication,

@@ -53,14 +53,23 @@ std::vector<FindingCode> backup_finding_codes() {
          "let the master refuse writes that no replica gets (`min-replicas-to-write 1`, `min-replicas-max-lag 3`), and "
          "let "
          "clients ask the Sentinels or go through HAProxy",
-         {"redisctl config set min-replicas-to-write 1", "redisctl uri"}},
+         {"redisctl config set min-replicas-to-write 1 --rewrite", "redisctl uri"}},
+        {"DRILL_EMPTIED",
+         drills,
+         Severity::critical,
+         "",
+         "the master was restarted before a Sentinel took it for down, and without its data: its replicas followed, "
+         "and "
+         "threw theirs away",
+         "keep the data on a PersistentVolume and let the master save them; restore them from the last backup",
+         {"redisctl config set appendonly yes --rewrite", "redisctl backup list"}},
         {"DRILL_TWO_MASTERS",
          drills,
          Severity::warning,
          "",
          "the old master came back as a master, and took writes until it was made a replica; these are lost",
          "set `min-replicas-to-write 1`: then it refuses writes for as long as nobody follows it",
-         {"redisctl config set min-replicas-to-write 1"}},
+         {"redisctl config set min-replicas-to-write 1 --rewrite"}},
     };
 }
 

@@ -44,7 +44,7 @@ class Resolver {
     std::optional<size_t> leaving_master_of(size_t i) const {
         const auto& view = answers_.nodes[i];
         if (!is(view, Role::replica) || !view->master_port) return std::nullopt;
-        return book_.find_leaving(view->master_host, *view->master_port);
+        return book_.find_leaving(view->master_host, *view->master_port, instance_.nodes[i]);
     }
 
   private:

@@ -4,11 +4,14 @@
 #include "topology/findings.h"
 #include "topology/graph.h"
 #include "topology/lag.h"
+#include "topology/role_labels.h"
 #include "topology/services.h"
 #include "topology/system.h"
-#include "topology/role_labels.h"
 #include "topology/witnesses.h"
 
+#include <algorithm>
+#include <array>
+#include <set>
 #include <utility>
 
 namespace redisctl::topology {
@@ -32,6 +35,26 @@ Seen begin(const fleet::Node& node, const Result<View>& answer) {
     else
         seen.error = answer.error();
     return seen;
+}
+
+// Does all of it follow one master outside, and get its data? A migration makes it so.
+bool follows_another_system(const Picture& picture, const Graph& graph) {
+    std::set<std::string> masters;
+    for (size_t i = 0; i < picture.nodes.size(); i++) {
+        if (!picture.nodes[i].view) continue;
+        const auto& top = picture.nodes[graph.end[i].last].view;
+        if (graph.end[i].kind != ChainEnd::outside || top->link_up != true || graph.leaving[graph.end[i].last])
+            return false;
+        masters.insert(net::to_string({top->master_host, static_cast<uint16_t>(top->master_port.value_or(0))}));
+    }
+    return masters.size() == 1;
+}
+
+// ORPHAN says it, and these only what follows from it.
+bool follows_from_that(const Finding& finding) {
+    constexpr std::array<std::string_view, 4> codes{"NO_MASTER", "MASTER_DISAGREEMENT", "REPLICA_OF_REPLICA",
+                                                    "SERVICE_ROUTES_TO_REPLICA"};
+    return std::ranges::find(codes, finding.code) != codes.end();
 }
 
 }  // namespace
@@ -84,6 +107,7 @@ Picture join(const fleet::Instance& instance, const Answers& answers, const std:
     find_about_nodes(findings, instance, picture, graph);
     find_about_surroundings(findings, instance, picture);
     picture.findings = findings.take();
+    if (follows_another_system(picture, graph)) std::erase_if(picture.findings, follows_from_that);
     judge(picture);
     return picture;
 }

@@ -90,6 +90,17 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
     } else if (masters.empty() && picture.master.empty() && !answered.empty()) {
         const auto leaving = followed_and_leaving(instance, graph);
         const auto dead = leaving.empty() ? dead_master(picture, graph) : std::string();
+        const auto parked = std::ranges::find_if(
+            picture.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
+        if (!dead.empty() && parked != picture.nodes.end()) {
+            out.add(Severity::critical, "NO_MASTER", "",
+                    fmt::format(
+                        "no node is a master: redisctl made {} follow nobody, in a change that is not finished, or by "
+                        "`migrate finish`",
+                        parked->name),
+                    out.command("failover --accept-data-loss"));
+            return;
+        }
         if (!dead.empty()) {
             out.add(Severity::critical, "NO_MASTER", "",
                     fmt::format("the master {} does not answer{}, and no other node is a master: every write fails",

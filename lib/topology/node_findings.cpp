@@ -234,7 +234,8 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         } else if (!followed && !view.master_host.empty()) {
             const bool meant = view.link_up == true && !has_master;
             out.add(meant ? Severity::warning : Severity::critical, "ORPHAN", node.name,
-                    fmt::format("{} follows {}, which is not a node of this instance", node.name, master_text(node)),
+                    fmt::format("{} follows {}, which is not a node of this instance{}", node.name, master_text(node),
+                                meant ? ": clients can write only there" : ""),
                     meant ? out.command("role") : out.cure_or("role"));
         }
         auto end = graph.end[i];

@@ -1,11 +1,13 @@
 #include "topology/operator.h"
 
+#include "kube/resource.h"
 #include "topology/findings.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <set>
+#include <string_view>
 
 namespace redisctl::topology {
 
@@ -106,6 +108,35 @@ void add_operator(Picture& picture, const Result<std::vector<kube::Deployment>>&
                             found.replicas, found.meta.ns, found.meta.name),
                 fmt::format("kubectl describe deployment {} -n {}", found.meta.name, found.meta.ns));
     }
+    put(picture, out);
+}
+
+std::vector<kube::Access> operator_access(const std::string& ns) {
+    namespace on = kube::resource;
+    std::vector<kube::Access> wanted;
+    for (const std::string_view verb : {"list", "watch"})
+        wanted.push_back(kube::access_to(verb, on::redis_failovers, ns, ""));
+    for (const kube::Resource& resource :
+         {on::pods, on::services, on::config_maps, on::stateful_sets, on::deployments, on::disruption_budgets})
+        for (const std::string_view verb : {"get", "update"}) wanted.push_back(kube::access_to(verb, resource, ns, ""));
+    wanted.push_back(kube::access_to("get", on::secrets, ns, ""));
+    return wanted;
+}
+
+void add_operator_rights(Picture& picture, const kube::Deployment& deployment,
+                         const std::vector<kube::Review>& reviews) {
+    std::vector<std::string> denied;
+    for (const kube::Review& review : reviews)
+        if (review.permission == kube::Permission::denied)
+            denied.push_back(fmt::format("{} {}", review.access.verb, review.access.resource));
+    if (denied.empty()) return;
+    const fleet::Instance nobody;
+    Findings out(nobody, picture);
+    out.add(Severity::warning, "OPERATOR_FORBIDDEN", "",
+            fmt::format("Kubernetes forbids the operator what it needs ({}): it cannot repair this system",
+                        some_of(denied)),
+            fmt::format("kubectl get clusterrolebindings -o wide | grep {}/{}", deployment.meta.ns,
+                        deployment.service_account));
     put(picture, out);
 }
 

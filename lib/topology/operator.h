@@ -3,8 +3,12 @@
 
 #include "base/result.h"
 #include "fleet/node.h"
+#include "kube/access_review.h"
 #include "kube/spotahome.h"
 #include "topology/picture.h"
+
+#include <string>
+#include <vector>
 
 namespace redisctl::topology {
 
@@ -15,5 +19,11 @@ void add_failover_spec(Picture& picture, const fleet::Instance& instance, const 
 
 // `deployments`: of the operator itself. None found: it may run elsewhere, so whether it runs is unknown.
 void add_operator(Picture& picture, const Result<std::vector<kube::Deployment>>& deployments);
+
+// What the operator does in the namespace of a RedisFailover (the ClusterRole in its own manifests, v1.2.4).
+std::vector<kube::Access> operator_access(const std::string& ns);
+// `reviews`: whether its pods may. One that is unknown says nothing.
+void add_operator_rights(Picture& picture, const kube::Deployment& deployment,
+                         const std::vector<kube::Review>& reviews);
 
 }  // namespace redisctl::topology

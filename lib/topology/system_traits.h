@@ -27,6 +27,8 @@ struct SystemTraits {
     bool follows_names = false;          // replicas are told to follow a DNS name
     bool master_outside = false;         // all of its nodes follow one that it does not own, and are to
     std::string_view password_values{};  // how Helm makes the chart ask for a password
+    std::string_view password_value{};   // where Helm's values may name the password itself
+    std::string_view replicas_value{};   // where Helm's values have the number of pods, and what it counts
     std::string_view sentinel_values{};  // where Helm's values have the Sentinels' settings
     std::string_view labels_by{};        // who moves the role labels: where to read why it did not
 

@@ -3,7 +3,6 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "changes/exclusive.h"
-#include "failover/switching.h"
 #include "kube/changes.h"
 #include "operations/journal.h"
 #include "repair/guard.h"
@@ -12,6 +11,7 @@
 #include "topology/system.h"
 #include "upgrade/baseline.h"
 #include "upgrade/hold_rollout.h"
+#include "upgrade/patient_switch.h"
 #include "upgrade/readiness.h"
 
 #include <fmt/format.h>
@@ -29,8 +29,6 @@ namespace {
 
 constexpr Millis roll_request{10'000}, roll_lock_kept{10'000}, look_again_in{300}, verified_in{30'000};
 constexpr int64_t fewer_percent = 5;
-constexpr Millis sentinels_hear_in{10'000};  // they ask INFO so often
-constexpr int switch_tries = 3;
 
 class Roll {
   public:
@@ -240,20 +238,8 @@ class Roll {
         options.from = picture().master;
         options.planned_only = true;
         options.overrides = job_.overrides;
-        const LargerChange within{job_.id, lock_->lock()};
-        PartObserver of_switch(observer_);
-        OperationResult made;
-        for (int tries = 1;; tries++) {
-            TRY_ASSIGN(const Ended ended, switch_master(context_, "switchover", options, of_switch, within));
-            made = *ended;
-            TRY(observer_.part_ended(made));
-            if (!is_too_early(made.report.outcome) || tries == switch_tries || interrupt::count() > 0) break;
-            context_.messages().note(
-                fmt::format("the Sentinels may not know the restarted node yet; the switch is tried again in {} s",
-                            sentinels_hear_in.count() / 1000));
-            TRY(lock_->keep(sentinels_hear_in + roll_lock_kept));
-            TRY(context_.loop().pause(Deadline::after(sentinels_hear_in)));
-        }
+        TRY_ASSIGN(const OperationResult made,
+                   switch_patiently(context_, options, !picture().sentinels.empty(), job_.id, *lock_, observer_));
         using enum failover::Outcome;
         const failover::Outcome outcome = made.report.outcome;
         if (outcome == refused || outcome == rolled_back)
@@ -271,12 +257,6 @@ class Roll {
                             fmt::format("redisctl resume -n {} --instance {}", instance().ns, instance().name),
                             "SWITCH_UNFINISHED"};
         return {};
-    }
-
-    // A Sentinel promotes none of which it has not heard since it came back, and says so only when it is told to.
-    bool is_too_early(failover::Outcome outcome) const {
-        return !picture().sentinels.empty() &&
-               (outcome == failover::Outcome::rolled_back || outcome == failover::Outcome::refused);
     }
 
     Result<void> release() {

@@ -1,7 +1,9 @@
 #include "upgrade/upgrade.h"
 
 #include "base/text.h"
+#include "changes/exclusive.h"
 #include "failover/access_needed.h"
+#include "failover/await_sentinels.h"
 #include "failover/candidates.h"
 #include "failover/pre_checks.h"
 #include "health/examine.h"
@@ -55,13 +57,20 @@ class ImageChange {
         operation.ns = facts.picture.ns;
         failover::SwitchOptions of_switch;
         of_switch.overrides = job_.overrides;
-        TRY(survey(context_, one, "redisctl:" + job_.id, failover::access_for(of_switch)));
+        const auto look = [&] { return survey(context_, one, "redisctl:" + job_.id, failover::access_for(of_switch)); };
+        TRY(look());
         if (const Result<void> found = find_work(facts); !found) {
             if (found.error().code != ErrorCode::refused) return fail(found.error());
             return end_early(operation, found.error());
         }
         if (work_.empty() && !begun_) return end_early(operation, std::nullopt);
-        TRY_ASSIGN(const failover::Plan plan, plan_for(facts, of_switch));
+        TRY_ASSIGN(failover::Plan plan, plan_for(facts, of_switch));
+        for (Settling settling; !options_.only_plan;) {
+            TRY_ASSIGN(const bool again, settling.look_again(context_, plan.checks));
+            if (!again) break;
+            TRY(look());
+            TRY_ASSIGN(plan, plan_for(facts, of_switch));
+        }
         Proposal proposal{restarts() ? "the restart" : "the upgrade"};
         proposal.only_plan = options_.only_plan;
         const ShownPlan shown{plan, steps(facts), printable(job_.sets.front().image),
@@ -180,12 +189,7 @@ class ImageChange {
     }
 
     Result<failover::Plan> plan_for(const Facts& facts, const failover::SwitchOptions& wish) {
-        failover::Plan head;
-        head.command = job_.command;
-        head.instance = facts.picture.name;
-        head.ns = facts.picture.ns;
-        head.system = facts.picture.system;
-        head.context = context_.kube_context();
+        failover::Plan head = head_of(context_, facts.picture, job_.command);
         head.master = facts.picture.master;
         const UpgradeState now = upgrade_state(context_, facts.instance, facts.picture);
         TRY_ASSIGN(const std::vector<Gate> gates, gates_before(facts, now));

@@ -1,11 +1,16 @@
 """redisctl guard on the chart that gives out roles by ordinal at every start: what comes back wrongly is attached, or told of."""
+import contextlib
+import json
 import signal
+import subprocess
+import time
+from pathlib import Path
 
 from world import charts, systems
-from world.charts import SERVICES, Chart
+from world.charts import PODS, SERVICES, Chart
 from world.kubectl import eventually, kubectl, pods, ready
 from world.program import redisctl
-from world.switching import change_of
+from world.switching import change_of, state_folder
 
 
 class Guard(Chart):
@@ -134,3 +139,127 @@ class Guard(Chart):
         answer = redisctl("guard", "-n", plain.namespace, "--instance", "redis-8-0", "--yes", "--json")
         refused = change_of(answer)
         self.assertEqual((refused.code, [error["code"] for error in refused.result["errors"]]), (6, ["NO_HOME"]), answer)
+
+
+class GuardThatFailsOver(Chart):
+    """--failover-after: nobody else promotes there. A client writes through the Service all the time."""
+
+    def away(self) -> None:
+        done = self.change("failover", "--promote", "my-redis-1")
+        self.assertEqual(done.code, 0, done)
+
+    def guard(self, *arguments):
+        self.writer = self.enterContext(self.redis.writer_inside("my-redis-2", "my-redis-master", rate=100))
+        return self.next_guard(*arguments)
+
+    def next_guard(self, *arguments):
+        guard = self.begin("guard", "--failover-after", "3s", "--interval", "500ms", *arguments)
+        guard.until("watch", "started", seconds=60)
+        return guard
+
+    def let_replicas_notice(self) -> None:
+        """A master that hangs: within 2 seconds instead of 60."""
+        for pod in PODS[1:]:
+            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "2")
+            eventually(f"{pod} has noticed", lambda: self.redis.field(pod, "replication", "master_link_status") == "down", 20)
+            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "60")
+
+    def check_replaced(self) -> None:
+        """One master, which has every write but at most the one that was on its way, and what returned follows it."""
+        eventually("one master, not the old one", lambda: (roles := self.redis.roles())["my-redis-0"] in PODS[1:] and roles == self.redis.settled(roles["my-redis-0"]), 90)
+        master = self.redis.roles()["my-redis-0"]
+        self.check_state(master)
+        written = self.writer.stop(f"{self.redis.ip(master)}:6379")
+        self.assertLessEqual(written.lost, 1, written)
+
+    def test_a_frozen_master_is_replaced_when_its_pod_is_gone(self):
+        guard = self.guard()
+        self.addCleanup(self.redis.freeze("my-redis-0"))
+        self.let_replicas_notice()
+        guard.until("attach", "done", "my-redis-0", 90)
+        steps = [(event["step"], event["status"]) for event in events_of(guard)]
+        self.assertLess(steps.index(("old-pod-gone", "done")), steps.index(("promote", "started")))
+        self.check_replaced()
+        self.assertIn("HOME_DRIFT", [finding["code"] for finding in self.document("status", "Status", "-n", self.redis.namespace, code=1)["findings"]])
+
+    def test_a_master_that_crashes_is_replaced(self):
+        """After its second crash the kubelet waits for 10 s."""
+        self.redis.kill("my-redis-0")
+        eventually("it is back", lambda: self.redis.roles() == self.redis.settled("my-redis-0"))
+        guard = self.guard()
+        self.redis.kill("my-redis-0")
+        guard.until("attach", "done", "my-redis-0", 90)
+        self.check_replaced()
+
+    def test_cut_off_from_all_and_the_guard_killed_meanwhile_the_next_one_ends_it(self):
+        """The next one runs in another pod: all that it has is the Lease."""
+        guard = self.guard("--via", "direct")
+        self.addCleanup(self.redis.restart, "my-redis-0")
+        self.in_network_of("my-redis-0", "ip", "link", "set", "eth0", "down")
+        self.let_replicas_notice()
+        guard.until("old-pod-gone", "started", seconds=60)
+        guard.send(signal.SIGKILL)
+        guard.end()
+        self.state = state_folder("next-guard")
+        self.next_guard("--via", "direct")
+        self.check_replaced()
+
+    def test_nobody_is_promoted_while_the_old_pod_is_not_gone(self):
+        """As on a machine that has died: the pod stays Terminating, and nobody knows whether its process runs."""
+        def hold(finalizers: list) -> None:
+            kubectl("patch", "pod", "my-redis-0", "-n", self.redis.namespace, "--type=merge", "-p", json.dumps({"metadata": {"finalizers": finalizers}}))
+
+        guard = self.guard()
+        hold(["redisctl.io/test"])
+        self.addCleanup(hold, [])
+        self.redis.delete("my-redis-0")
+
+        def refusal():
+            return next((event["error"] for event in events_of(guard) if event["step"] == "alarm" and "old-pod" in event["error"]["message"]), None)
+
+        error = eventually("it says why", refusal, 90)
+        self.assertIn("my-redis-0 is being deleted, and its process may still run", error["cause"])
+        self.assertIn("make sure that its machine is off, then: redisctl failover --accept-data-loss", error["hint"])
+        self.assertNotIn("master", [self.redis.ask(pod, "ROLE")[0].decode() for pod in PODS[1:]])
+
+    def test_nothing_is_done_while_a_replica_hears_the_master(self):
+        guard = self.guard("--via", "direct")
+        gateway = self.in_network_of("my-redis-0", "ip", "route", "show", "default").split()[2]
+        roles = self.redis.roles()
+        self.addCleanup(self.redis.restart, "my-redis-0")
+        self.in_network_of("my-redis-0", "ip", "route", "add", "blackhole", gateway)
+        guard.until("alarm", "failed", "my-redis-0")
+        time.sleep(8)
+        self.in_network_of("my-redis-0", "ip", "route", "del", "blackhole", gateway)
+        guard.until("calm", "done")
+        self.assertEqual([event["step"] for event in events_of(guard)], ["watch", "alarm", "calm"])
+        self.assertEqual(self.redis.roles(), roles)
+        self.assertEqual(self.writer.stop(f"{self.redis.ip('my-redis-0')}:6379").lost, 0)
+
+    def test_the_new_masters_pod_is_restarted(self):
+        """The chart makes it follow pod 0, which follows it: the one with all data is promoted."""
+        self.away()
+        guard = self.guard()
+        self.redis.restart("my-redis-1")
+        eventually("one master", lambda: self.redis.roles() in [self.redis.settled(pod) for pod in PODS], 90)
+        guard.send(signal.SIGINT)
+        self.assertEqual(guard.end().code, 0)
+        master = next(pod for pod, role in self.redis.roles().items() if role == "master")
+        self.assertLessEqual(self.writer.stop(f"{self.redis.ip(master)}:6379").lost, 1)
+
+    def test_what_clients_wrote_to_the_returned_master_is_saved_before_it_follows(self):
+        self.away()
+        self.redis.restart("my-redis-0")
+        self.redis.ask("my-redis-0", "SET", "mine", "1")
+        self.next_guard()
+        eventually("it follows", lambda: self.redis.roles() == self.redis.settled("my-redis-1"), 60)
+        # A try that is undone on a busy machine has saved them too.
+        self.assertIn(b"mine", b"".join(saved.read_bytes() for saved in Path(self.state).rglob("*.rdb")))
+        self.assertIsNone(self.redis.ask("my-redis-0", "GET", "mine"))
+
+    def in_network_of(self, pod: str, *command) -> str:
+        return subprocess.run(["nsenter", f"--net=/proc/{self.redis.process(pod)}/ns/net", *command], check=True, capture_output=True, text=True).stdout
+
+
+def events_of(guard) -> list:
+    return [event for event in map(json.loads, list(guard.out)) if event["kind"] == "Event"]

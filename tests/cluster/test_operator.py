@@ -34,9 +34,9 @@ BOOTSTRAPPED = systems.System("bootstrapped", 2, own_only=True, parts=[
 def setUpModule():
     if not OWN:
         raise unittest.SkipTest("the operator is started beside the tests' own cluster only")
-    # It runs already when the module is tried once more.
+    subprocess.run([SOURCE / "cluster", "operator"], check=True)
+    # They stand already when the module is tried once more.
     if f"namespace/{OPERATED.namespace}" not in kubectl("get", "namespaces", "-o", "name"):
-        subprocess.run([SOURCE / "cluster", "operator"], check=True)
         for name in (OPERATED.namespace, BOOTSTRAPPED.namespace, f"{BOOTSTRAPPED.namespace}-outside"):
             kubectl("create", "namespace", name)
     for system in (OPERATED, BOOTSTRAPPED):
@@ -186,6 +186,19 @@ class Operated(Switching):
         self.assertEqual((self.redis.roles(), {name: pod["metadata"]["uid"] for name, pod in pods(self.redis.namespace).items()}), before)
         self.assertEqual({self.redis.ask(name, "DBSIZE") for name in MEMBERS}, {50})
 
+    def test_the_printed_patch_keeps_a_setting(self):
+        planned = self.document("config set", "ConfigChange", "slowlog-max-len", "77", "--dry-run", "-n", self.redis.namespace, "--instance", NAME)
+        line = next(note.partition(": ")[2] for note in self.only(planned["items"])["notes"] if "kubectl patch" in note)
+        subprocess.run(["sh", "-c", line], check=True, stdout=subprocess.DEVNULL)
+        self.addCleanup(kubectl, "patch", "redisfailover", NAME, "-n", self.redis.namespace, "--type=json", "-p", '[{"op": "remove", "path": "/spec/redis/customConfig"}]')
+
+        def everywhere() -> set:
+            return {self.redis.ask(name, "CONFIG", "GET", "slowlog-max-len")[1] for name in MEMBERS}
+
+        eventually("the operator has set it", lambda: everywhere() == {b"77"}, 2 * RECONCILED, 1)
+        time.sleep(60)
+        self.assertEqual(everywhere(), {b"77"})
+
     def test_its_pods_are_not_upgraded_behind_its_back(self):
         uids = {name: pod["metadata"]["uid"] for name, pod in pods(self.redis.namespace).items()}
         refused = self.change("upgrade", "run", "--image", "docker.io/local/redis:8.0")
@@ -268,7 +281,7 @@ class Operated(Switching):
         self.check_result(done, 0, "done", True)
         self.assertEqual((done.result["mode"], done.result["engine"], done.result["from"], done.result["lostBytes"]), ("emergency", "sentinel", self.master, None), done)
         # The kubelet may not have said yet that the container runs again; then it is not asked.
-        self.assertRegex(done.result["lostReason"], "the old master (was restarted|cannot be read)", done)
+        self.assertRegex(done.result["lostReason"], "the old master (was restarted|cannot be read|is unreachable)", done)
         return done.result["to"]
 
     def document_code(self) -> int:
@@ -280,9 +293,16 @@ class Operated(Switching):
         began = len(operator_log())
         other = next(name for name in MEMBERS if name != self.master)
 
+        def promote(*then: str) -> None:
+            """Where they have demoted it."""
+            with contextlib.suppress(ConnectionError):  # who demotes it closes its connections
+                if self.redis.ask(other, "ROLE")[0] != b"master":
+                    self.redis.ask(other, "REPLICAOF", "NO", "ONE")
+                    if then:
+                        self.redis.ask(other, *then)
+
         def stands_still() -> bool:
-            if self.redis.ask(other, "ROLE")[0] != b"master":
-                self.redis.ask(other, "REPLICAOF", "NO", "ONE")
+            promote()
             return "more than one master" in operator_log()[began:].lower()
 
         eventually("the operator saw two masters", stands_still, 90, 0.2)
@@ -290,12 +310,14 @@ class Operated(Switching):
         # The Sentinels saw it too, and would demote it sooner now: once more, when all have seen that it is a replica again.
         eventually("all is calm", self.calm, 120, 1)
         eventually("they have seen it as a replica", lambda: self.reported_roles() == {"slave"}, 30, 0.5)
-        self.redis.ask(other, "REPLICAOF", "NO", "ONE")
-        self.redis.ask(other, "SET", "mine", "1")
+        mine = ("SET", "mine", "1")  # again, where this machine was so slow that they have demoted it meanwhile
+        promote(*mine)
         self.assertLessEqual({"SPLIT_BRAIN", "OPERATOR_STANDS_STILL"}, self.codes(1))
+        promote(*mine)
         refused = self.change("failover")
         self.check_result(refused, 6, "refused", False)
         self.assertEqual((refused.result["errors"][0]["code"], refused.result["errors"][0]["hint"].split(" --")[0]), ("NO_MASTER", "redisctl heal"), refused)
+        promote(*mine)
         healed = self.change("heal", "--apply", "--keep", self.master, "--confirm", NAME)
         self.check_result(healed, 0, "done", True)
         self.assertEqual(healed.result["to"], self.master, healed)
@@ -373,12 +395,28 @@ class Seeing(Switching):
     def test_it_runs_outside(self):
         self.assertIn("OPERATOR_UNKNOWN", self.codes())
 
-    def test_its_deployment_is_not_ready(self):
-        """One that is called so, and has no pod: nobody heals."""
+    def deployed(self, **pod) -> None:
+        """What is called like the operator."""
         labels = {"app.kubernetes.io/name": "redis-operator"}
-        pod = {"containers": [{"name": "operator", "image": "docker.io/local/none:1", "imagePullPolicy": "Never"}], "nodeSelector": {"nowhere": "true"}}
         deployment = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "redis-operator", "namespace": "default", "labels": labels},
                       "spec": {"replicas": 1, "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}}
         kubectl("apply", "-f", "-", text_in=json.dumps(deployment))
         self.addCleanup(kubectl, "delete", "deployment", "redis-operator", "-n", "default", "--wait=false")
+
+    def test_its_deployment_is_not_ready(self):
+        """Nobody heals."""
+        self.deployed(containers=[{"name": "operator", "image": "docker.io/local/none:1", "imagePullPolicy": "Never"}], nodeSelector={"nowhere": "true"})
         eventually("it is found", lambda: "OPERATOR_NOT_READY" in self.codes(), 20, 1)
+
+    def test_its_binding_is_missing(self):
+        def forbidden() -> list:
+            document = redisctl("doctor", "--json", "-n", OPERATED.namespace).document
+            return [finding["message"] for finding in document["findings"] if finding["code"] == "OPERATOR_FORBIDDEN"]
+
+        words = systems.image("pause:1")
+        self.deployed(containers=[{"name": "operator", "image": words["IMAGE"], "imagePullPolicy": words["PULL"]}])
+        message, = eventually("it is said", forbidden, 30, 1)
+        self.assertIn("list redisfailovers", message)
+        kubectl("create", "clusterrolebinding", "redis-operator", "--clusterrole=cluster-admin", "--serviceaccount=default:default")
+        self.addCleanup(kubectl, "delete", "clusterrolebinding", "redis-operator")
+        eventually("it is over", lambda: not forbidden(), 30, 1)

@@ -196,20 +196,23 @@ class Restoring(Keeping):
         self.nothing_left()
 
     def test_stopped_by_ctrl_c(self):
-        """When its volume is being made, and when its pod runs: nothing of it is left, and nobody was touched."""
+        """When its volume is being made, and when its pod runs: nothing of it is left, and nobody was touched. It stands still until then: the copy takes no time."""
         made = self.create()
         self.write("after", 10)
         for when in "Pending", "Running":
             with self.subTest(when=when), Running(start(*self.restoring(made["snapshot"], "--replace-all"), XDG_STATE_HOME=self.state)) as running:
-                eventually(f"its pod is {when}", lambda: when in [pod["status"]["phase"] for name, pod in pods(self.redis.namespace).items() if name not in self.redis.names], 30, 0.01)
+                eventually("its pod is there", self.phases, 30, 0.01)
+                running.send(signal.SIGSTOP)
+                eventually(f"its pod is {when}", lambda when=when: when == "Pending" or when in self.phases(), 30)
                 running.send(signal.SIGINT)
+                running.send(signal.SIGCONT)
                 answer = running.end(30)
                 self.assertNotEqual(answer.code, 0, answer)
                 self.nothing_left()
-                # Where the pod ran only for a moment, keys were under way already, and that is said.
-                result = change_of(answer).result
-                if not (result and result["changed"]):
-                    self.assertEqual(self.sizes(), {1010})
+                self.assertEqual(self.sizes(), {1010})
+
+    def phases(self) -> list:
+        return [pod["status"]["phase"] for name, pod in pods(self.redis.namespace).items() if name not in self.redis.names]
 
     def test_killed(self):
         """What it had made is of one name, and goes with the pod: Kubernetes knows whose it is."""

@@ -115,6 +115,9 @@ class Heard(Chart):
         eventually("it was started anew", lambda: {"Killing", "Started"} <= reasons(), 30)
 
 
+MANIFESTS = ROOT / "docs/kubernetes"
+
+
 @unittest.skipUnless(OWN, "its machine has the program")
 class InCluster(Chart):
     """The manifests as they are, but for the image: the program of this build, and its libraries, are mounted from the machine."""
@@ -124,15 +127,15 @@ class InCluster(Chart):
         for file in (ROOT / "docs/rbac.yaml", ROOT / "docs/kubernetes/account.yaml"):
             kubectl("apply", "-n", NAMESPACE, "-f", "-", text_in=file.read_text().replace("namespace: default", f"namespace: {NAMESPACE}"))
 
-    def mounted(self, file: str) -> dict:
-        made = json.loads(kubectl("create", "--dry-run=client", "-n", NAMESPACE, "-o", "json", "-f", str(ROOT / "docs/kubernetes" / file)))
+    def mounted(self, manifest: str) -> dict:
+        made = json.loads(kubectl("create", "--dry-run=client", "-n", NAMESPACE, "-o", "json", "-f", "-", text_in=manifest))
         spec = made["spec"].get("jobTemplate", made)["spec"]["template"]["spec"]
         container = self.only(spec["containers"])
         libraries = f"/usr/lib/{platform.machine()}-linux-gnu"
         container["command"] = [next(str(path) for path in Path(libraries).glob("ld-linux-*.so.*")).replace(libraries, "/host/lib"), "--library-path", "/host/lib", "/host/redisctl"]
         container["image"], container["imagePullPolicy"] = systems.image("redis:7.0")["IMAGE"], "Never"
-        container["volumeMounts"] = [{"name": "lib", "mountPath": "/host/lib", "readOnly": True}, {"name": "program", "mountPath": "/host/redisctl", "readOnly": True}]
-        spec["volumes"] = [{"name": "lib", "hostPath": {"path": libraries}}, {"name": "program", "hostPath": {"path": str(REDISCTL.resolve())}}]
+        container["volumeMounts"] = container.get("volumeMounts", []) + [{"name": "lib", "mountPath": "/host/lib", "readOnly": True}, {"name": "program", "mountPath": "/host/redisctl", "readOnly": True}]
+        spec["volumes"] = spec.get("volumes", []) + [{"name": "lib", "hostPath": {"path": libraries}}, {"name": "program", "hostPath": {"path": str(REDISCTL.resolve())}}]
         return made
 
     def apply(self, made: dict) -> None:
@@ -148,14 +151,34 @@ class InCluster(Chart):
 
     def test_the_job(self):
         """It fails, for what is critical here: nothing of this system is on a disk."""
-        self.apply(self.mounted("job.yaml"))
+        self.apply(self.mounted((MANIFESTS / "job.yaml").read_text()))
         self.assertIn("MASTER_NOT_PERSISTENT", self.log_of("redisctl-doctor", "Failed"))
 
     def test_the_cronjob(self):
         """Its Job succeeds while all follow, and fails when one does not."""
-        self.apply(self.mounted("cronjob.yaml"))
+        self.apply(self.mounted((MANIFESTS / "cronjob.yaml").read_text()))
         for job, condition in ("all-follow", "Complete"), ("one-does-not", "Failed"):
             kubectl("create", "job", "-n", NAMESPACE, "--from=cronjob/redisctl-lag", job)
             self.addCleanup(kubectl, "delete", "job", job, "-n", NAMESPACE, "--ignore-not-found")
             self.assertIn("my-redis-2", self.log_of(job, condition))
             self.redis.ask("my-redis-2", "REPLICAOF", self.redis.ip("my-redis-0"), 6380)
+
+    def test_the_guard_replaces_a_dead_master_with_no_more_rights_than_its_manifest_gives(self):
+        *rights, deployment = (MANIFESTS / "guard.yaml").read_text().replace("namespace: default", f"namespace: {NAMESPACE}").replace("30s", "3s").split("\n---\n")
+        kubectl("apply", "-n", NAMESPACE, "-f", "-", text_in="\n---\n".join(rights))
+        made = self.mounted(deployment)
+        made["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "XDG_STATE_HOME", "value": "/state"}]  # as the image has it
+        self.apply(made)
+
+        def log() -> str:
+            return kubectl("logs", "-n", NAMESPACE, "deployment/redisctl-guard", check=False)
+
+        eventually("it watches", lambda: "watching" in log(), 60)
+        self.addCleanup(self.redis.freeze("my-redis-0"))
+        for pod in ("my-redis-1", "my-redis-2"):  # within 2 seconds instead of 60
+            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "2")
+            eventually(f"{pod} has noticed", lambda: self.redis.field(pod, "replication", "master_link_status") == "down", 20)
+            self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "60")
+        eventually(f"the old master follows\n{log()}", lambda: "my-redis-0 came back as a second master and follows" in log(), 90)
+        new = next(pod for pod, role in self.redis.roles().items() if role == "master")
+        eventually("all follow", lambda: self.redis.roles() == self.redis.settled(new))

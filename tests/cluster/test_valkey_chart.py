@@ -34,8 +34,8 @@ class ValkeyChart(Asking):
         # The chart gives its master no masterauth, so after a switch it could not follow. The refusal says what to type.
         switch = ["failover", "--promote", PODS[1], "--override", "latency"]
         refused = self.change(*switch, code=6)
-        self.assertIn(f"redisctl config set masterauth --value-stdin --node {PODS[0]}", refused.err)
-        self.change("config", "set", "masterauth", "--value-stdin", "--node", PODS[0], text_in=systems.PASSWORD)
+        self.assertIn("redisctl password sync", refused.err)
+        self.change("password", "sync")
         self.change(*switch)
         moved = self.status()
         self.assertEqual((moved["master"], self.services(moved)["orders-valkey"]), (PODS[1], [PODS[1]]))

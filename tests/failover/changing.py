@@ -340,7 +340,10 @@ class Changing(unittest.TestCase):
 
 
 def is_master(node: Server) -> bool:
-    return node.command("ROLE")[0] == b"master"
+    try:
+        return node.command("ROLE")[0] == b"master"
+    except ConnectionResetError:
+        return False  # Sentinels close its connections when they promote it
 
 
 def await_master(node: Server, seconds: float = 10) -> None:

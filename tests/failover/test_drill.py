@@ -1,40 +1,11 @@
 """`redisctl drill`: failovers rehearsed on real servers and Sentinels, and what the clients of a drill felt."""
-import time
-
-from changing import Changing
+import dying
 from council import Council
+from drilled import TIMES, Drilled
 from servers import eventually
 
-# As long as the Sentinels of the tests need for a failover, and then for making the old master a replica.
-TIMES = ["--baseline", "2s", "--hold", "5s", "--settle", "13s"]
 
-
-class Drill(Changing):
-    def allowed(self) -> tuple:
-        """Sentinels around a system that may suffer, and the flags that every drill of it has."""
-        council = self.enterContext(Council(master_options=("save 3600 1",)))
-        for replica in council.replicas:
-            replica.command("CONFIG", "SET", "save", "3600 1")
-        flags = [*council.flags(), "--confirm", council.sentinels[0].address]
-        self.drill("allow", *flags, "--for", "1h")
-        return council, flags
-
-    def drill(self, fault: str, *arguments, code: int = 0):
-        answer = self.start("drill", fault, *arguments).finish(120)
-        self.assertEqual(answer.code, code, answer)
-        return answer
-
-    def report(self, fault: str, *arguments, code: int = 0) -> dict:
-        answer = self.drill(fault, *arguments, "--json", code=code)
-        document = answer.document
-        self.fits(document, "DrillReport", answer)
-        return document["items"][0]
-
-    def assert_nothing_left(self, council) -> None:
-        nodes = [council.master, *council.replicas]
-        for node in nodes:
-            eventually("only the mark is left", lambda node=node: {key.decode() for key in node.command("KEYS", "*")} <= {"redisctl:drill-until"}, 5)
-
+class Drill(Drilled):
     def test_a_master_that_answers_nobody(self):
         council, flags = self.allowed()
         report = self.report("hang", *flags, *TIMES)
@@ -62,6 +33,9 @@ class Drill(Changing):
     def test_a_planned_switch_loses_nothing_and_leaves_nothing(self):
         council, flags = self.allowed()
         before = [self.settings(node) for node in (council.master, *council.replicas)]
+        self.assertEqual(self.drill("switch", *flags, "--dry-run").document["kind"], "Plan")
+        self.assertEqual(([*self.state.glob("redisctl/drills/*")], self.journals(), council.master.command("ROLE")[0]), ([], {}, b"master"))
+        self.assert_nothing_left(council)
         report = self.report("switch", *flags, "--baseline", "2s", "--settle", "3s", "--expect", "away<5s", "--expect", "lost=0")
         self.assertEqual([client["lost"] for client in report["clients"]], [0, 0], report)
         self.assertLess(report["twoMastersMs"], 1_000, report)
@@ -107,4 +81,33 @@ class Drill(Changing):
         keys = [key for key in council.master.command("KEYS", "redisctl:drill:*")]
         self.assertTrue(keys)
         self.assertTrue(all(0 < council.master.command("TTL", key) <= 3600 for key in keys[:50]))
-        time.sleep(0.1)
+
+    def test_a_killed_switch_is_undone(self):
+        """By its guardian, while writers are refused: what the drill had locked does not keep it out."""
+        council, flags = self.allowed()
+        nodes = [council.master, *council.replicas]
+        self.remember(*nodes)
+        killed = self.start("drill switch", *flags, "--baseline", "1s", env=dying.at_intent("fence", "die")).finish()
+        self.assertEqual(killed.code, dying.KILLED, killed)
+        eventually("its guardian has ended it", lambda: [records[-1]["record"] for records in self.journals().values()] == ["end"], 20)
+        self.assert_untouched(nodes)
+
+    def test_commands_that_do_not_end(self):
+        council, flags = self.allowed()
+        process = council.master.process.pid
+        fault, undo = f"kill -STOP {process}; sleep 40", f"kill -CONT {process}; sleep 40"
+        answer = self.drill("kill", *flags, "--override", "backup", "--baseline", "1s", "--hold", "1s", "--settle", "1s", "--fault-command", fault,
+                            "--undo-command", undo)
+        self.assertLess(answer.seconds, 30, answer)
+        self.assertRegex(answer.err, r"the --undo-command still runs, as process \d+, and is left alone")
+        self.assertIn("--undo-command 'COMMAND &'", answer.err)
+        self.assertTrue(council.master.command("PING"))
+
+    def test_commands_that_fail(self):
+        council, flags = self.allowed()
+        short = ["--override", "backup", "--baseline", "1s", "--hold", "2s", "--settle", "1s"]
+        answer = self.drill("kill", *flags, *short, "--fault-command", "echo no such host >&2; exit 255", "--undo-command", "true", code=6)
+        self.assertIn("error: the --fault-command failed with exit code 255, and the master still answers\n  cause: no such host\n", answer.err)
+        answer = self.drill("kill", *flags, *short, "--fault-command", "true", "--undo-command", "echo no such unit; false")
+        self.assertIn("error: the --undo-command failed with exit code 1\n  cause: no such unit\n  hint:  echo no such unit; false\n", answer.err)
+        self.assert_nothing_left(council)

@@ -172,7 +172,7 @@ class Emergency(Changing):
         nodes = [master, copying, empty]
         self.kill(nodes)
         self.assertEqual([node.command("DBSIZE") for node in nodes[1:]], [0, 0])
-        self.refused(nodes, "REFUSED", "no node of .* can become the master", "it has no data from the master|no replica has the history of the master")
+        self.refused(nodes, "REFUSED", "no node of .* can become the master", "it has no data from the master|no replica has the history of the master|it has only part of the data")
         self.assertEqual([is_master(node) for node in nodes[1:]], [False, False])
 
     def test_row_57_no_replica_has_the_masters_history(self):

@@ -101,6 +101,60 @@ class There(Migrating):
                     self.assert_one_master([master, other], master)
                 self.assert_nothing_lost(writer, source)
 
+    def test_from_redis_8_to_valkey(self):
+        """Valkey loads nothing of Redis 7.4 and later; redisctl translates the copy on its way. All types, and the way back. While it loads more than 2 MB
+        the target sends newlines."""
+        for new in ("valkey-8.1", "valkey-9"):
+            with self.subTest(new=new):
+                source, target = pair = self.pair("8.0", new, options=("enable-debug-command yes",), keys=2000)
+                source.command("DEBUG", "POPULATE", 50_000, "many", 200)
+                source.command("HSET", "hash", *(word for i in range(600) for word in (f"f{i}", i)))
+                source.command("ZADD", "scores", 1.5, "one", 2, "two")
+                source.command("XADD", "stream", "*", "field", "value")
+                source.command("XGROUP", "CREATE", "stream", "readers", "0")
+                source.command("SET", "short", "x" * 100_000, "EX", 900)
+                writer = self.writing(list(pair), writers=1)
+                self.migrate("start", pair)
+                self.assertEqual(target.info()["master_port"], str(source.port))
+                for key in ("hash", "scores", "stream", "short"):
+                    self.assertEqual(target.command("TYPE", key), source.command("TYPE", key))
+                self.assertEqual(target.command("HGET", "hash", "f599"), b"599")
+                for verb, master, other in (("switch", target, source), ("back", source, target)):
+                    moved = self.migrate(verb, pair)
+                    self.assertEqual((moved.result["lostBytes"], moved.result["proof"]["resyncs"]), (0, {other.address: "partial"}), moved)
+                    self.assert_one_master([master, other], master)
+                self.assert_nothing_lost(writer, source)
+
+    def test_carried_by_redisctl(self):
+        """As where no network leads from one to the other: each follows a port of the relay, which also translates, and is killed in the middle.
+        Sentinels that cannot reach the new master forget the old one until it is back."""
+        source, target = pair = self.pair("8.0", "valkey-8.1", keys=2000)
+        sentinel = self.enterContext(Sentinel(monitors={"sessions": source}, quorum=1))
+        self.assertIn("migrate relay", self.migrate("start", pair, "--link", "relay", code=8, outcome="rolled-back").answer.err)
+        writer = self.writing(list(pair), writers=1)
+        relay = self.relay(pair)
+        self.migrate("start", pair, "--link", "relay")
+        self.assertEqual(target.info()["master_port"], "16378")
+        moved = self.migrate("switch", pair)
+        self.assertEqual((moved.result["lostBytes"], moved.result["proof"]["resyncs"]), (0, {source.address: "partial"}), moved)
+        self.assertEqual((source.info()["master_port"], sentinel.command("SENTINEL", "MASTERS")), ("16379", []))
+        relay.send(signal.SIGKILL)
+        eventually("the link is down", lambda: source.info()["master_link_status"] == "down", 10)
+        self.relay(pair)
+        eventually("it is up again", lambda: source.info()["master_link_status"] == "up", 10)
+        moved = self.migrate("back", pair)
+        self.assertEqual((moved.result["lostBytes"], moved.result["proof"]["resyncs"]), (0, {target.address: "partial"}), moved)
+        self.assert_nothing_lost(writer, source)
+        self.assertEqual(sentinel.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "sessions"), [b"127.0.0.1", str(source.port).encode()])
+        self.migrate("cancel", pair)
+        self.assertEqual((target.command("DBSIZE"), is_master(target)), (0, True))
+
+    def relay(self, pair: tuple):
+        relay = self.enterContext(self.start("migrate relay", *self.places(pair)))
+        eventually("both ports are open", lambda: len(relay.events()) == 2, 10)
+        self.assertEqual({event["node"] for event in relay.events()}, {server.address for server in pair})
+        return relay
+
     def test_each_system_keeps_its_replicas(self):
         source, target = pair = self.pair()
         old, new = (self.enterContext(Server(BACKLOG, replica_of=one)).wait_linked() for one in pair)
@@ -185,8 +239,10 @@ class Watched(Migrating):
         for sentinel in sentinels:
             sentinel.wait_found("orders", 2)
         for verb, master in (("switch", target), ("back", source)):
+            eventually("the Sentinels are connected to both",
+                       lambda: not any("disconnected" in str(one.command("SENTINEL", "REPLICAS", "orders")) for one in sentinels), 15)
             moved = self.migrate(verb, pair, *named, "--handover-timeout", "10s")
-            self.assertEqual((moved.result["engine"], moved.result["lostBytes"]), ("sentinel", 0), moved)
+            self.assertEqual((moved.result["engine"], moved.result["lostBytes"]), ("sentinel-ahead", 0), moved)
             self.assert_one_master([source, target, replica], master, seconds=10)
             eventually("all name it", lambda master=master: {self.told(one)["port"] for one in sentinels} == {str(master.port)})
         self.assert_nothing_lost(writer, source)
@@ -259,8 +315,16 @@ class Refused(Migrating):
         self.refuses(self.pair(options=("databases 32",)), "databases", "16, the source has 32")
 
     def test_a_format_that_it_cannot_load(self):
-        self.refuses(self.pair("8.0", "valkey-8.1"), "format", "Valkey 8.1.* from Redis 8.0")
         self.refuses(self.pair("valkey-8.1", INSTALLED), "format", "Redis 7.0.* from Valkey 8.1")
+
+    def test_a_value_that_valkey_does_not_know(self):
+        """The copy ends in front of it, as the target would at it, and all is undone."""
+        source, target = pair = self.pair("8.0", "valkey-8.1")
+        source.command("HSET", "session", "token", "1")
+        source.command("HEXPIRE", "session", 900, "FIELDS", 1, "token")
+        change = self.migrate("start", pair, code=8, outcome="rolled-back")
+        self.assert_says(change, "UNKNOWN_VALUE", "key session of database 0 is a hash whose fields have a time to live", "Valkey does not know")
+        self.assert_apart(source, target)
 
     def test_too_little_memory(self):
         self.refuses(self.pair(to_options=("maxmemory 500kb",)), "maxmemory", "limit ")
@@ -354,10 +418,10 @@ class Refused(Migrating):
 
 
 class Killed(Migrating):
-    def each_death(self, verb: str, then) -> None:
+    def each_death(self, verb: str, then, *versions) -> None:
         """After each record of the journal; then(pair) brings it to an end."""
         for moment in dying.each_fsync(die_whole=1):
-            pair = self.pair(keys=10)
+            pair = self.pair(*versions, keys=10)
             with self.subTest(verb=verb, moment=str(moment)):
                 for path in (self.state / "redisctl" / "ops").glob("*.jsonl"):
                     path.unlink()
@@ -388,6 +452,42 @@ class Killed(Migrating):
             self.assert_apart(*pair)
 
         self.each_death("start", end)
+
+    def test_a_translated_start_and_cancelled(self):
+        """The target follows the address of a redisctl that is gone."""
+        def end(pair):
+            seen = self.status(pair, code=None)
+            if seen["stage"] == "apart" and not is_master(pair[1]):
+                self.assertIn("redisctl migrate cancel", seen["hints"][0])
+            change = self.migrate("cancel", pair, code=None)
+            self.assertEqual(change.code, 0, change)
+            self.assert_apart(*pair)
+
+        self.each_death("start", end, "8.0", "valkey-8.1")
+
+    def test_a_translated_copy_and_interrupted(self):
+        """Ctrl-C does not wait for the copy: it is undone."""
+        source, target = pair = self.pair("8.0", "valkey-8.1", options=("enable-debug-command yes", "rdb-key-save-delay 500"))
+        source.command("DEBUG", "POPULATE", 100_000, "many", 10)
+        running = self.start("migrate start", *self.places(pair), "--yes")
+        running.until_event("copied", "started")
+        running.send(signal.SIGINT)
+        change = self.finished(running, 8, "rolled-back")
+        self.assertIn(f"stopped before {target.address} had all data", change.answer.err)
+        self.assertTrue(is_master(source) and is_master(target))
+        self.assertEqual(target.command("DBSIZE"), 0)
+
+    def test_a_target_that_dies_in_a_translated_copy(self):
+        """It is said, and nobody waits for it for ever."""
+        source, target = pair = self.pair("8.0", "valkey-8.1", options=("enable-debug-command yes", "rdb-key-save-delay 500"))
+        source.command("DEBUG", "POPULATE", 100_000, "many", 10)
+        running = self.start("migrate start", *self.places(pair), "--yes")
+        running.until_event("copied", "started")
+        target.process.kill()
+        change = self.read(running.finish(40))
+        self.assertEqual((change.code, change.result["outcome"]), (9, "incomplete"), change)
+        self.assertIn(f"{target.address}", change.answer.err)
+        self.assertTrue(is_master(source))
 
     def test_a_start_and_aborted(self):
         def end(pair):

@@ -213,7 +213,7 @@ class TheOldMaster(Faults):
         for setting, wanted in (("pa55-of-another", "WRONGPASS"), ("", "WRONGPASS|NOAUTH")):
             master.command("CONFIG", "SET", "masterauth", setting)
             change = self.change("failover", "--promote", target.address, "--yes", nodes=nodes, code=6, outcome="refused")
-            self.assert_says(change, "CHECK_FAILED", "^the switch is refused by: reverse-login$", rf"reverse-login of {target.address}: .*({wanted})", "masterauth")
+            self.assert_says(change, "CHECK_FAILED", "^the switch is refused by: reverse-login$", rf"reverse-login of {target.address}: .*({wanted})", "^redisctl password sync ")
             self.assert_untouched(nodes)
 
     def test_row_21_its_password_is_changed_in_the_last_moment(self):

@@ -3,6 +3,7 @@ import signal
 
 from changing import Changing, is_master
 from servers import Server, eventually
+from watched import Watched
 
 PASSWORD = "pa55-of-the-test"
 
@@ -132,3 +133,18 @@ class Refused(Changing):
             node.command("CONFIG", "SET", "replica-read-only", "yes")
         self.assertTrue(is_master(master))
         self.assert_untouched(nodes)
+
+
+class NoGuardFailsOver(Watched):
+    """guard --failover-after where another one may promote, or the old master may go on."""
+
+    def refused(self, nodes: list, cause: str, code: str) -> None:
+        change = self.change("guard", "--failover-after", "30s", "--yes", nodes=nodes, code=6, outcome="refused")
+        self.assert_says(change, code, "a guard may not fail over", cause, "")
+        self.assertFalse(change.result["changed"])
+
+    def test_on_plain_hosts_nothing_stops_a_silent_master_for_certain(self):
+        self.refused(self.system(replicas=1, sentinels=0), "it could go on accepting writes", "NO_FENCE")
+
+    def test_sentinels_elect(self):
+        self.refused(self.system(replicas=1), "its Sentinels elect the master", "ELECTED")

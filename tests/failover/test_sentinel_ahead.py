@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 import dying
-from aware import KEY, Aware
+from aware import Aware
 from changing import PASSWORD, is_master
 from servers import eventually
 from versions import INSTALLED
@@ -97,7 +97,7 @@ class Planned(Ahead):
         print(f"a client that asks Sentinels: longest gap {aware.longest_ms():.1f} ms; redisctl's own {change.result['writeOutageMs']} ms", flush=True)
         # A Sentinel's own failover takes more than a second for such a client.
         self.assertLess(aware.longest_ms(), 700, change)
-        self.assertGreaterEqual(int(nodes[1].command("GET", KEY)), aware.acked)
+        self.assertEqual(aware.lost(nodes[1]), 0)
         # Sentinels that had been passed by would fight from down-after and two INFOs on.
         self.assert_peace(nodes, nodes[1], 40)
         self.assertEqual(self.settings_of_sentinels(), before)

@@ -216,6 +216,26 @@ class Refused(Watched):
         self.tilt(self.sentinels[0])
         self.refused(nodes, "sentinel-calm", "is in TILT mode")
 
+    def test_one_that_lost_the_replica_for_a_moment_is_waited_for(self):
+        """Each Sentinel connects again after a second; here it is cut off as soon as it has."""
+        nodes = self.system()
+        end = time.monotonic() + 3
+
+        def cut() -> None:
+            while time.monotonic() < end:
+                for line in nodes[1].command("CLIENT", "LIST").decode().splitlines():
+                    if " name=sentinel-" in line:
+                        nodes[1].command("CLIENT", "KILL", "ID", line.split()[0].removeprefix("id="))
+                time.sleep(0.02)
+
+        cutting = threading.Thread(target=cut)
+        cutting.start()
+        time.sleep(1)
+        change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes)
+        cutting.join()
+        self.assertIn("the Sentinels have not settled yet", change.answer.err)
+        self.assertEqual((change.result["to"], change.result["lostBytes"]), (nodes[1].address, 0), change)
+
     def test_row_42_they_disagree(self):
         nodes = self.system()
         self.mislead(self.sentinels[2], nodes[1])

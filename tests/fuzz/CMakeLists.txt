@@ -1,6 +1,6 @@
 # Every parser that eats bytes from elsewhere has a target here: NAME_fuzz.cpp, with examples in corpus/NAME/ and its folder in this table.
 set(fuzzed_folders
-  resp:redis info:redis sentinel:redis monitor:redis rdb:redis commands:redis
+  resp:redis info:redis sentinel:redis monitor:redis rdb:redis commands:redis translation:redis
   websocket:net
   kubeconfig:kube credentials:kube objects:kube
   haproxy:client_config

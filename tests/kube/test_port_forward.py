@@ -3,7 +3,7 @@ import struct
 import time
 import unittest
 
-from api_server import Answer, bridge, frame, hold, port_frames, status
+from api_server import Answer, Fake, bridge, frame, hold, port_frames, status
 from looking import SECRET, Looking
 from objects import pod
 from servers import Server
@@ -33,6 +33,18 @@ class PortForward(Looking):
         document = self.look(api, "--json").document
         self.assertEqual([(n["name"], n["role"]) for n in document["items"][0]["nodes"]], [("redis-0", "master")])
         self.assertEqual(document["context"], "fake")
+
+    def test_a_busy_api_server_is_no_dead_redis(self):
+        """It takes three seconds to open the port-forward."""
+        def late(request):
+            time.sleep(3)
+            Fake.accept_upgrade(request)
+
+        plain = self.enterContext(Server())
+        api = self.fake(pod("redis-0")).forward("redis-0", bridge(plain.port))
+        api.accept_upgrade = late
+        document = self.look(api, "--json").document
+        self.assertEqual([(n["name"], n["role"]) for n in document["items"][0]["nodes"]], [("redis-0", "master")])
 
     def broken(self, behaviour, code: str, *words: str, refused=None):
         """One pod is well, the other's port-forward is not: exit 7, the first is printed, the second has its sentence."""

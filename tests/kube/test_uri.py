@@ -77,6 +77,7 @@ class Outside(Looking):
         self.assertEqual((item["way"], item["writes"], item["replicas"]), ("host", self.master.address, [self.replica.address]))
         self.assertEqual(list(found), ["CLIENTS_FOLLOW_NO_SWITCH"])
         self.master.command("SET", "a", "1")
+        self.master.command("WAIT", "1", "10000")
         text = self.settings("--outside", "--reads", "--for", "redis-py")[0]["text"]
         self.assertEqual(self.used(text, "reads.get('a').decode(), reads.config_get('port')['port']"), f"1 {self.replica.port}")
 

@@ -52,9 +52,10 @@ class Container(unittest.TestCase):
 
 class Manifests(unittest.TestCase):
     def test_what_they_run_is_a_command_with_flags_that_it_takes(self):
-        for file in ("job.yaml", "cronjob.yaml"):
-            with self.subTest(file):
-                args = re.search(r"args: \[(.*)\]", (MANIFESTS / file).read_text())[1]
+        runs = [(file, args) for file in ("job.yaml", "cronjob.yaml", "guard.yaml", "drill.yaml") for args in re.findall(r"args: \[(.*)\]", (MANIFESTS / file).read_text())]
+        self.assertEqual(len(runs), 5)
+        for file, args in runs:
+            with self.subTest(file, args=args):
                 words = [word.strip().strip('"') for word in args.split(",")]
                 done = subprocess.run([REDISCTL, *words, "--host", "127.0.0.1:1"], env=environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30)
                 self.assertNotIn(done.returncode, (0, 2, 70), done.stderr)
@@ -63,9 +64,9 @@ class Manifests(unittest.TestCase):
         account = (MANIFESTS / "account.yaml").read_text()
         self.assertIn("  kind: Role\n  name: redisctl-view\n", account)
         self.assertIn("kind: Role\nmetadata:\n  name: redisctl-view\n", (SOURCE / "docs" / "rbac.yaml").read_text())
-        for file in ("job.yaml", "cronjob.yaml"):
+        for file, user in {"job.yaml": "redisctl", "cronjob.yaml": "redisctl", "guard.yaml": "redisctl-guard"}.items():
             text = (MANIFESTS / file).read_text()
-            self.assertIn("serviceAccountName: redisctl\n", text)
+            self.assertIn(f"serviceAccountName: {user}\n", text)
             self.assertIn(f"image: redisctl:{self.version()}\n", text)
             for setting in ("runAsNonRoot: true", "readOnlyRootFilesystem: true", "allowPrivilegeEscalation: false", "drop: [ALL]"):
                 self.assertIn(setting, text)

@@ -24,8 +24,8 @@ class Council:
 
     def __enter__(self):
         with ExitStack() as stack:
-            self.master = stack.enter_context(Server(*self.master_options, password=self.password))
-            self.replicas = [stack.enter_context(Server(replica_of=self.master, password=self.password)) for _ in range(self.replica_count)]
+            self.master = stack.enter_context(self.server(*self.master_options, password=self.password))
+            self.replicas = [stack.enter_context(self.server(replica_of=self.master, password=self.password)) for _ in range(self.replica_count)]
             for replica in self.replicas:
                 replica.wait_linked()
             self.sentinels = [stack.enter_context(self.sentinel()) for _ in range(self.count)]
@@ -35,6 +35,9 @@ class Council:
 
     def __exit__(self, *_):
         self.stack.close()
+
+    def server(self, *options: str, **how) -> Server:
+        return Server(*options, **how)
 
     def sentinel(self, *more: str, **how) -> Sentinel:
         return Hurried(*self.options, *more, monitors={NAME: self.master}, quorum=self.quorum, **how)

@@ -1,5 +1,6 @@
 """`doctor` on plain hosts: what would be lost with a restart, what refuses writes, what a switch would change, in one look at real servers."""
 import contextlib
+import shlex
 import threading
 import unittest
 
@@ -32,11 +33,10 @@ class Doctor(Asking):
     def test_a_server_without_a_password(self):
         self.examined()
         self.assertEqual(self.open["message"], f"{self.master.address}, {self.replica.address} need no password: whoever reaches the port can read and delete all keys")
-        self.assertRegex(self.open["hint"], r"^redisctl config set masterauth --value-file FILE --host \S+; redisctl config set requirepass --value-file FILE --host \S+$")
+        self.assertRegex(self.open["hint"], r"^redisctl password rotate --new-password-file FILE --host \S+$")
         secret = self.master.folder / "secret"
         secret.write_text(PASSWORD, encoding="utf-8")
-        for line in self.open["hint"].replace("FILE", str(secret)).split("; "):
-            self.ask(*line.split()[1:], "--yes")
+        self.ask(*self.open["hint"].replace("FILE", str(secret)).split()[1:], "--yes")
         codes = {finding["code"] for finding in self.document("doctor", "Doctor", "--host", self.master.address, env={"REDISCLI_AUTH": PASSWORD})["findings"]}
         self.assertEqual(codes, set())
 
@@ -47,6 +47,17 @@ class Doctor(Asking):
         self.assertEqual((found["MASTER_NOT_PERSISTENT"]["severity"], found["MASTER_NOT_PERSISTENT"]["node"]), ("critical", self.master.address))
         self.assertIn("after a restart it is empty, and its replicas copy that", found["MASTER_NOT_PERSISTENT"]["message"])
         self.assertEqual(self.areas["Condition"], "critical")
+        self.assertTrue(found["MASTER_NOT_PERSISTENT"]["hint"].startswith("redisctl failover "), found)
+
+    def test_no_node_saves(self):
+        for server in (self.master, self.replica):
+            server.command("CONFIG", "SET", "save", "")
+        hint = self.examined(code=1)["MASTER_NOT_PERSISTENT"]["hint"]
+        for line in hint.split("; "):
+            words = shlex.split(line)[1:]
+            self.ask(*words, *(["--yes"] if words[0] == "config" else []))
+        self.assertEqual(self.examined("--fail-on", "warning"), {})
+        self.assertEqual(self.master.info("persistence")["rdb_changes_since_last_save"], "0")
 
     def test_writes_that_a_replica_refused(self):
         with self.assertRaisesRegex(Exception, "READONLY"):
@@ -154,13 +165,19 @@ class Passwords(Asking):
         with Server(password=PASSWORD) as master, Server(f"masterauth {PASSWORD}", password=PASSWORD, replica_of=master) as replica:
             replica.wait_linked()
             replica.command("CONFIG", "SET", "masterauth", "an-old-one")
-            answer = redisctl("doctor", "--host", master.address, "--json", env={"REDISCLI_AUTH": PASSWORD})
+            answer = redisctl("doctor", "--host", master.address, "--host", replica.address, "--json", env={"REDISCLI_AUTH": PASSWORD})
             found = {finding["code"]: finding for finding in answer.document["findings"]}
             self.assertIn("REPLICA_CANNOT_LOG_IN", found, answer)
             self.assertIn("its link stays down, or does not come back after its next interruption", found["REPLICA_CANNOT_LOG_IN"]["message"])
             self.assertIn("MASTER_CANNOT_LOG_IN", found, answer)
             for secret in (PASSWORD, "an-old-one"):
                 self.assertNotIn(secret, answer.out + answer.err)
+            master.command("CLIENT", "KILL", "TYPE", "replica")
+            for code in ("REPLICA_CANNOT_LOG_IN", "MASTER_CANNOT_LOG_IN"):
+                self.ask(*found[code]["hint"].split()[1:], "--yes", env={"REDISCLI_AUTH": PASSWORD})
+            replica.wait_linked()
+            answer = redisctl("doctor", "--host", master.address, "--host", replica.address, "--json", env={"REDISCLI_AUTH": PASSWORD})
+            self.assertEqual({finding["code"] for finding in answer.document["findings"]} & {"REPLICA_CANNOT_LOG_IN", "MASTER_CANNOT_LOG_IN"}, set(), answer)
 
     def test_a_replica_that_came_back_empty(self):
         with Server(password=PASSWORD) as master, Server("masterauth an-old-one", password=PASSWORD) as empty:

@@ -153,6 +153,7 @@ class Settings(Asking):
         master, replica = self.system()
         other = self.servers.enter_context(Server(password=PASSWORD, replica_of=master)).wait_linked()
         master.command("SET", "a", "1")
+        self.assertEqual(master.command("WAIT", "2", "10000"), 2)
         replicas = [replica.address, other.address]
         hosts = [word for server in (master, replica, other) for word in ("--host", server.address)]
         item, found = self.item(*hosts, "--reads")
@@ -171,6 +172,7 @@ class Settings(Asking):
     def test_sentinels_name_the_replica_to_read_from(self):
         nodes, sentinels = self.watched()
         nodes[0].command("SET", "a", "1")
+        self.assertEqual(nodes[0].command("WAIT", "1", "10000"), 1)
         item, found = self.item("--sentinel", sentinels[0].address, "--reads", "--for", "redis-py")
         self.assertNotIn("master_for", item["text"])
         self.assertEqual(self.reads_from(item["text"]), nodes[1].port)

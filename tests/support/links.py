@@ -22,7 +22,7 @@ import time
 import unittest
 
 from resp import Client
-from servers import Server
+from servers import Sentinel, Server
 
 UP, DOWN = "up", "down"  # from the client to the server; from the server to the client
 LINGER_RST = struct.pack("ii", 1, 0)
@@ -156,6 +156,7 @@ class Relay:
                 # A hundredth of a second's worth at a time.
                 size = pipe.target.send(data[:max(1, int(rate / 100))] if rate else data)
                 self.passed[pipe.way] += size
+                self.hear(pipe, data[:size])
                 if rate:
                     pipe.not_before = now + size / rate
                 if size < len(data):
@@ -167,6 +168,9 @@ class Relay:
             return
         if pipe.ended and not pipe.pieces and not self.held[pipe.way]:
             self.drop([pipe])
+
+    def hear(self, pipe: Pipe, data: bytes) -> None:
+        """For those who want to know what was passed on."""
 
     def drop(self, pipes: list) -> None:
         ends = {end for pipe in pipes for end in (pipe.source, pipe.target)}
@@ -322,3 +326,13 @@ class Placed(Server):
     def client(self, authenticate: bool = True) -> Client:
         with self.place.entered():
             return super().client(authenticate)
+
+
+class PlacedSentinel(Placed, Sentinel):
+    """It watches Placed servers, by their addresses."""
+
+    def configuration(self) -> list:
+        lines = super().configuration()
+        for name, master in self.monitors.items():
+            lines = [line.replace(f"monitor {name} 127.0.0.1 ", f"monitor {name} {master.place.address} ") for line in lines]
+        return lines

@@ -67,8 +67,9 @@ TEST_CASE("Each guard refuses by itself") {
     facts.backup_age = 2 * 24 * 3'600;
     CHECK(refusing(facts) == "backup ");
     facts = allowed(picture);
-    facts.persistent = false;
+    facts.unsaved = "redis-0 saves nothing";
     CHECK(refusing(facts) == "persistence ");
+    CHECK(refusing(facts, {"persistence"}) == "");
     facts.ends_master = false;
     CHECK(refusing(facts) == "");
     topology::Picture alone = healthy();
@@ -94,5 +95,5 @@ TEST_CASE("What is there to protect others cannot be overridden") {
     facts.clients = 50;
     CHECK(refusing(facts, {"clients"}) == "");
     CHECK(!guards(facts, {"allowed"}));
-    CHECK(!guards(facts, {"persistence"}));
+    CHECK(!guards(facts, {"replicas"}));
 }

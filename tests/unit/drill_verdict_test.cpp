@@ -43,10 +43,18 @@ TEST_CASE("A client was away for its longest time without an answer after the fa
     CHECK(away({}, at(3'000), at(10'000)) == Millis(7'000));
 }
 
+TEST_CASE("It was away from its last answer on, also where that came before the fault") {
+    CHECK(away(answers_without(2'900, 7'500), at(3'000), at(10'000)) == Millis(4'600));
+    CHECK(away(answers_without(1'000, 2'900), at(3'000), at(10'000)) == Millis(0));
+    CHECK(away(answers_without(2'900, 20'000), at(3'000), at(10'000)) == Millis(7'100));
+}
+
 TEST_CASE("What was usual before the fault is nobody's fault") {
     Answers slow;
     for (int64_t ms = 0; ms <= 10'000; ms += 400) slow.times.push_back(at(ms));
     CHECK(away(slow, at(4'000), at(10'000)) == Millis(0));
+    for (int64_t ms = 10'600; ms <= 15'000; ms += 400) slow.times.push_back(at(ms));
+    CHECK(away(slow, at(4'000), at(15'000)) == Millis(600));
 }
 
 TEST_CASE("A client that had no answer for a second at the end did not come back") {

@@ -240,7 +240,34 @@ TEST_CASE("Who deletes the dead master's pod needs a kubelet that can say that i
     world.facts.kubernetes->k8s_nodes.at("n1")->ready = "Unknown";
     CHECK(old_pod() == "block: n1 is Ready: Unknown");
     world.facts.kubernetes->k8s_nodes.at("n1") = fail(ErrorCode::forbidden, "we may not get nodes");
-    CHECK(old_pod() == "unknown: unknown: we may not get nodes");
+    // An account of one namespace may not; the pod's end is awaited all the same.
+    CHECK(old_pod() == "warn: unknown: we may not get nodes");
+    world.facts.kubernetes->k8s_nodes.at("n1") = fail(ErrorCode::timeout, "no answer");
+    CHECK(old_pod() == "unknown: unknown: no answer");
+
+    // Only its address is known: it is no pod of the instance any more.
+    world.facts.master = "10.0.0.9:6379";
+    CHECK(old_pod() == "ok: no pod has its name");
+    world.facts.kubernetes->terminating = {"redis-0"};
+    CHECK(old_pod() == "block: redis-0 is being deleted, and its process may still run");
     options.delete_old_pod = false;
     CHECK_THROWS(old_pod());
+}
+
+TEST_CASE("Who promotes unasked takes no replica that had lost its master long before") {
+    DeadMaster world;
+    SwitchOptions options;
+    const auto age = [&] { return verdict(*emergency_checks(world.facts, options, "redis-1"), "target-link-age"); };
+    CHECK_THROWS(age());
+    options.linked_since = SteadyClock::now() - Millis(60'000);
+    const auto down_for = [&](std::optional<int64_t> seconds) {
+        redis::NodeView& view = *world.facts.nodes[*world.facts.index_of("redis-1")].view;
+        view.link_up = false;
+        view.link_down_seconds = seconds;
+        return age();
+    };
+    CHECK(down_for(60) == "ok: down for 60 s");
+    CHECK(down_for(61) == "block: down for 61 s");
+    CHECK(down_for(std::nullopt) == "unknown: unknown: it was not linked since its start");
+    CHECK(down_for(-1) == "unknown: unknown: it was not linked since its start");
 }

@@ -187,6 +187,17 @@ TEST_CASE("An emergency whose old pod is deleted first: promoted when its kubele
     CHECK(lines(plan, "delete-old-pod") == Lines{"kubectl delete pod redis-0 --grace-period=1 (uid uid-0)"});
     CHECK(plan.notes.empty());
 
+    // The pod that comes after it may be empty, and would be copied by whoever follows its name.
+    for (SwitchNode* replica : {&input.target, &input.others.front()}) {
+        replica->followed_host = "redis-0.redis";
+        replica->followed_port = 6379;
+    }
+    const Plan detached = plan_emergency(input, options);
+    CHECK(ids(detached) == "detach~ delete-old-pod old-pod-gone promote! repoint replicas-linked write");
+    CHECK(lines(detached, "detach") == Lines{"redis-1> REPLICAOF 127.0.0.1 1", "redis-2> REPLICAOF 127.0.0.1 1"});
+    CHECK(lines_of(detached.steps.front().undo.front()) ==
+          Lines{"redis-1> REPLICAOF redis-0.redis 6379", "redis-2> REPLICAOF redis-0.redis 6379"});
+
     // On plain hosts there is nothing that could be deleted.
     input.old.pod.clear();
     CHECK(ids(plan_emergency(input, options)) == "promote! repoint replicas-linked write");

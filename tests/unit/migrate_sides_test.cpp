@@ -30,7 +30,8 @@ failover::Facts facts_of(const std::vector<Placed>& nodes) {
 
 // "source target stage", or the reason of the error.
 std::string sides(const std::vector<Placed>& nodes, uint16_t source, uint16_t target) {
-    const auto found = migrate::sides_of(facts_of(nodes), {"db", source}, {"db", target});
+    const auto found =
+        migrate::sides_of(facts_of(nodes), {net::HostPort{"db", source}, net::HostPort{"db", target}, {}});
     if (!found) return found.error().reason;
     return found->source + " " + found->target + " " + std::string(stage_name(found->stage));
 }
@@ -54,7 +55,36 @@ TEST_CASE("Of two replicas nobody knows whose master is the old one") {
     CHECK(sides({{1, ""}, {2, "db:1"}}, 1, 1) == "SAME_SERVER");
 }
 
+namespace {
+
+// The second half of the nodes is the new system.
+failover::Facts in_kubernetes(std::vector<Placed> nodes) {
+    failover::Facts facts = facts_of(nodes);
+    for (size_t i = nodes.size() / 2; i < nodes.size(); i++) facts.instance.nodes[i].of_other_system = true;
+    for (size_t i = 0; i < nodes.size(); i++)
+        facts.nodes[i].view->role = nodes[i].follows.empty() ? redis::Role::master : redis::Role::replica;
+    return facts;
+}
+
+std::string sides_in_kubernetes(std::vector<Placed> nodes) {
+    const auto found = migrate::sides_of(in_kubernetes(std::move(nodes)), {{}, {}, "--to-instance valkey"});
+    if (!found) return found.error().reason;
+    return found->source + " " + found->target + " " + std::string(stage_name(found->stage));
+}
+
+}  // namespace
+
+TEST_CASE("In Kubernetes each system's own nodes tell which one is its top") {
+    CHECK(sides_in_kubernetes({{1, "db:2"}, {2, ""}, {3, "db:4"}, {4, ""}}) == "db:2 db:4 apart");
+    CHECK(sides_in_kubernetes({{1, "db:2"}, {2, ""}, {3, "db:4"}, {4, "db:2"}}) == "db:2 db:4 follows");
+    CHECK(sides_in_kubernetes({{1, "db:2"}, {2, "db:4"}, {3, "db:4"}, {4, ""}}) == "db:2 db:4 moved");
+    // A master that came back alone: nobody can say which of the two has the data.
+    CHECK(sides_in_kubernetes({{1, ""}, {2, ""}, {3, ""}, {4, "db:3"}}) == "SPLIT_BRAIN");
+}
+
 TEST_CASE("The lines to paste name both systems") {
-    CHECK(migrate::Sides{"db:1", "db:3", Stage::apart}.line("start") ==
+    CHECK(migrate::Sides{"db:1", "db:3", Stage::apart, true, {}}.line("start") ==
           "redisctl migrate start --host db:1 --to-host db:3");
+    CHECK(migrate::Sides{"redis-0", "new/redis-0", Stage::apart, false, "--to-namespace new"}.line("start") ==
+          "redisctl migrate start --to-namespace new");
 }

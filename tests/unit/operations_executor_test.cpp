@@ -42,6 +42,16 @@ class Services : public InstanceClient {
         return fail(ErrorCode::unreachable, "there is no Redis here");
     }
     Result<std::optional<redis::Login>> login(const std::string&) override { return std::nullopt; }
+    Result<Secret> password(const PasswordAt&) override {
+        return fail(ErrorCode::unreachable, "there is no Redis here");
+    }
+    Result<void> keep_password(const KeepPassword&) override {
+        return fail(ErrorCode::unreachable, "there is no Redis here");
+    }
+    Result<void> copy_keys(const CopyKeys&) override { return fail(ErrorCode::unreachable, "there is no Redis here"); }
+    Answer ask_as(const Ask&, const redis::Login&, Deadline) override {
+        return fail(ErrorCode::unreachable, "there is no Redis here");
+    }
     Result<void> pause(Millis) override {
         if (hurried) return fail(ErrorCode::interrupted, "nobody waits any more");
         return {};
@@ -78,6 +88,7 @@ class Services : public InstanceClient {
         return through;
     }
     Result<void> delete_pod(const std::string&, const std::string&) override { return {}; }
+    Result<void> lead_operator(const LeadOperator&) override { return {}; }
 };
 
 class Watcher final : public Observer {
@@ -227,6 +238,26 @@ TEST_CASE("A failure before the point of no return is undone, newest first, and 
     CHECK(report.errors.front().message == "c said no");
     CHECK(bench.watcher.heard == Lines{"a done", "b done", "c failed", "b undone", "a undone"});
     CHECK(bench.state() == "a=old b=old c=old d=old e=old");
+}
+
+TEST_CASE("Replicas that were detached for the deletion of their master's pod are not led back when a step fails") {
+    Bench it;
+    Step detach, gone;
+    detach.id = "detach";
+    detach.action = Send{{{"redis-1", {{"REPLICAOF", "127.0.0.1", "1"}}}}};
+    detach.after = {FollowsAddress{"redis-1", redis::parking_host, redis::parking_port}};
+    detach.patience_ms = 1;
+    gone.id = "delete";
+    gone.action = DeletePod{"redis-0", "uid-0"};
+    it.plan.steps.insert(it.plan.steps.begin() + 1, {detach, gone});
+    it.world.direct = fail(Error{ErrorCode::timeout, "no answer", {}, {}, std::string(uncertain)});
+    const Report before = it.forward();
+    CHECK(before.outcome == Outcome::rolled_back);  // nothing was deleted yet
+    CHECK(it.state() == "a=old b=old c=old d=old e=old");
+    const Report report = it.forward({"a", "detach", "delete"});
+    CHECK(report.outcome == Outcome::incomplete);
+    CHECK(report.errors.front().hint == "when the pod is gone: redisctl resume");
+    CHECK(it.state() == "a=new b=old c=old d=old e=old");
 }
 
 TEST_CASE("What is not as planned before a step ends it: nothing was changed, it is refused") {

@@ -45,6 +45,10 @@ class Council final : public InstanceClient {
     }
     Result<std::string> save_all(const std::string&, const std::string&) override { return nobody(); }
     Result<std::optional<redis::Login>> login(const std::string&) override { return nobody(); }
+    Result<Secret> password(const PasswordAt&) override { return nobody(); }
+    Result<void> keep_password(const KeepPassword&) override { return nobody(); }
+    Result<void> copy_keys(const CopyKeys&) override { return nobody(); }
+    Answer ask_as(const Ask&, const redis::Login&, Deadline) override { return nobody(); }
     Result<void> hold_lock(Millis) override { return {}; }
     Result<kube::Service> service(const std::string&) override { return nobody(); }
     Result<kube::Pod> pod(const std::string&) override { return nobody(); }
@@ -57,6 +61,7 @@ class Council final : public InstanceClient {
         return nobody();
     }
     Result<void> delete_pod(const std::string&, const std::string&) override { return nobody(); }
+    Result<void> lead_operator(const LeadOperator&) override { return nobody(); }
 
   private:
     static tl::unexpected<Error> nobody() { return fail(ErrorCode::unreachable, "no connection"); }

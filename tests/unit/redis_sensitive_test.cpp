@@ -4,6 +4,9 @@
 
 #include <doctest/doctest.h>
 
+#include <cstdint>
+#include <vector>
+
 using namespace redisctl::redis;
 
 namespace {
@@ -100,4 +103,16 @@ TEST_CASE("CLIENT LIST is read by field, and what is missing is unknown") {
     CHECK(clients->at(1).age_seconds == std::nullopt);
     CHECK(clients->at(2).type == "pubsub");
     CHECK(!read_client_list({Value::Type::integer, {}, 1, {}}));
+}
+
+TEST_CASE("applications are those who are neither a node, nor a Sentinel, nor redisctl") {
+    const auto clients = read_client_list(
+        text("id=1 addr=a:1 name=\nid=2 addr=a:2 name=redisctl-dashboard\nid=3 addr=a:3 flags=P\n"
+             "id=4 addr=a:4 name=redisctl:status\nid=5 addr=a:5 name=sentinel-2c0f1a-cmd\n"
+             "id=6 addr=a:6 name=sentinel-2c0f1a-pubsub flags=P\nid=7 addr=a:7 flags=S\nid=8 addr=a:8 flags=M\n"));
+    REQUIRE(clients);
+    std::vector<int64_t> applications;
+    for (const ConnectedClient& client : *clients)
+        if (client.is_application()) applications.push_back(client.id);
+    CHECK(applications == std::vector<int64_t>{1, 2, 3});
 }

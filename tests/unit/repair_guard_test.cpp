@@ -1,4 +1,5 @@
 #include "repair/guard.h"
+#include "repair/outage.h"
 #include "tests/support/world.h"
 
 #include <doctest/doctest.h>
@@ -225,6 +226,64 @@ TEST_CASE("At home nobody is attached: a second master is somebody's, and is onl
     world.promote("redis-2");
     guard.see(world.instance(), world.look(), {});
     CHECK(Guarded::lines(guard.judge({{"redis-2", OwnWrites{false, 0}}})) == Lines{"TWO_MASTERS redis-2: "});
+}
+
+TEST_CASE("Where the guard fails over, what the deposed master's pod brings back was given up, and only that") {
+    Guarded it;
+    it.world.silence("redis-1");
+    CHECK(it.says().size() == 1);
+    it.world.promote("redis-2");
+    it.look();
+    it.guard.was_promoted("redis-2", "redis-1");
+    CHECK(it.guard.master() == "redis-2");
+    it.world.answers().nodes.at(1) = master_view("run-redis-1-again");
+    it.world.view("redis-1").replid = std::string(40, 'c');
+    CHECK(it.says({false, 1'000}) == Lines{"attach redis-1, a master, process run-redis-1-again"});
+    CHECK(it.says({true, 1'000}).front().starts_with("DIVERGED redis-1: redis-1 has accepted writes"));
+}
+
+TEST_CASE("An outage lasts as long as nobody hears the master, and says what would end it") {
+    using Way = Outage::Way;
+    World world(sb_replica());
+    Outage outage;
+    TimePoint now = SteadyClock::now();
+    const auto look = [&] {
+        outage.see(world.instance(), world.look(), world.answers(), now += Millis(1'000));
+        return outage.way();
+    };
+    const auto link = [&](const std::string& replica, bool up, std::optional<int64_t> heard_seconds_ago) {
+        world.view(replica).link_up = up;
+        world.view(replica).last_io_seconds = heard_seconds_ago;
+    };
+    CHECK(look() == Way::none);
+
+    const redis::NodeView master = world.view("redis-0");
+    world.silence("redis-0");
+    CHECK(look() == Way::none);  // its replicas heard it just now
+    link("redis-1", true, 5);
+    link("redis-2", true, 5);
+    CHECK(look() == Way::wait);
+    link("redis-1", false, {});
+    CHECK(look() == Way::failover);
+    CHECK(outage.lasted(now) == Millis(1'000));
+    link("redis-2", true, 0);
+    CHECK(look() == Way::none);
+    CHECK(outage.lasted(now) == Millis(0));
+    link("redis-2", false, {});
+    CHECK(look() == Way::failover);
+
+    // It speaks, so it lives.
+    world.silence("redis-0", {ErrorCode::unauthenticated, "wrong password", {}, {}, {}});
+    CHECK(look() == Way::none);
+    world.silence("redis-0", {ErrorCode::server, "it is loading", {}, {}, "LOADING"});
+    CHECK(look() == Way::none);
+
+    // Back, and the chart made it follow one that follows it.
+    world.answers().nodes.at(0) = master;
+    CHECK(look() == Way::none);
+    world.follow("redis-0", "redis-1");
+    world.follow("redis-1", "redis-0");
+    CHECK(look() == Way::heal);
 }
 
 TEST_CASE("A guard that starts beside two masters follows the Services, or nobody") {

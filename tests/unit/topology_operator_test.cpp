@@ -106,6 +106,24 @@ TEST_CASE("Whether the operator runs is known only where its Deployment is found
     CHECK(other.codes() == Lines{});
 }
 
+TEST_CASE("What Kubernetes forbids the operator is named, and what is unknown is not") {
+    const kube::Deployment deployment;
+    const std::vector<kube::Access> wanted = topology::operator_access("default");
+    std::vector<kube::Review> reviews;
+    for (const kube::Access& access : wanted) reviews.push_back({access, kube::Permission::allowed, ""});
+    reviews.back().permission = kube::Permission::unknown;
+    Operated may;
+    topology::add_operator_rights(may.picture, deployment, reviews);
+    CHECK(may.codes() == Lines{});
+
+    reviews.front().permission = kube::Permission::denied;
+    Operated may_not;
+    topology::add_operator_rights(may_not.picture, deployment, reviews);
+    REQUIRE(may_not.codes() == Lines{"OPERATOR_FORBIDDEN"});
+    CHECK(may_not.picture.findings.front().message ==
+          "Kubernetes forbids the operator what it needs (list redisfailovers): it cannot repair this system");
+}
+
 TEST_CASE("What is read of a RedisFailover and of Deployments") {
     const auto plain = kube::parse_failover_spec(
         R"({"kind":"RedisFailover","metadata":{"name":"cache"},"spec":{"redis":{"replicas":5},"sentinel":{}}})");

@@ -1,5 +1,6 @@
 """The charts whose masters are moved: one system of each for all modules that do so, and what they all check."""
 import functools
+import math
 
 from . import systems
 from .kubectl import eventually
@@ -53,8 +54,12 @@ class Switching(Asking):
             # Unknown where our own connections were closed around the promotion: Sentinels do that.
             self.assertEqual(result["engine"], "sentinel", change)
         else:
-            self.assertLess(result["writeOutageMs"], 1000 if result["engine"] != "sentinel" else 5000, change)
-
+            # What takes long is done before: writes wait for these steps only.
+            names = [step["step"] for step in result["steps"]]
+            opens = next(names.index(name) for name in ("hold", "fence", "hand-over") if name in names)
+            waited_for = result["steps"][opens:names.index("write") + 1]
+            self.assertLessEqual(result["writeOutageMs"], math.ceil(sum(step["tookMs"] or 0 for step in waited_for)) + 50, change)
+            self.assertFalse({"probe", "verify", "annotate"} & {step["step"].split("-")[0] for step in waited_for}, change)
 
     def check_no_home(self, redis: Switched, system: str) -> None:
         """Nobody is led home where no chart makes one of the pods the master at every start."""

@@ -13,8 +13,8 @@ from typing import NamedTuple
 
 from onenode.places import ROOT
 
-from . import schema
-from .kubectl import eventually, get, kubectl, pods, ready
+from . import api, schema
+from .kubectl import KUBECONFIG, eventually, get, kubectl, pods, ready
 from .program import Answer, redisctl, schema_of, start
 from .systems import FOLDER, System
 
@@ -184,10 +184,9 @@ class Switched:
 
     def lease(self) -> dict:
         """Who holds it and what is noted on it; None when there is none."""
-        text = kubectl("get", "lease", f"redisctl-{self.instance}", "-n", self.namespace, "-o", "json", "--ignore-not-found")
-        if not text.strip():
+        lease = api.read(KUBECONFIG, "lease", f"redisctl-{self.instance}", self.namespace, "")
+        if not lease:
             return None
-        lease = json.loads(text)
         return {"holder": lease["spec"].get("holderIdentity"), "note": lease["metadata"].get("annotations", {}).get(OPERATION)}
 
     # Writing

@@ -63,6 +63,7 @@ def bitnami_sentinel(release: str) -> dict:
 PASSWORD = "pa55-of-my-redis"
 CACHE_PASSWORD, QUEUE_PASSWORD = "pa55-of-cache", "pa55-of-queue"
 TLS_PASSWORD = "pa55-behind-tls"
+OTHER_PASSWORD = "pa55-of-another"
 
 SB = System("sb", 3, [sb("my-redis", "my-redis", 3, PASSWORD), ("accounts.yaml", {})])
 TROUBLE = System("trouble", 3, [sb("troubled-redis", "troubled-redis", 3, PASSWORD)])
@@ -86,6 +87,15 @@ WATCHED = System("watched", 6, own_only=True, parts=[("sentinel.yaml", image("re
 PARTS = System("parts", 2, own_only=True, parts=[("cluster-mode.yaml", {"NAME": "parts", **image("redis:7.0")})])
 SHELL = System("shell", 2, [("shell.yaml", image("redis:7.0"))])
 VALKEY = System("valkey", 3, own_only=True, parts=[("valkey-replica.yaml", {"RELEASE": "orders", "FULLNAME": "orders-valkey", "PASSWORD": PASSWORD, **image("valkey:8.1")})])
+# One system moves to the other: from Bitnami to the Valkey project's chart; two of one namespace; and out of an old Redis.
+LEFT = System("left", 3, own_only=True, parts=[("bitnami-sentinel.yaml", bitnami_sentinel("elm"))])
+ENTERED = System("entered", 3, own_only=True, parts=[("valkey-replica.yaml", {"RELEASE": "oak", "FULLNAME": "oak-valkey", "PASSWORD": OTHER_PASSWORD, **image("valkey:8.1")})])
+LED = System("led", 6, own_only=True, parts=[("spotahome.yaml", {"NAME": "ash", "PASSWORD": PASSWORD, **image("redis:7.0")})])
+UNLED = System("unled", 2, own_only=True, parts=[sb("fir", "fir-redis", 2, PASSWORD)])
+NEIGHBOURS = System("neighbours", 2, own_only=True, parts=[plain("old", "redis:8.0", 1), plain("new", "valkey:8.1", 1)])
+SECLUDED = System("secluded", 2, own_only=True, parts=[sb("yew", "yew-redis", 2, PASSWORD), ("secluded.yaml", {})])
+ENCLOSED = System("enclosed", 3, own_only=True, parts=[
+    ("valkey-replica.yaml", {"RELEASE": "fig", "FULLNAME": "fig-valkey", "PASSWORD": PASSWORD, **image("valkey:8.1")}), ("secluded.yaml", {})])
 EMPTY = System("empty", 0)
 
 FOLDER = Path(tempfile.mkdtemp(prefix="redisctl-tests."))  # what is made at test time: certificates, kubeconfigs
@@ -108,6 +118,7 @@ def begin(system: System) -> None:
     if not _begun:
         atexit.register(take_down)
     _begun.append(system)
+    eventually(f"no older {system.namespace} is left", lambda: f"namespace/{system.namespace}" not in kubectl("get", "namespaces", "-o", "name").split(), 120)
     kubectl("apply", "-f", "-", text_in=items([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": system.namespace}}]))
     if system in (SB, SWITCHED, SHELL):
         kubectl("apply", "-n", system.namespace, "-f", str(ROOT / "docs" / "rbac.yaml"))
@@ -119,7 +130,13 @@ def begin(system: System) -> None:
 
 def take_down() -> None:
     if os.environ.get("REDISCTL_TEST_KEEP") != "1":
-        kubectl("delete", "namespace", "--wait=false", "--ignore-not-found", *[system.namespace for system in _begun], check=False)
+        end(*_begun)
+
+
+def end(*systems: System) -> None:
+    """Who needs one again gets a new one: a test that moves a system, and breaks off, could not begin with the old one."""
+    kubectl("delete", "namespace", "--wait=false", "--ignore-not-found", *[system.namespace for system in systems], check=False)
+    _begun[:] = [system for system in _begun if system not in systems]
 
 
 def items(objects: list) -> str:

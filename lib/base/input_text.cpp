@@ -1,4 +1,4 @@
-#include "session/input_text.h"
+#include "base/input_text.h"
 
 #include "base/fd.h"
 #include "base/interrupt.h"

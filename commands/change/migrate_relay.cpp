@@ -1,0 +1,97 @@
+#include "commands/flags.h"
+#include "migrate/doors.h"
+#include "migrate/progress.h"
+#include "report/forward_event.h"
+#include "session/command.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <memory>
+
+namespace redisctl {
+
+namespace {
+
+constexpr Millis look_every{250};
+
+class Relaying {
+  public:
+    Relaying(Context& context, const fleet::OtherSystem& target) : context_(context), target_(target) {}
+
+    Result<ExitCode> run() {
+        context_.begin_operation("relay");
+        TRY_ASSIGN(const migrate::ProgressLook first, migrate::look_at_progress(context_, target_));
+        sides_ = first.progress.sides;
+        const failover::Facts facts = migrate::facts_of(first.look);
+        TRY_ASSIGN(const auto doors, migrate::Doors::open(context_, facts, sides_));
+        std::vector<bool> told(doors->states().size());
+        while (!context_.output().closed()) {
+            for (const Error& error : doors->take_errors()) {
+                if (error.code == ErrorCode::forbidden) return fail(error);
+                TRY(tell_error(error));
+            }
+            const std::vector<migrate::Doors::State> states = doors->states();
+            for (size_t i = 0; i < states.size(); i++)
+                if (states[i].open && !told[i]) {
+                    told[i] = true;
+                    TRY(tell(states[i]));
+                    if (std::ranges::count(told, false) == 0) tell_next();
+                }
+            // Everything moves while the loop runs.
+            if (!context_.loop().pause(Deadline::after(look_every))) break;
+        }
+        return ExitCode::ok;
+    }
+
+  private:
+    bool json() const { return output::is_document(context_.output().settings().format); }
+
+    Result<void> tell(const migrate::Doors::State& door) {
+        if (json())
+            return context_.output().print_line(to_json(ForwardEvent{"forwarding", door.address.port, door.leads_to}));
+        return context_.output().write(
+            fmt::format("{} reaches {} at {}\n", door.node, door.leads_to, net::to_string(door.address)));
+    }
+
+    // The same trouble may come again every second.
+    Result<void> tell_error(const Error& error) {
+        if (error.message == last_error_) return {};
+        last_error_ = error.message;
+        if (json())
+            return context_.output().print_line(to_json(ForwardEvent{"error", 0, "", redis::Role::unknown, 0, error}));
+        context_.output().error(error);
+        return {};
+    }
+
+    void tell_next() {
+        const bool apart = sides_.stage == migrate::Stage::apart;
+        context_.messages().note(fmt::format("leave this running until migrate finish; in another terminal: {}",
+                                             apart ? sides_.line("start") + " --link relay" : sides_.line("status")));
+    }
+
+    Context& context_;
+    const fleet::OtherSystem& target_;
+    migrate::Sides sides_;
+    std::string last_error_;
+};
+
+void bind_migrate_relay(Spec& spec) {
+    auto target = std::make_shared<fleet::OtherSystem>();
+    spec.options = other_system_options(*target);
+    spec.examples = {"redisctl migrate relay -n old --to-namespace new"};
+    spec.run = [target](Context& context) { return Relaying(context, *target).run(); };
+}
+
+}  // namespace
+
+extern const Command migrate_relay_command{"migrate relay",
+                                           Group::change,
+                                           "Carry the replication between two systems that cannot reach each other",
+                                           Uses::target,
+                                           {},
+                                           bind_migrate_relay,
+                                           "ForwardEvent"};
+
+}  // namespace redisctl

@@ -1,0 +1,76 @@
+#include "repair/password.h"
+
+#include "commands/flags.h"
+#include "report/console.h"
+#include "session/command.h"
+
+#include <memory>
+#include <utility>
+
+namespace redisctl {
+
+namespace {
+
+struct PasswordChangeFlags {
+    ChangeFlags change;
+    PasswordOptions options;
+    bool finish = false;
+};
+
+Result<ExitCode> run_password(Context& context, PasswordChangeFlags& flags, auto change) {
+    flags.options.only_plan = flags.change.dry_run;
+    Console console(context.output(), flags.change);
+    return console.ended(change(context, flags.options, console));
+}
+
+void bind_password_rotate(Spec& spec) {
+    auto flags = std::make_shared<PasswordChangeFlags>();
+    spec.options = {{"--new-password-file",
+                     "FILE",
+                     "Read the new password from FILE (-: stdin). Default: make one; outside Kubernetes it is saved in "
+                     "FILE, which must not exist then",
+                     &flags->options.file,
+                     {},
+                     "file"},
+                    {"--sentinels", "", "Also change the password that the Sentinels themselves ask for",
+                     &flags->options.sentinels},
+                    {"--finish", "", "Remove the old password, when all clients have the new one", &flags->finish},
+                    {"--override", "CHECK", "Ignore this failed check (only pods-restarted, with --finish)",
+                     &flags->options.overrides}};
+    for (Option& option : change_options(flags->change)) spec.options.push_back(std::move(option));
+    spec.examples = {"redisctl password rotate --dry-run", "redisctl password rotate --instance redis --yes",
+                     "redisctl password rotate --host db1:6379 --password-file FILE --new-password-file NEW-FILE",
+                     "redisctl password rotate --finish"};
+    spec.run = [flags](Context& context) {
+        return run_password(context, *flags, flags->finish ? finish_rotation : rotate_password);
+    };
+}
+
+void bind_password_sync(Spec& spec) {
+    auto flags = std::make_shared<PasswordChangeFlags>();
+    spec.options = change_options(flags->change);
+    spec.examples = {"redisctl password sync --to-password-file FILE --dry-run",
+                     "redisctl password sync --host db1:6379 --host db2:6379 --to-password-file FILE"};
+    spec.run = [flags](Context& context) { return run_password(context, *flags, sync_passwords); };
+}
+
+}  // namespace
+
+extern const Command password_rotate_command{"password rotate",
+                                             Group::change,
+                                             "Change the password while clients with the old and with the new one work",
+                                             Uses::target,
+                                             {},
+                                             bind_password_rotate,
+                                             "OperationResult"};
+
+extern const Command password_sync_command{
+    "password sync",
+    Group::change,
+    "Let nodes that have another password accept that of the others (--to-password-file: theirs)",
+    Uses::target,
+    {},
+    bind_password_sync,
+    "OperationResult"};
+
+}  // namespace redisctl

@@ -1,0 +1,68 @@
+#include "upgrade/scale.h"
+
+#include "commands/flags.h"
+#include "report/console.h"
+#include "session/command.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace redisctl {
+
+namespace {
+
+struct ScaleFlags {
+    ChangeFlags change;
+    ScaleOptions options;
+    std::vector<std::string> count;
+    std::string wait;
+};
+
+Result<ExitCode> run_scale(Context& context, const ScaleFlags& flags) {
+    ScaleOptions options = flags.options;
+    TRY_ASSIGN(options.count, number_flag("N", flags.count.front(), 1, 1));
+    TRY(read_duration(flags.wait, options.patience));
+    options.only_plan = flags.change.dry_run;
+    Console console(context.output(), flags.change);
+    return console.ended(scale(context, std::move(options), console));
+}
+
+void bind_scale(Spec& spec, Scaled what) {
+    auto flags = std::make_shared<ScaleFlags>();
+    flags->options.what = what;
+    spec.options = {
+        {"--wait", "DURATION", "Longest time until all pods are in sync and known (default 5m)", &flags->wait},
+        {"--override", "CHECK", "Ignore this failed check: operator, or one of the switch (repeatable)",
+         &flags->options.overrides}};
+    for (Option& option : change_options(flags->change)) spec.options.push_back(std::move(option));
+    const bool servers = what == Scaled::replicas;
+    spec.positionals = {{"N",
+                         servers ? "Pods of the servers' StatefulSet; the master counts, unless it has one of its own"
+                                 : "Pods of the Sentinels",
+                         &flags->count, true, false, ""}};
+    const std::string command = servers ? "redisctl scale replicas" : "redisctl scale sentinels";
+    spec.examples = {command + " 5 --dry-run", command + " 3 --instance redis --yes"};
+    spec.run = [flags](Context& context) { return run_scale(context, *flags); };
+}
+
+void bind_scale_replicas(Spec& spec) {
+    bind_scale(spec, Scaled::replicas);
+}
+
+void bind_scale_sentinels(Spec& spec) {
+    bind_scale(spec, Scaled::sentinels);
+}
+
+}  // namespace
+
+extern const Command scale_replicas_command{
+    "scale replicas",    Group::change,    "Run more or fewer Redis pods, without losing a write", Uses::target, {},
+    bind_scale_replicas, "OperationResult"};
+
+extern const Command scale_sentinels_command{
+    "scale sentinels",    Group::change,    "Run more or fewer Sentinels, never fewer than can agree", Uses::target, {},
+    bind_scale_sentinels, "OperationResult"};
+
+}  // namespace redisctl

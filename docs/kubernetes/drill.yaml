@@ -1,0 +1,80 @@
+# Every Monday at ten, for staging: the master's pod is killed, and the Job fails where clients were away for too long, or lost writes.
+# Its log has the report. Who applies this has allowed it: the first container does that anew for each drill.
+#
+#   kubectl apply -n staging -f docs/rbac.yaml -f docs/kubernetes/drill.yaml
+#
+# The account may look, take the lock and delete pods (../rbac.yaml). The image is made by packaging/Dockerfile; push it to a registry of yours
+# and name it here. On a volume at /state the reports are kept, and each drill is compared with the last one.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: redisctl-drill
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: redisctl-drill-view
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: redisctl-view}
+subjects: [{kind: ServiceAccount, name: redisctl-drill, namespace: staging}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: redisctl-drill-switch
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: redisctl-switch}
+subjects: [{kind: ServiceAccount, name: redisctl-drill, namespace: staging}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: redisctl-drill
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: redisctl-drill}
+subjects: [{kind: ServiceAccount, name: redisctl-drill, namespace: staging}]
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: redisctl-drill
+spec:
+  schedule: "0 10 * * 1"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 600
+  successfulJobsHistoryLimit: 4
+  failedJobsHistoryLimit: 4
+  jobTemplate:
+    spec:
+      backoffLimit: 0
+      activeDeadlineSeconds: 600
+      template:
+        spec:
+          restartPolicy: Never
+          serviceAccountName: redisctl-drill
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65532
+            runAsGroup: 65532
+            fsGroup: 65532
+            seccompProfile:
+              type: RuntimeDefault
+          initContainers:
+          - name: allow
+            image: redisctl:0.1.0
+            args: [drill, allow, --instance, redis, --confirm, redis, --for, 10m]
+            securityContext: &safe
+              allowPrivilegeEscalation: false
+              readOnlyRootFilesystem: true
+              capabilities:
+                drop: [ALL]
+            resources: &little
+              requests: {cpu: 50m, memory: 32Mi}
+              limits: {memory: 128Mi}
+          containers:
+          - name: drill
+            image: redisctl:0.1.0
+            args: [drill, kill, --instance, redis, --confirm, redis, --override, backup, --expect, "away<=30s", --expect, lost=0]
+            volumeMounts: [{name: state, mountPath: /state}]
+            securityContext: *safe
+            resources: *little
+          volumes:
+          - name: state
+            emptyDir: {}

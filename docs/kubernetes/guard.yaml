@@ -1,0 +1,92 @@
+# A guard that replaces a dead master, for charts without Sentinel: ../guard.md#replace-a-dead-master says what it may lose. One for
+# each instance. In another namespace than default, name it as the subjects' too.
+#
+#   kubectl apply -n default -f docs/rbac.yaml -f docs/kubernetes/guard.yaml
+#   kubectl logs -n default deployment/redisctl-guard -f
+#
+# The image is made by packaging/Dockerfile; push it to a registry of yours and name it here.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: redisctl-guard
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: redisctl-guard-view
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: redisctl-view
+subjects:
+- kind: ServiceAccount
+  name: redisctl-guard
+  namespace: default
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: redisctl-guard-switch
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: redisctl-switch
+subjects:
+- kind: ServiceAccount
+  name: redisctl-guard
+  namespace: default
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: redisctl-guard-fence
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: redisctl-fence
+subjects:
+- kind: ServiceAccount
+  name: redisctl-guard
+  namespace: default
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: redisctl-guard
+spec:
+  replicas: 1
+  strategy:
+    type: Recreate
+  selector:
+    matchLabels: {app: redisctl-guard}
+  template:
+    metadata:
+      labels: {app: redisctl-guard}
+    spec:
+      serviceAccountName: redisctl-guard
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+      - name: redisctl
+        image: redisctl:0.1.0
+        args: [guard, --instance, my-redis, --failover-after, 30s, --yes]
+        securityContext:
+          allowPrivilegeEscalation: false
+          readOnlyRootFilesystem: true
+          capabilities:
+            drop: [ALL]
+        resources:
+          requests: {cpu: 50m, memory: 32Mi}
+          limits: {memory: 128Mi}
+        volumeMounts:
+        - name: state
+          mountPath: /state
+      volumes:
+      # Journals, and writes that only a second master had. A PersistentVolumeClaim keeps them when the pod is deleted.
+      - name: state
+        emptyDir: {}

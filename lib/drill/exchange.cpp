@@ -1,0 +1,39 @@
+#include "drill/exchange.h"
+
+#include <utility>
+#include <vector>
+
+namespace redisctl::drill {
+
+namespace {
+
+// As clients are often told to.
+constexpr Millis gives_up_after{500};
+
+}  // namespace
+
+void Exchange::ask(const redis::Request& words, TimePoint now) {
+    if (!line_) line_ = context_->pipeline(*node_, {});
+    // An error is found when the answer is looked for.
+    (void)line_->put(redis::encode(words));
+    waits_ = true;
+    asked_at_ = now;
+}
+
+std::optional<Result<redis::Value>> Exchange::hear(TimePoint now) {
+    if (!line_) return std::nullopt;
+    // What came before the connection broke counts.
+    Result<std::vector<redis::Value>> replies = line_->take();
+    if (replies && !replies->empty()) {
+        waits_ = false;
+        return std::move(replies->back());
+    }
+    Result<void> there = line_->put({});
+    if (there && !(waits_ && now - asked_at_ > gives_up_after)) return std::nullopt;
+    line_.reset();
+    waits_ = false;
+    if (there) return fail(ErrorCode::timeout, node_->name + " does not answer");
+    return fail(std::move(there).error());
+}
+
+}  // namespace redisctl::drill

@@ -1,0 +1,39 @@
+// One question at a time on a connection to one server. Never waits: who asked comes back every few milliseconds.
+#pragma once
+
+#include "base/result.h"
+#include "base/time.h"
+#include "fleet/node.h"
+#include "fleet/pipeline.h"
+#include "redis/codec.h"
+#include "session/context.h"
+
+#include <memory>
+#include <optional>
+
+namespace redisctl::drill {
+
+class Exchange {
+  public:
+    // Both outlive it.
+    Exchange(Context& context, const fleet::Node& node) : context_(&context), node_(&node) {}
+
+    const fleet::Node& node() const { return *node_; }
+    bool waits() const { return waits_; }  // for an answer
+    TimePoint asked_at() const { return asked_at_; }
+
+    // Connects first where that is needed.
+    void ask(const redis::Request& words, TimePoint now);
+    // The answer, once. Errors: the connection broke, also while nothing was asked; timeout: half a second without an
+    // answer. The next question takes a new connection then.
+    std::optional<Result<redis::Value>> hear(TimePoint now);
+
+  private:
+    Context* context_;
+    const fleet::Node* node_;
+    std::unique_ptr<fleet::Pipeline> line_;
+    bool waits_ = false;
+    TimePoint asked_at_{};
+};
+
+}  // namespace redisctl::drill

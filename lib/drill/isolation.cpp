@@ -1,0 +1,229 @@
+#include "drill/isolation.h"
+
+#include "base/interrupt.h"
+#include "base/json_values.h"
+#include "base/text.h"
+#include "kube/changes.h"
+#include "kube/helper_job.h"
+#include "kube/network_policy.h"
+#include "kube/own_objects.h"
+#include "kube/request.h"
+#include "redis/client_list.h"
+#include "session/node_container.h"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+namespace redisctl::drill {
+
+namespace {
+
+using nlohmann::json;
+
+constexpr const char *pod_name = "statefulset.kubernetes.io/pod-name", *template_hash = "pod-template-hash";
+constexpr Millis asked_in{10'000}, asked_again_in{300}, helper_starts_in{60'000}, obeyed_in{15'000};
+// Until the fault begins, and its end is known: the longest baseline that anybody needs.
+constexpr int64_t helper_seconds = 600;
+
+// The helper is ready as long as a new connection to the master is answered, with whatever. A probe that waits in vain
+// is ended by the kubelet.
+constexpr const char* helper_probe = R"sh(cli=redis-cli
+command -v $cli >/dev/null || cli=valkey-cli
+case $($cli -h "$1" -p "$2" PING </dev/null 2>&1) in ''|*'Could not connect'*) exit 1;; esac
+)sh";
+
+json not_in(const char* label, const std::set<std::string>& values) {
+    return {{"key", label}, {"operator", "NotIn"}, {"values", values}};
+}
+
+// All pods but these, in all namespaces.
+json rules(const char* side, const json& kept_out) {
+    return json::array({{{side, json::array({{{"namespaceSelector", json::object()},
+                                              {"podSelector", {{"matchExpressions", kept_out}}}}})}}});
+}
+
+Error by_commands(std::string message, std::string cause) {
+    return {ErrorCode::refused, std::move(message), std::move(cause),
+            "cut it off by commands of yours: --fault-command COMMAND --undo-command COMMAND", "NOT_ISOLATED"};
+}
+
+}  // namespace
+
+Isolation::Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
+                     const std::string& operation)
+    : context_(context),
+      instance_(instance),
+      master_(master),
+      operation_(operation),
+      name_("redisctl-drill-" + operation) {}
+
+Isolation::~Isolation() {
+    end();
+}
+
+// Policies only ever allow: one that lets the replicas through cannot be taken back by another.
+Result<void> Isolation::check_others() const {
+    const kube::Resource& policies = kube::resource::network_policies;
+    TRY_ASSIGN(const std::string body, kube::ask(*context_.client(),
+                                                 {kube::access_to("list", policies, instance_.ns, ""),
+                                                  kube::path_of(policies, instance_.ns, "")},
+                                                 Deadline::after(asked_in)));
+    TRY_ASSIGN(const auto found, kube::parse_network_policies(body));
+    const kube::Pod* to = pod_of(instance_, master_);
+    if (to == nullptr || !to->meta.labels.contains(pod_name))
+        return fail(by_commands(fmt::format("{} cannot be cut off by a NetworkPolicy", master_.name),
+                                "its pod belongs to no StatefulSet, and has no label of its own"));
+    for (const kube::NetworkPolicy& one : found.items) {
+        if (!one.ingress || !one.pods.selects(to->meta.labels)) continue;
+        for (const kube::Pod* from : instance_.pods)
+            if (from != to && kube::reach({one}, *from, *to, master_.address.port).reach != kube::Reach::denied)
+                return fail(by_commands(fmt::format("{} cannot be cut off by a NetworkPolicy", master_.name),
+                                        fmt::format("NetworkPolicy {} lets {} through, and policies only ever allow",
+                                                    one.meta.name, from->meta.name)));
+    }
+    return {};
+}
+
+Result<void> Isolation::prepare() {
+    TRY(check_others());
+    const kube::Pod* pod = pod_of(instance_, master_);
+    const std::string container = container_of(*pod, master_);
+    const auto like = std::ranges::find(pod->containers, container, &kube::Container::name);
+    kube::HelperJob job{name_, "drill", operation_, master_.k8s_node};
+    job.seconds = helper_seconds;
+    const json command{"sh", "-c", helper_probe, "sh", master_.address.host, std::to_string(master_.address.port)};
+    const json probe{
+        {"exec", {{"command", command}}}, {"timeoutSeconds", 2}, {"periodSeconds", 1}, {"failureThreshold", 2}};
+    const json object = kube::helper_job(job, {{"name", "helper"},
+                                               {"image", like == pod->containers.end() ? "redis" : like->image},
+                                               {"imagePullPolicy", "IfNotPresent"},
+                                               {"command", {"sleep", std::to_string(job.seconds)}},
+                                               {"readinessProbe", probe}});
+    context_.messages().progress("trying whether the network obeys NetworkPolicies");
+    TRY_ASSIGN(const std::string made, kube::create_object(*context_.client(), kube::helper_jobs, instance_.ns, name_,
+                                                           object.dump(), Deadline::after(asked_in)));
+    TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
+    job_ = meta.uid;
+    made_at_ = SteadyClock::now();
+    TRY(await_reach(true, helper_starts_in));
+    TRY(make_policy());
+    Result<void> kept_out = await_reach(false, obeyed_in);
+    if (!kept_out && kept_out.error().code == ErrorCode::timeout)
+        return fail(by_commands("the cluster's network ignores NetworkPolicies",
+                                fmt::format("a pod that one keeps from {} still reached it after {} s", master_.name,
+                                            obeyed_in.count() / 1000)));
+    return kept_out;
+}
+
+Result<void> Isolation::make_policy() {
+    const json kept_out = json::array({not_in(kube::helper_label, {operation_})});
+    const json policy{{"apiVersion", "networking.k8s.io/v1"},
+                      {"kind", "NetworkPolicy"},
+                      {"metadata",
+                       {{"name", name_},
+                        {"labels", {{"app.kubernetes.io/managed-by", "redisctl"}}},
+                        {"ownerReferences", json::array({kube::owned_by_job(name_, job_)})}}},
+                      {"spec",
+                       {{"podSelector", {{"matchLabels", {{pod_name, master_.pod}}}}},
+                        {"policyTypes", {"Ingress", "Egress"}},
+                        {"ingress", rules("from", kept_out)},
+                        {"egress", rules("to", kept_out)}}}};
+    TRY_ASSIGN(const std::string made,
+               kube::create_object(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
+                                   policy.dump(), Deadline::after(asked_in)));
+    TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
+    policy_ = meta.uid;
+    return {};
+}
+
+Result<void> Isolation::await_reach(bool reaches, Millis in) {
+    const kube::Resource& pods = kube::resource::pods;
+    const std::string path = fmt::format("{}?labelSelector={}", kube::path_of(pods, instance_.ns, ""),
+                                         kube::url_escaped(fmt::format("{}={}", kube::helper_label, operation_)));
+    for (const Deadline deadline = Deadline::after(in);;) {
+        TRY_ASSIGN(const std::string body,
+                   kube::ask(*context_.client(), {kube::access_to("list", pods, instance_.ns, ""), path},
+                             Deadline::after(asked_in)));
+        TRY_ASSIGN(const auto found, kube::parse_pods(body));
+        if (!found.items.empty() && found.items.front().ready == reaches) return {};
+        if (deadline.passed())
+            return fail(ErrorCode::timeout, fmt::format("the helper pod {} does not reach {}", name_, master_.name),
+                        found.items.empty() ? "it was not made" : "it is " + found.items.front().phase,
+                        fmt::format("kubectl describe job {} -n {}", name_, instance_.ns));
+        TRY(context_.loop().pause(Deadline::after(asked_again_in).earlier(deadline)));
+    }
+}
+
+Result<void> Isolation::begin(Millis lasts) {
+    const auto end = std::chrono::ceil<std::chrono::seconds>(SteadyClock::now() - made_at_ + lasts).count();
+    TRY(kube::guarded_patch(*context_.client(), kube::helper_jobs, instance_.ns, name_,
+                            {{"test", "/metadata/uid", kube::json_text(job_)},
+                             {"replace", "/spec/activeDeadlineSeconds", std::to_string(end)}},
+                            Deadline::after(asked_in)));
+    std::set<std::string> names, hashes;
+    for (const kube::Pod* pod : instance_.pods) {
+        if (pod->meta.name == master_.pod) continue;
+        if (const auto name = pod->meta.labels.find(pod_name); name != pod->meta.labels.end())
+            names.insert(name->second);
+        else if (const auto hash = pod->meta.labels.find(template_hash); hash != pod->meta.labels.end())
+            hashes.insert(hash->second);
+    }
+    json kept_out = json::array({not_in(kube::helper_label, {operation_})});
+    if (!names.empty()) kept_out.push_back(not_in(pod_name, names));
+    if (!hashes.empty()) kept_out.push_back(not_in(template_hash, hashes));
+    TRY(kube::guarded_patch(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
+                            {{"test", "/metadata/uid", kube::json_text(policy_)},
+                             {"replace", "/spec/ingress", rules("from", kept_out).dump()},
+                             {"replace", "/spec/egress", rules("to", kept_out).dump()}},
+                            Deadline::after(asked_in)));
+    return {};
+}
+
+void Isolation::cut() {
+    std::set<std::string> others;
+    std::vector<fleet::Call> calls;
+    for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
+        for (const fleet::Node& node : *nodes) {
+            if (node.pod != master_.pod) others.insert(node.address.host);
+            calls.push_back({&node, {{"CLIENT", "LIST"}}});
+        }
+    const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
+    std::vector<fleet::Call> ends;
+    for (size_t i = 0; i < calls.size(); i++) {
+        const auto clients = outcomes[i].replies ? redis::read_client_list(outcomes[i].replies->front())
+                                                 : Result<std::vector<redis::ConnectedClient>>();
+        if (!clients) continue;
+        const bool inside = calls[i].node->pod == master_.pod;
+        fleet::Call end{calls[i].node, {}};
+        for (const redis::ConnectedClient& client : *clients)
+            if (inside ? others.contains(client.host()) : client.host() == master_.address.host)
+                end.requests.push_back({"CLIENT", "KILL", "ID", std::to_string(client.id)});
+        if (!end.requests.empty()) ends.push_back(std::move(end));
+    }
+    if (!ends.empty()) (void)context_.ask(ends);
+}
+
+void Isolation::end() {
+    const interrupt::Patience patience(3);
+    kube::Client& client = *context_.client();
+    for (const auto& [resource, uid] :
+         {std::pair{&kube::resource::network_policies, &policy_}, std::pair{&kube::helper_jobs, &job_}}) {
+        if (uid->empty()) continue;
+        const Result<void> gone = kube::delete_object(client, *resource, instance_.ns, name_, std::exchange(*uid, {}),
+                                                      Deadline::after(asked_in));
+        if (!gone && gone.error().code != ErrorCode::not_found)
+            context_.messages().error(
+                {ErrorCode::conflict,
+                 fmt::format("{} {} could not be deleted; Kubernetes does it within minutes", resource->plural, name_),
+                 gone.error().message,
+                 fmt::format("kubectl delete {} {} -n {}", resource->plural, name_, instance_.ns),
+                 {}});
+    }
+}
+
+}  // namespace redisctl::drill

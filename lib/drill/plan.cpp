@@ -1,0 +1,93 @@
+#include "drill/plan.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+
+namespace redisctl::drill {
+
+namespace {
+
+std::string what_happens(Fault fault, const std::string& master) {
+    switch (fault) {
+        case Fault::kill:
+            return fmt::format("Kill {}", master);
+        case Fault::stop:
+            return fmt::format("Stop {} as it is usually stopped", master);
+        case Fault::hang:
+            return fmt::format("Let {} answer nobody", master);
+        case Fault::isolate:
+            return fmt::format("Cut {} off from its replicas and Sentinels, while applications still reach it", master);
+        case Fault::switchover:
+            return fmt::format("Switch from {} to a replica", master);
+    }
+    return {};
+}
+
+std::string command_of(const Options& options, const fleet::Node& master, Millis hold) {
+    if (!options.fault_command.empty()) return options.fault_command;
+    if (options.fault == Fault::switchover) return "redisctl switchover";
+    if (options.fault == Fault::hang) return fmt::format("CLIENT PAUSE {}", hold.count());
+    if (options.fault == Fault::isolate)
+        return fmt::format("create a NetworkPolicy for pod {}, CLIENT KILL", master.pod);
+    if (master.pod.empty()) return "SHUTDOWN";
+    return fmt::format("delete pod {}{}", master.pod,
+                       options.fault == Fault::kill ? " with the shortest grace period" : "");
+}
+
+}  // namespace
+
+Millis hold_of(const Options& options, const topology::Picture& picture) {
+    if (options.hold) return *options.hold;
+    if (options.fault == Fault::switchover) return Millis(0);
+    int64_t down_after = 0;
+    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+        if (sentinel.master) down_after = std::max(down_after, sentinel.master->down_after_ms.value_or(0));
+    return Millis(down_after + 15'000);
+}
+
+Result<void> check_commands(const Options& options, bool in_kubernetes) {
+    if (!options.fault_command.empty() && options.undo_command.empty())
+        return fail(ErrorCode::usage, "--undo-command is missing", "it ends what --fault-command does");
+    if (options.fault == Fault::kill && !in_kubernetes && options.fault_command.empty())
+        return fail(ErrorCode::usage, "a process on a plain host is killed by a command of yours", {},
+                    "--fault-command 'ssh db1 systemctl kill -s KILL redis' --undo-command 'ssh db1 systemctl "
+                    "start redis'");
+    if (options.fault == Fault::isolate && !in_kubernetes && options.fault_command.empty())
+        return fail(
+            ErrorCode::usage, "a plain host is cut off by a command of yours", {},
+            "--fault-command 'ssh db1 nft -f cut-off.nft' --undo-command 'ssh db1 nft delete table inet drill'");
+    return {};
+}
+
+std::vector<ListedStep> steps_of(const Options& options, const fleet::Node& master, Millis hold) {
+    std::vector<ListedStep> steps{
+        {"baseline",
+         fmt::format("Let clients write and read for {} s, as applications do.", options.baseline.count() / 1000),
+         {"SET redisctl:drill:…, GET: 100 of each in a second and client"}}};
+    steps.push_back({"fault",
+                     fmt::format("{}.", what_happens(options.fault, master.name)),
+                     {command_of(options, master, hold)},
+                     true,
+                     master.name});
+    if (hold > Millis(0)) {
+        const bool undone = !options.undo_command.empty();
+        // A pod comes back when Kubernetes has started it, a stopped server when somebody does.
+        const bool ends = undone || options.fault == Fault::hang || options.fault == Fault::isolate;
+        steps.push_back({"hold",
+                         fmt::format("Watch for {} s{}.", hold.count() / 1000, ends ? "; then the fault ends" : ""),
+                         undone                            ? std::vector{options.undo_command}
+                         : options.fault == Fault::isolate ? std::vector<std::string>{"delete the NetworkPolicy"}
+                                                           : std::vector<std::string>{}});
+    }
+    steps.push_back(
+        {"settle",
+         fmt::format("Watch for another {} s, while the old master comes back.", options.settle.count() / 1000),
+         {}});
+    steps.push_back(
+        {"count", "Look for every acknowledged write, and delete the keys of the drill.", {"MGET, UNLINK"}});
+    return steps;
+}
+
+}  // namespace redisctl::drill

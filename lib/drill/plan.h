@@ -1,0 +1,23 @@
+// What a drill will do, in words, before anybody agrees to it. Pure.
+#pragma once
+
+#include "base/result.h"
+#include "base/time.h"
+#include "changes/documents.h"
+#include "drill/drill.h"
+#include "fleet/node.h"
+#include "topology/picture.h"
+
+#include <vector>
+
+namespace redisctl::drill {
+
+// How long the fault lasts: as long as the Sentinels need for a failover, and 15 s more, unless told.
+Millis hold_of(const Options& options, const topology::Picture& picture);
+
+// Errors: usage, where a command of the user's is missing.
+Result<void> check_commands(const Options& options, bool in_kubernetes);
+
+std::vector<ListedStep> steps_of(const Options& options, const fleet::Node& master, Millis hold);
+
+}  // namespace redisctl::drill

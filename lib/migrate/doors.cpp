@@ -1,0 +1,96 @@
+#include "migrate/doors.h"
+
+#include "kube/reads.h"
+#include "kube/request.h"
+#include "migrate/checks.h"
+#include "migrate/passage.h"
+#include "net/own_address.h"
+#include "session/node_container.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace redisctl::migrate {
+
+namespace {
+
+constexpr Millis connected_in{5'000}, read_in{10'000};
+
+// Its own one first: it has the program most likely.
+Result<std::vector<std::string>> containers_of(kube::Client& client, const fleet::Node& node) {
+    const Deadline deadline = Deadline::after(read_in);
+    TRY_ASSIGN(const kube::Pod pod, kube::await(client, kube::read_pod(client, node.ns, node.pod, deadline), deadline));
+    fleet::Node own = node;
+    own.name = node.pod;
+    const std::string first = container_of(pod, own);
+    std::vector<std::string> names;
+    for (const kube::Container& container : pod.containers) names.push_back(container.name);
+    std::stable_partition(names.begin(), names.end(), [&](const std::string& name) { return name == first; });
+    return names;
+}
+
+}  // namespace
+
+Result<net::HostPort> door_beside(const fleet::Node& node, uint16_t port) {
+    if (!node.pod.empty()) return net::HostPort{"127.0.0.1", port};
+    TRY_ASSIGN(net::Route route, net::route_to(node.address));
+    return net::HostPort{std::move(route.own), port};
+}
+
+Result<std::unique_ptr<Doors>> Doors::open(Context& context, const failover::Facts& facts, const Sides& sides) {
+    const fleet::Node &source = facts.instance.nodes[*facts.index_of(sides.source)],
+                      &target = facts.instance.nodes[*facts.index_of(sides.target)];
+    for (const fleet::Node* node : {&source, &target})
+        if (node->tls.enabled || context.globals().tls)
+            return fail(Error{ErrorCode::refused, fmt::format("{} uses TLS", node->name),
+                              "redisctl carries the replication without it",
+                              "let it also listen without TLS (CONFIG SET port) for the migration", "TLS"});
+    auto doors = std::make_unique<Doors>();
+    TRY(doors->add(context, target, source, fleet::door_to_old, needs_translation(facts, sides)));
+    TRY(doors->add(context, source, target, fleet::door_to_new, false));
+    return doors;
+}
+
+Result<void> Doors::add(Context& context, const fleet::Node& beside, const fleet::Node& leads_to, uint16_t port,
+                        bool translated) {
+    Door& door = doors_.emplace_back();
+    TRY_ASSIGN(const net::HostPort address, door_beside(beside, port));
+    door.state = {beside.name, leads_to.name, address};
+    const auto passage = [translated] { return carried(translated); };
+    fleet::Dialer& dialer = context.dialer();
+    if (kube::Client* client = dialer.client_of(beside)) {
+        TRY_ASSIGN(std::vector<std::string> containers, containers_of(*client, beside));
+        door.in_pod = std::make_unique<fleet::PodDoor>(
+            dialer, *client, fleet::DoorPlace{beside.ns, beside.pod, std::move(containers), port}, leads_to, passage,
+            connected_in);
+        return {};
+    }
+    TRY_ASSIGN(const net::Route route, net::route_to(beside.address));
+    TRY_ASSIGN(door.here, fleet::Relay::listen(dialer, {address.host, port, route.peer, passage}, connected_in));
+    door.here->lead_to(leads_to);
+    return {};
+}
+
+std::vector<Doors::State> Doors::states() const {
+    std::vector<State> states;
+    for (const Door& door : doors_) {
+        states.push_back(door.state);
+        states.back().open = door.here || door.in_pod->is_open();
+    }
+    return states;
+}
+
+std::vector<Error> Doors::take_errors() {
+    std::vector<Error> errors;
+    for (Door& door : doors_) {
+        if (door.here)
+            for (Error& error : door.here->take_errors()) errors.push_back(std::move(error));
+        else if (auto error = door.in_pod->take_error())
+            errors.push_back(std::move(*error));
+    }
+    return errors;
+}
+
+}  // namespace redisctl::migrate

@@ -1,0 +1,66 @@
+#include "migrate/translation.h"
+
+#include "base/text.h"
+#include "migrate/passage.h"
+#include "net/own_address.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+namespace redisctl::migrate {
+
+namespace {
+
+constexpr Millis errors_every{200}, told_every{5'000}, connect_in{5'000};
+
+Error cannot(std::string cause, std::string hint) {
+    return {ErrorCode::refused, "the copy cannot be translated on its way", std::move(cause), std::move(hint),
+            "TRANSLATION"};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Translation>> Translation::start(Context& context, const fleet::Node& source,
+                                                        const fleet::Node& target) {
+    if (!target.pod.empty() && context.route() != "direct")
+        return fail(cannot("a pod cannot reach this machine",
+                           "run this command in the cluster, in a pod or a Job; the rest of the migration works from "
+                           "anywhere"));
+    if (source.tls.enabled || context.globals().tls)
+        return fail(cannot("the old system uses TLS", "let it also listen without TLS (CONFIG SET port) for the copy"));
+    TRY_ASSIGN(const net::Route route, net::route_to(target.address));
+    std::unique_ptr<Translation> made(new Translation(context, {route.own, 0}));
+    const auto passage = [passed = &made->passed_] { return carried(true, passed); };
+    TRY_ASSIGN(made->relay_, fleet::Relay::listen(context.dialer(), {route.own, 0, route.peer, passage}, connect_in));
+    made->address_.port = made->relay_->port();
+    made->relay_->lead_to(source);
+    return made;
+}
+
+Translation::Translation(Context& context, net::HostPort address)
+    : context_(context),
+      address_(std::move(address)),
+      look_at_(Deadline::after(errors_every)),
+      tell_at_(Deadline::after(told_every)) {
+    context_.loop().add(*this);
+}
+
+Translation::~Translation() {
+    context_.loop().remove(*this);
+}
+
+void Translation::advance() {
+    if (!relay_) return;
+    look_at_ = Deadline::after(errors_every);
+    if (const std::vector<Error> errors = relay_->take_errors(); !errors.empty() && !error_) {
+        error_ = errors.front();
+        // The target would begin anew, and come to the same value.
+        relay_->lead_to(std::nullopt);
+    }
+    if (!tell_at_.passed() || passed_ == 0) return;
+    tell_at_ = Deadline::after(told_every);
+    context_.messages().progress(fmt::format("copying: {} sent", human_bytes(passed_)));
+}
+
+}  // namespace redisctl::migrate

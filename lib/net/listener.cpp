@@ -1,0 +1,56 @@
+#include "net/listener.h"
+
+#include <fmt/core.h>
+#include <netinet/in.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <memory>
+#include <utility>
+
+#include <netdb.h>
+
+namespace redisctl::net {
+
+Result<Listener> listen_on(const HostPort& address, int queue) {
+    const addrinfo hints{AI_PASSIVE | AI_NUMERICSERV, AF_UNSPEC, SOCK_STREAM, 0, 0, nullptr, nullptr, nullptr};
+    addrinfo* found = nullptr;
+    if (const int code = ::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found))
+        return fail(ErrorCode::usage, fmt::format("{} is not an address to listen on", address.host),
+                    ::gai_strerror(code));
+    const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned(found, &::freeaddrinfo);
+    Fd socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    const int on = 1;
+    if (socket) ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (!socket || ::bind(socket.get(), found->ai_addr, found->ai_addrlen) != 0 || ::listen(socket.get(), queue) != 0) {
+        const int error = errno;
+        return fail(Error{ErrorCode::unreachable,
+                          fmt::format("cannot listen on {}", to_string(address)),
+                          std::strerror(error),
+                          {},
+                          error == EADDRINUSE ? "PORT_IN_USE" : ""});
+    }
+    sockaddr_storage bound{};
+    socklen_t size = sizeof bound;
+    ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&bound), &size);
+    const uint16_t port = bound.ss_family == AF_INET6 ? ntohs(reinterpret_cast<sockaddr_in6*>(&bound)->sin6_port)
+                                                      : ntohs(reinterpret_cast<sockaddr_in*>(&bound)->sin_port);
+    return Listener{std::move(socket), port};
+}
+
+Incoming accept_from(const Fd& listener) {
+    sockaddr_storage peer{};
+    socklen_t size = sizeof peer;
+    Fd socket(::accept4(listener.get(), reinterpret_cast<sockaddr*>(&peer), &size, SOCK_CLOEXEC | SOCK_NONBLOCK));
+    std::string from = socket ? ip_text(peer, size) : std::string();
+    return {std::move(socket), std::move(from)};
+}
+
+std::string ip_text(const sockaddr_storage& address, socklen_t size) {
+    std::array<char, NI_MAXHOST> text{};
+    const auto* generic = reinterpret_cast<const sockaddr*>(&address);
+    return ::getnameinfo(generic, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0 ? text.data() : "";
+}
+
+}  // namespace redisctl::net

@@ -1,0 +1,33 @@
+// A TCP socket that listens, and the IPs of those who connect.
+#pragma once
+
+#include "base/fd.h"
+#include "base/result.h"
+#include "net/endpoint.h"
+
+#include <sys/socket.h>
+
+#include <cstdint>
+#include <string>
+
+namespace redisctl::net {
+
+struct Listener {
+    Fd socket;
+    uint16_t port = 0;  // the one that was found, where any was asked for (0)
+};
+
+// Errors: usage, for what is no address; unreachable (reason PORT_IN_USE where somebody else has it).
+// `queue`: so many may wait to be accepted.
+Result<Listener> listen_on(const HostPort& address, int queue = SOMAXCONN);
+
+struct Incoming {
+    Fd socket;  // none: nobody waits
+    std::string from;
+};
+Incoming accept_from(const Fd& listener);
+
+// "10.0.0.7", "::1"
+std::string ip_text(const sockaddr_storage& address, socklen_t size);
+
+}  // namespace redisctl::net

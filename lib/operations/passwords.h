@@ -1,0 +1,24 @@
+// Passwords in a plan: read where they are kept when a step needs them, and compared there. None is in what is returned
+// but in the words that are sent.
+#pragma once
+
+#include "base/result.h"
+#include "base/time.h"
+#include "operations/conditions.h"
+#include "operations/instance_client.h"
+#include "operations/plan.h"
+
+namespace redisctl::failover {
+
+// What is sent. Errors: those of the password; refused, where it is the one to be spared.
+Result<Send> with_password(InstanceClient& world, const SendPassword& send);
+
+Holds holds(InstanceClient& world, const PasswordKept& condition);
+Holds holds(InstanceClient& world, const SamePassword& condition);
+Holds holds(InstanceClient& world, const LogsIn& condition, Deadline deadline);
+Holds holds(InstanceClient& world, const OnePassword& condition, Deadline deadline);
+
+// How many passwords the user default has, by ACL GETUSER; 0: it needs none. Errors: the server's; protocol.
+Result<size_t> count_passwords(const redis::Value& reply);
+
+}  // namespace redisctl::failover

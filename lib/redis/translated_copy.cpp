@@ -1,0 +1,115 @@
+#include "redis/translated_copy.h"
+
+#include "base/text.h"
+#include "redis/node_view.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+namespace redisctl::redis {
+
+namespace {
+
+constexpr std::string_view known_header = "REDIS0011";  // the last that both know
+constexpr size_t zeros_size = 8;                        // of zeros: it has none
+constexpr size_t longest_reply = 65'536;
+// Values up to here are the same in both; a module's are not (redis/rdb_shape.cpp).
+constexpr uint8_t last_in_common = 21, of_module = 7;
+constexpr uint8_t expiring_hash = 24, small_expiring_hash = 25;
+
+std::string what_it_is(uint8_t type) {
+    if (type == expiring_hash || type == small_expiring_hash) return "a hash whose fields have a time to live";
+    return type == of_module ? "a value of a module" : fmt::format("of type {}", type);
+}
+
+Error unknown(std::string what) {
+    return {ErrorCode::refused, std::move(what), "Valkey does not know such values, and would end at it",
+            "delete these keys or write them in another way, then start again", "UNKNOWN_VALUE"};
+}
+
+}  // namespace
+
+Result<void> TranslatedCopy::key(const RdbKey& key) {
+    if (key.type <= last_in_common && key.type != of_module) return {};
+    return fail(
+        unknown(fmt::format("key {} of database {} is {}", printable(key.name), key.database, what_it_is(key.type))));
+}
+
+// A reply, the announcement of the copy, or a newline that only keeps the line alive.
+bool TranslatedCopy::take_line(std::string& to_replica) {
+    const size_t end = held_.find('\n');
+    if (end == held_.npos) return false;
+    const std::string_view line = std::string_view(held_).substr(0, end + 1);
+    if (in_ == In::length && line != "\n")
+        in_ = In::copy;
+    else if (line.starts_with("+FULLRESYNC"))
+        in_ = In::length;
+    else if (line.starts_with("+CONTINUE"))
+        in_ = In::rest;
+    to_replica += line;
+    held_.erase(0, end + 1);
+    return true;
+}
+
+Result<void> TranslatedCopy::take_copy(std::string& to_replica) {
+    TRY(walk_.feed(std::string_view(held_).substr(with_walk_)));
+    if (!facts_.not_counted.empty())
+        return fail(unknown("the copy has a value that cannot be passed on: " + facts_.not_counted));
+    const size_t done = walk_.walked() - passed_;
+    std::string_view known = std::string_view(held_).substr(0, done);
+    if (passed_ == 0 && done > 0) {
+        to_replica += known_header;
+        known.remove_prefix(known_header.size());
+    }
+    to_replica += known;
+    passed_ += done;
+    held_.erase(0, done);
+    with_walk_ = walk_.ended() ? 0 : held_.size();
+    if (walk_.ended()) in_ = In::checksum;
+    return {};
+}
+
+Result<void> TranslatedCopy::feed(std::string_view bytes, std::string& to_replica) {
+    if (in_ == In::rest) {
+        to_replica += bytes;
+        return {};
+    }
+    held_ += bytes;
+    while (in_ == In::replies || in_ == In::length)
+        if (!take_line(to_replica)) {
+            if (held_.size() > longest_reply)
+                return fail(ErrorCode::protocol, "the master sent something else than a reply",
+                            printable(held_.substr(0, 40)));
+            return {};
+        }
+    if (in_ == In::copy) TRY(take_copy(to_replica));
+    if (in_ == In::checksum && held_.size() >= zeros_size) {
+        to_replica.append(zeros_size, '\0');
+        held_.erase(0, zeros_size);
+        in_ = In::rest;
+    }
+    if (in_ == In::rest) to_replica += std::exchange(held_, {});
+    return {};
+}
+
+Result<void> NamelessReplica::feed(std::string_view bytes, std::string& to_master) {
+    if (copies_) {
+        to_master += bytes;
+        return {};
+    }
+    decoder_.feed(bytes);
+    for (;;) {
+        TRY_ASSIGN(const std::optional<Value> command, decoder_.next());
+        if (!command) return {};
+        Request words;
+        for (const Value& word : command->elements) words.push_back(word.text);
+        if (words.empty()) return fail(ErrorCode::protocol, "the replica sent something else than a command");
+        if (words.size() > 2 && lower(words[0]) == "replconf" && lower(words[1]) == "listening-port")
+            words[2] = no_listening_port;
+        to_master += encode(words);
+        copies_ = copies_ || lower(words[0]) == "psync";
+    }
+}
+
+}  // namespace redisctl::redis

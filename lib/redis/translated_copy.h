@@ -1,0 +1,56 @@
+// What a master of Redis 7.4 or later sends to a new replica, so that Valkey can load it: Valkey refuses an RDB for the
+// number in its header, though most values are as they were. Behind the copy, and where there is none, every byte stays
+// as it is, so that offsets and the partial resyncs after it are the servers' own business.
+// Source: valkey src/rdb.c rdbCheckVersion, redis src/replication.c (the lines before the RDB); tried with Redis 8.0
+// and 8.2 to Valkey 8.1 and 9.1.
+#pragma once
+
+#include "base/result.h"
+#include "redis/codec.h"
+#include "redis/rdb_facts.h"
+#include "redis/rdb_visitor.h"
+#include "redis/rdb_walk.h"
+
+#include <string>
+#include <string_view>
+
+namespace redisctl::redis {
+
+class TranslatedCopy final : private RdbVisitor {
+  public:
+    TranslatedCopy() : walk_(facts_, this) {}
+
+    // Appends what the replica gets of the next bytes. Errors: refused (reason UNKNOWN_VALUE) in front of the first
+    // value that Valkey does not know: its process would end; protocol.
+    Result<void> feed(std::string_view bytes, std::string& to_replica);
+
+  private:
+    Result<void> key(const RdbKey& key) override;
+    Result<void> value(std::string_view) override { return {}; }
+    Result<void> value_ends() override { return {}; }
+    Result<void> function(std::string_view) override { return {}; }
+
+    bool take_line(std::string& to_replica);
+    Result<void> take_copy(std::string& to_replica);
+
+    enum class In { replies, length, copy, checksum, rest } in_ = In::replies;
+    RdbFacts facts_;
+    rdb::Walk walk_;
+    std::string held_;      // came, and is not passed on yet
+    size_t with_walk_ = 0;  // bytes of it that the walk has already
+    uint64_t passed_ = 0;   // bytes of the RDB
+};
+
+// What a new replica says to its master, but for its port: Sentinels of the master would remember the replica by the
+// address of whoever stands between the two.
+class NamelessReplica {
+  public:
+    // Appends what the master gets. Errors: protocol.
+    Result<void> feed(std::string_view bytes, std::string& to_master);
+
+  private:
+    Decoder decoder_;
+    bool copies_ = false;  // it has asked for the data; newlines come then while it loads them
+};
+
+}  // namespace redisctl::redis

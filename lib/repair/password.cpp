@@ -1,0 +1,255 @@
+#include "repair/password.h"
+
+#include "base/text.h"
+#include "health/one_instance.h"
+#include "kube/reads.h"
+#include "kube/request.h"
+#include "kube/resource.h"
+#include "operations/journal.h"
+#include "operations/lease_lock.h"
+#include "operations/passwords.h"
+#include "redis/client_list.h"
+#include "redis/info_fields.h"
+#include "redis/reply_error.h"
+#include "repair/password_plan.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ctime>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+namespace redisctl {
+
+namespace {
+
+using failover::Check;
+using failover::Facts;
+using failover::NodePasswords;
+using failover::PasswordFacts;
+using failover::PasswordWish;
+using failover::Plan;
+
+constexpr std::string_view rotate = "password rotate";
+constexpr Millis secret_read_in{10'000};
+constexpr int64_t file_arrives_in_s = 120;  // a mounted Secret: kubelet's sync period and its cache
+
+// What only reads it at the start of its container.
+bool reads_at_start(const kube::Pod& pod, const fleet::SecretRef& secret) {
+    return std::ranges::any_of(pod.containers, [&](const kube::Container& container) {
+        return std::ranges::any_of(container.env,
+                                   [&](const kube::EnvVar& one) {
+                                       return one.secret_name == secret.name && one.secret_key == secret.key;
+                                   }) ||
+               std::ranges::any_of(container.env_sources,
+                                   [&](const kube::EnvSource& one) { return one.secret == secret.name; });
+    });
+}
+
+class PasswordChange {
+  public:
+    PasswordChange(Context& context, const PasswordOptions& options, ChangeObserver& observer, std::string_view command)
+        : context_(context),
+          options_(options),
+          observer_(observer),
+          id_(failover::new_operation()),
+          command_(command) {}
+
+    Result<PasswordFacts> look() {
+        context_.begin_operation(id_);
+        TRY_ASSIGN(one_, one_instance(context_));
+        find_secret();
+        TRY(survey(context_, one_, "redisctl:" + id_, [this](const Facts& facts) { return access(facts); }));
+        PasswordFacts known{std::move(one_.facts), {}, {}, secret_, {}, {}};
+        TRY(read_since(known));
+        TRY(ask_nodes(known));
+        ask_sentinels(known);
+        return known;
+    }
+
+    Result<Ended> nothing_to_do(const Facts& facts) const {
+        Operation operation;
+        operation.id = id_;
+        operation.plan.command = command_;
+        operation.plan.instance = facts.picture.name;
+        operation.plan.ns = facts.picture.ns;
+        return end_early(result_for(operation), std::nullopt);
+    }
+
+    Result<Ended> carry_out(const PasswordFacts& known, Plan plan, std::vector<Check> checks) {
+        plan.context = context_.kube_context();
+        plan.checks = std::move(checks);
+        Operation operation{id_, &known.facts.instance, std::move(plan)};
+        operation.proposal.what = command_;
+        operation.proposal.only_plan = options_.only_plan;
+        return redisctl::carry_out(context_, std::move(operation), observer_);
+    }
+
+  private:
+    void find_secret() {
+        for (const fleet::Node& node : one_.facts.instance.nodes)
+            if (const fleet::SecretRef* secret = context_.password_secret(node); secret && !secret_) secret_ = *secret;
+    }
+
+    std::vector<kube::Access> access(const Facts& facts) const {
+        namespace resource = kube::resource;
+        const std::string &ns = facts.instance.ns, lease = failover::LeaseLock::lease_name(facts.instance.name);
+        std::vector<kube::Access> needed{kube::access_to("create", resource::leases, ns, ""),
+                                         kube::access_to("update", resource::leases, ns, lease)};
+        if (secret_) needed.push_back(kube::access_to("patch", resource::secrets, ns, secret_->name));
+        return needed;
+    }
+
+    // When the second password came: the Secret says it, or the journal of who brought it.
+    Result<void> read_since(PasswordFacts& known) {
+        if (secret_) {
+            const Deadline deadline = Deadline::after(secret_read_in);
+            TRY_ASSIGN(
+                const kube::SecretObject secret,
+                kube::await(*context_.client(),
+                            kube::read_secret(*context_.client(), known.facts.instance.ns, secret_->name, deadline),
+                            deadline));
+            const auto found = secret.data.find(failover::since_key(secret_->key));
+            if (found != secret.data.end()) known.since = found->second.reveal();
+            find_pods_to_restart(known);
+            return {};
+        }
+        const failover::SystemId system = failover::system_of(known.facts.instance, known.facts.picture);
+        for (const failover::Recorded& recorded : failover::read_all_journals(context_.environment())) {
+            if (recorded.plan.command != rotate || !failover::concerns(recorded, system)) continue;
+            known.since = recorded.started;
+            break;
+        }
+        return {};
+    }
+
+    void find_pods_to_restart(PasswordFacts& known) const {
+        const std::optional<int64_t> since = parse_rfc3339(known.since);
+        if (!since) return;
+        const bool arrived = std::time(nullptr) - *since > file_arrives_in_s;
+        for (const kube::Pod& pod : one_.found.inventory.pods) {
+            const bool ours = std::ranges::any_of(known.facts.instance.nodes,
+                                                  [&](const fleet::Node& node) { return node.uid == pod.meta.uid; });
+            const std::optional<int64_t> created = parse_rfc3339(pod.created);
+            if (ours && created && *created <= *since && (!arrived || reads_at_start(pod, *secret_)))
+                known.pods_to_restart.push_back(pod.meta.name);
+        }
+    }
+
+    Result<void> ask_nodes(PasswordFacts& known) {
+        const Facts& facts = known.facts;
+        std::vector<fleet::Call> calls;
+        for (const fleet::Node& node : facts.instance.nodes)
+            calls.push_back({&node, {{"ACL", "GETUSER", "default"}, {"CONFIG", "GET", "aclfile"}, {"CLIENT", "LIST"}}});
+        const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
+        const std::optional<int64_t> since = parse_rfc3339(known.since);
+        for (size_t i = 0; i < outcomes.size(); i++) {
+            NodePasswords& node = known.nodes.emplace_back();
+            const Result<std::optional<redis::Login>> login = context_.login(facts.instance.nodes[i]);
+            // --to-password-file is the one of those that refuse the first.
+            node.differs = context_.uses_other_password(facts.instance.nodes[i]);
+            if (!outcomes[i].replies) {
+                node.count = fail(outcomes[i].replies.error());
+                continue;
+            }
+            const std::vector<redis::Value>& replies = *outcomes[i].replies;
+            node.count = failover::count_passwords(replies[0]);
+            if (replies[1].elements.size() == 2) node.acl_file = replies[1].elements[1].text;
+            const Result<failover::Settings>& settings = facts.nodes[i].settings;
+            node.master_auth_is_own =
+                settings && login && settings->master_password == (*login ? (*login)->password : Secret());
+            TRY_ASSIGN(const auto clients, redis::read_client_list(replies[2]));
+            for (const redis::ConnectedClient& client : clients)
+                if (client.type == "normal" && !client.name.starts_with("redisctl:") &&
+                    !client.name.starts_with("sentinel-") &&
+                    (!since || client.age_seconds.value_or(0) > std::time(nullptr) - *since))
+                    node.clients_before.push_back(fmt::format("{} ({} s)",
+                                                              client.name.empty() ? client.host() : client.name,
+                                                              client.age_seconds.value_or(0)));
+        }
+        return {};
+    }
+
+    void ask_sentinels(PasswordFacts& known) {
+        std::vector<fleet::Call> calls;
+        for (const fleet::Node& node : known.facts.instance.sentinels)
+            calls.push_back({&node, {{"ACL", "GETUSER", "default"}, {"SENTINEL", "CONFIG", "GET", "sentinel-pass"}}});
+        const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
+        for (size_t i = 0; i < outcomes.size(); i++) {
+            failover::SentinelPasswords& sentinel = known.sentinels.emplace_back();
+            const fleet::SecretRef* secret = context_.password_secret(known.facts.instance.sentinels[i]);
+            sentinel.shared = secret && secret_ && secret->name == secret_->name && secret->key == secret_->key;
+            if (!outcomes[i].replies) {
+                sentinel.count = fail(outcomes[i].replies.error());
+                continue;
+            }
+            sentinel.count = failover::count_passwords(outcomes[i].replies->front());
+            const redis::Value& pass = outcomes[i].replies->back();
+            sentinel.sends_other = pass.elements.size() == 2 && !pass.elements[1].text.empty();
+        }
+    }
+
+    Context& context_;
+    const PasswordOptions& options_;
+    ChangeObserver& observer_;
+    const std::string id_, command_;
+    OneInstance one_;
+    std::optional<fleet::SecretRef> secret_;
+};
+
+// A file that is not there yet gets the new password; `resume` finds it by this path.
+Result<PasswordWish> wish_for(const PasswordOptions& options, const PasswordFacts& known) {
+    PasswordWish wish{options.file, false, options.sentinels, options.overrides};
+    const bool from_stdin = options.file == "-";
+    if (!known.secret && (options.file.empty() || from_stdin))
+        return fail(ErrorCode::usage, "no file is given for the new password",
+                    "no Secret holds it here, and an interrupted change reads it again",
+                    "redisctl password rotate --new-password-file FILE (a new one is made if there is no such file)");
+    if (options.file.empty() || from_stdin) return wish;
+    wish.file = std::filesystem::absolute(options.file).lexically_normal().string();
+    wish.file_exists = std::filesystem::exists(wish.file);
+    if (known.secret && !wish.file_exists)
+        return fail(ErrorCode::usage, fmt::format("there is no file {}", options.file), {},
+                    "without --new-password-file a new password is made");
+    return wish;
+}
+
+}  // namespace
+
+Result<Ended> rotate_password(Context& context, const PasswordOptions& options, ChangeObserver& observer) {
+    PasswordChange change(context, options, observer, rotate);
+    TRY_ASSIGN(const PasswordFacts known, change.look());
+    TRY_ASSIGN(const PasswordWish wish, wish_for(options, known));
+    TRY_ASSIGN(std::vector<Check> checks, failover::rotate_checks(known, wish));
+    return change.carry_out(known, failover::plan_rotate(known, wish), std::move(checks));
+}
+
+Result<Ended> finish_rotation(Context& context, const PasswordOptions& options, ChangeObserver& observer) {
+    PasswordChange change(context, options, observer, "password rotate --finish");
+    TRY_ASSIGN(const PasswordFacts known, change.look());
+    const auto two = [](const auto& node) { return node.count.value_or(1) > 1; };
+    if (std::ranges::none_of(known.nodes, two) && std::ranges::none_of(known.sentinels, two) &&
+        (!known.secret || known.since.empty()))
+        return change.nothing_to_do(known.facts);
+    PasswordWish wish;
+    wish.overrides = options.overrides;
+    TRY_ASSIGN(std::vector<Check> checks, failover::finish_checks(known, wish));
+    return change.carry_out(known, failover::plan_finish(known), std::move(checks));
+}
+
+Result<Ended> sync_passwords(Context& context, const PasswordOptions& options, ChangeObserver& observer) {
+    PasswordChange change(context, options, observer, "password sync");
+    TRY_ASSIGN(const PasswordFacts known, change.look());
+    const auto differing = std::ranges::count_if(known.nodes, &NodePasswords::differs);
+    if (differing == static_cast<std::ptrdiff_t>(known.nodes.size()))
+        return fail(ErrorCode::usage, "all nodes refuse the first password", {},
+                    "give the one that they are to have with --password-file FILE");
+    TRY_ASSIGN(std::vector<Check> checks, failover::sync_checks(known));
+    if (!failover::needs_password_sync(known) && std::ranges::none_of(checks, failover::refuses))
+        return change.nothing_to_do(known.facts);
+    return change.carry_out(known, failover::plan_password_sync(known), std::move(checks));
+}
+
+}  // namespace redisctl

@@ -1,0 +1,21 @@
+// The switch of the master as a step of a larger change that has the instance's lock.
+#pragma once
+
+#include "base/result.h"
+#include "changes/exclusive.h"
+#include "changes/observer.h"
+#include "changes/operation.h"
+#include "failover/switch_options.h"
+#include "session/context.h"
+
+#include <string>
+
+namespace redisctl {
+
+// `watched`: by Sentinels. Those promote no node of which they have not heard since it came back, and say so only when
+// they are told to: then it is tried again. How it ended is in the result. Errors: those of switch_master; conflict,
+// when the lock was lost; interrupted.
+Result<OperationResult> switch_patiently(Context& context, const failover::SwitchOptions& options, bool watched,
+                                         const std::string& operation, Exclusive& lock, ChangeObserver& observer);
+
+}  // namespace redisctl

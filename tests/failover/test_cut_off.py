@@ -1,0 +1,59 @@
+"""A master that Sentinels watch is cut off from all but one client, and goes on taking his writes: what the failover loses, before and
+after the line that `doctor` gives with FAILOVER_CAN_LOSE_WRITES."""
+import json
+import shlex
+import time
+
+from changing import Running, is_master
+from links import Net, Placed, PlacedSentinel
+from servers import Sentinel, eventually
+from watched import NAME, Watched
+
+CUT_OFF_FOR = 8  # seconds; the master notices after its min-replicas-max-lag
+
+
+class CutOff(Watched):
+    down_after = 1_000
+
+    def sentinel(self, nodes: list, quorum: int, version: str = "") -> Sentinel:
+        options = (f"sentinel down-after-milliseconds {NAME} {self.down_after}", f"sentinel failover-timeout {NAME} 4000")
+        sentinel = self.enterContext(PlacedSentinel(self.net, *options, monitors={NAME: nodes[0]}, quorum=quorum))
+        sentinel.command("SENTINEL", "DEBUG", "info-period", 500, "publish-period", 500)
+        return sentinel
+
+    def ask(self, *words) -> dict:
+        told = [word for sentinel in self.sentinels for word in ("--sentinel", sentinel.address)]
+        words = [*words, *(told if "--sentinel" not in words else ()), "--json"]
+        answer = self.enterContext(Running(*words, env=self.environment(), inside=self.net.inside(Net.TOOL))).finish()
+        self.assertIn(answer.code, (0, 1), answer)
+        return json.loads(answer.out)
+
+    def lost(self, nodes: list) -> int:
+        """Of a client beside the master, who keeps to it."""
+        old = next(node for node in nodes if is_master(node))
+        writer = self.writing([old], writers=1, inside=self.net.inside(old))
+        time.sleep(1)
+        self.net.isolate(old)
+        time.sleep(CUT_OFF_FOR)
+        new = next(node for node in nodes if is_master(node) and node != old)
+        self.net.mend()
+        eventually("the old master follows the new one", lambda: self.follows(old), 30)
+        return writer.stop(master=new.address).lost
+
+    def follows(self, node: Placed) -> bool:
+        try:
+            return node.info().get("master_link_status") == "up"
+        except OSError:
+            return False  # the Sentinels close its connections when they make it a replica
+
+    def test_before_and_after_the_line_of_doctor(self):
+        self.net = self.enterContext(Net())
+        nodes = self.system("min-replicas-max-lag 2", net=self.net)
+        before = self.lost(nodes)
+        eventually("the Sentinels know both replicas again", lambda: all(self.said(one)["num-slaves"] == "2" for one in self.sentinels))
+        risk, = (finding for finding in self.ask("doctor")["findings"] if finding["code"] == "FAILOVER_CAN_LOSE_WRITES")
+        self.ask(*shlex.split(risk["hint"])[1:], "--yes")
+        after = self.lost(nodes)
+        print(f"\nlost in {CUT_OFF_FOR} s: {before} writes, and {after} with {risk['hint'].split(' --')[0]}")
+        self.assertGreater(before, 1000)
+        self.assertLess(after, before / 2)

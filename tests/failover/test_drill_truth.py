@@ -1,0 +1,74 @@
+"""A drill held against clients that are none of its own, and its findings against what it prints to prevent them."""
+import os
+import re
+import shlex
+import signal
+
+import dying
+from aware import Aware
+from council import NAME
+from drilled import Drilled
+from links import DOWN, UP, Relay
+
+
+class Witness(Relay):
+    """Remembers which writes of a drill were acknowledged through it."""
+
+    ASKED = re.compile(rb"SET\r\n\$\d+\r\nredisctl:drill:\w+:witness:(\d+)\r\n")
+
+    def __init__(self, to: str):
+        super().__init__(to)
+        self.asked, self.acknowledged = {}, set()
+
+    def hear(self, pipe, data: bytes) -> None:
+        if pipe.way == UP and (asked := self.ASKED.search(data)):
+            self.asked[pipe.source] = int(asked[1])
+        if pipe.way == DOWN and data == b"+OK\r\n" and pipe.target in self.asked:
+            self.acknowledged.add(self.asked.pop(pipe.target))
+
+
+class Truth(Drilled):
+    def test_what_it_says_is_what_others_see(self):
+        """Of the same outage: how long a client was away that asks the Sentinels, and what of the acknowledged writes the last master does not have."""
+        council, flags = self.allowed()
+        witness = self.enterContext(Witness(council.master.address))
+        aware = self.enterContext(Aware([sentinel.address for sentinel in council.sentinels], NAME, every=0.01))
+        words = [*flags, "--client", f"witness={witness.address}", "--baseline", "1s", "--hold", "5s", "--settle", "3s"]
+        # It has asked for the first of its keys, and deleted none.
+        running = self.start("drill hang", *words, env=dying.at_send("MGET")).until_stopped(120)
+        aware.stop()
+        master = next(replica for replica in council.replicas if replica.info()["role"] == "master")
+        there = {int(key.rsplit(b":", 1)[1]) for key in master.command("KEYS", "redisctl:drill:*:witness:*")}
+        answer = running.go_on().finish()
+        report = answer.document["items"][0]
+        clients = {client["name"]: client for client in report["clients"]}
+        away, felt = clients["sentinel"]["writesAwayMs"], aware.longest_ms()
+        print(f"away {away} ms, another client {felt:.0f} ms; lost {clients['witness']['lost']}; late "
+              f"{report['lateMs']} ms, {1000 * aware.late:.0f} ms", flush=True)
+        self.assertEqual(clients["witness"]["acknowledged"], len(witness.acknowledged), answer)
+        self.assertEqual(clients["witness"]["lost"], len(witness.acknowledged - there), answer)
+        self.assertGreater(clients["witness"]["lost"], 10, answer)
+        self.assertEqual((clients["sentinel"]["lost"], aware.lost(master)), (0, 0), answer)
+        # Both try every ten milliseconds, and ask all Sentinels meanwhile. What a busy machine adds they have measured themselves.
+        self.assertLess(abs(away - felt), 50 + report["lateMs"] + 1000 * aware.late, answer)
+        self.assert_nothing_left(council)
+
+    def test_an_empty_restart_is_prevented_by_what_is_printed(self):
+        # No Sentinel takes it for down, however long a busy machine needs for its restart.
+        council, flags = self.allowed(save='""', down_after=60_000)
+        master = council.master
+
+        def killed(code: int) -> dict:
+            process = master.info("server")["process_id"]
+            started = f"cd {master.folder}; {shlex.join(master.program)} server.conf >log 2>&1 &"
+            answer = self.drill("kill", *flags, "--override", "backup", "--override", "persistence", "--baseline", "1s", "--hold", "100ms", "--settle", "1s",
+                                "--fault-command", f"kill -KILL {process}", "--undo-command", started, code=code)
+            return {finding["code"]: finding["hint"] for finding in answer.document["findings"]}
+
+        # The one that the drill has started is no child of ours.
+        self.addCleanup(lambda: os.kill(int(master.info("server")["process_id"]), signal.SIGKILL))
+        hint = killed(1)["DRILL_EMPTIED"]
+        self.assertIn("config set", hint)
+        self.assertEqual(self.start(*shlex.split(hint)[1:], "--yes").finish().code, 0)
+        self.drill("allow", *flags)
+        self.assertEqual(killed(0), {})
