@@ -3,8 +3,9 @@
 Each module is a process of its own, with Redis systems of its own, and AT_ONCE of them run at a time: they wait for pods most of the time. One that
 says `ALONE = True` has the cluster for itself.
 
-What failed is tried again, up to twice, in the same cluster: each failure stays in the log, and the end says how many tests needed it. The suite ends
-within LIMIT: where each test waits in vain for what one has broken, the rest is not waited for, and counts as failed.
+What failed is tried again at the end, up to twice: by itself, and with new systems, as it may have broken its own. Each failure stays in the log, and the end
+says how many tests needed that, and why they failed at first. The suite ends within LIMIT: where each test waits in vain for what one has broken,
+the rest is not waited for, and counts as failed.
 """
 import json
 import os
@@ -73,26 +74,12 @@ def name_of(test) -> str:
     return re.fullmatch(r"\w+ \((.+)\)", test.id()).group(1)
 
 
-def run_module(name: str) -> int:
-    """In the process of the module."""
-    seconds: dict[str, float] = {}
-    skipped: set[str] = set()
-    again: list[str] = []
-    why: dict[str, str] = {}
-    names = [name]
-    for tries_left in range(TRIED_AGAIN, -1, -1):
-        result = unittest.TextTestRunner(verbosity=2, resultclass=Timed).run(unittest.defaultTestLoader.loadTestsFromNames(names))
-        seconds |= result.seconds
-        why |= result.why
-        skipped |= {name_of(test) for test, _ in result.skipped}
-        failed = sorted({name_of(test) for test, _ in [*result.failures, *result.errors]})
-        # A module that cannot be imported stands under a class of unittest's own.
-        if not failed or tries_left == 0 or any(one.startswith("unittest.") for one in failed):
-            break
-        print(f"\ntried again: {', '.join(failed)}\n", file=sys.stderr, flush=True)
-        again += [one for one in failed if one not in again]
-        names = failed
-    Path(os.environ[RESULT]).write_text(json.dumps({"seconds": seconds, "skipped": sorted(skipped), "failed": failed, "again": again, "why": why}))
+def run_tests(names: list[str]) -> int:
+    """In the process of their module."""
+    result = unittest.TextTestRunner(verbosity=2, resultclass=Timed).run(unittest.defaultTestLoader.loadTestsFromNames(names))
+    failed = sorted({name_of(test) for test, _ in [*result.failures, *result.errors]})
+    skipped = sorted({name_of(test) for test, _ in result.skipped})
+    Path(os.environ[RESULT]).write_text(json.dumps({"seconds": result.seconds, "skipped": skipped, "failed": failed, "why": result.why}))
     return 1 if failed else 0
 
 
@@ -102,42 +89,51 @@ class Module:
         source = (HERE / f"{name.split('.')[0]}.py").read_text()
         self.alone = bool(re.search(r"^ALONE = True$", source, re.M))
         self.process: subprocess.Popen | None = None
+        # All of it counts as failed until it has run.
+        self.outcome = {"seconds": {}, "skipped": [], "failed": [name], "again": [], "why": {}}
+
+    def wants_a_try(self) -> bool:
+        # A module that cannot be imported stands under a class of unittest's own.
+        return bool(self.outcome["failed"]) and not any(one.startswith("unittest.") for one in self.outcome["failed"])
 
     def may_run_beside(self, others: list["Module"]) -> bool:
         return not others or not (self.alone or any(other.alone for other in others))
 
     def start(self, folder: Path) -> None:
         self.result, self.log, self.began = folder / f"{self.name}.json", folder / f"{self.name}.log", time.monotonic()
+        if self.process:
+            self.outcome["again"] = sorted({*self.outcome["again"], *self.outcome["failed"]})
+        self.result.unlink(missing_ok=True)
         with self.log.open("wb") as log:
-            self.process = subprocess.Popen([sys.executable, __file__, self.name], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+            self.process = subprocess.Popen([sys.executable, __file__, *self.outcome["failed"]], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                             env=os.environ | {RESULT: str(self.result), "REDISCTL_TEST_SUFFIX": self.name.split(".")[0].removeprefix("test").replace("_", "-")})
 
-    def outcome(self) -> dict:
-        if self.result.exists():
-            return json.loads(self.result.read_text())
-        return {"seconds": {}, "skipped": [], "failed": [self.name], "again": [], "why": {}}
+    def take_result(self) -> None:
+        if not self.result.exists():
+            return
+        tried, known = json.loads(self.result.read_text()), self.outcome
+        known.update(seconds=known["seconds"] | tried["seconds"], skipped=known["skipped"] + tried["skipped"], failed=tried["failed"],
+                     why=tried["why"] | known["why"])
 
 
-def run_modules(modules: list[Module], folder: Path) -> None:
+def run_modules(modules: list[Module], folder: Path, at_once: int, end: float) -> None:
     """Prints each one's whole output when it has ended."""
     waiting, running = list(modules), []
-    end = time.monotonic() + LIMIT
     while (waiting or running) and time.monotonic() < end:
         for module in list(waiting):
-            if len(running) < AT_ONCE and module.may_run_beside(running):
+            if len(running) < at_once and module.may_run_beside(running):
                 module.start(folder)
                 waiting.remove(module)
                 running.append(module)
         time.sleep(0.1)
         for module in [one for one in running if one.process.poll() is not None]:
             running.remove(module)
+            module.take_result()
             print(f"\n== {module.name}: {time.monotonic() - module.began:.0f} s\n{module.log.read_text(errors='replace')}", file=sys.stderr, flush=True)
     for module in running:
         module.process.terminate()
         module.process.wait()
         print(f"\n== {module.name}: ended, because the {LIMIT // 60} minutes are over\n{module.log.read_text(errors='replace')}", file=sys.stderr)
-    for module in waiting:
-        module.result = folder / "never"
 
 
 def report(outcomes: list[dict]) -> None:
@@ -158,12 +154,14 @@ def report(outcomes: list[dict]) -> None:
 
 def main(names: list[str]) -> int:
     if RESULT in os.environ:
-        return run_module(names[0])
+        return run_tests(names)
     names = names or sorted((path.stem for path in HERE.glob("test_*.py")), key=lambda name: (LONGEST + (name,)).index(name))
     modules = [Module(name) for name in names]
     with tempfile.TemporaryDirectory(prefix="redisctl-tests.") as folder:
-        run_modules(modules, Path(folder))
-        outcomes = [module.outcome() for module in modules]
+        end = time.monotonic() + LIMIT
+        for at_once in (AT_ONCE, *[1] * TRIED_AGAIN):
+            run_modules([module for module in modules if module.wants_a_try()], Path(folder), at_once, end)
+    outcomes = [module.outcome for module in modules]
     report(outcomes)
     seconds = {name: took for outcome in outcomes for name, took in outcome["seconds"].items()}
     failed = [name for outcome in outcomes for name in outcome["failed"]]

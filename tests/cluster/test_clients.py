@@ -1,14 +1,22 @@
 """What `uri` prints is run as it stands, in the cluster and from outside it, before the master has moved and after that."""
+import socket
 import subprocess
 
+from onenode.places import NODE_IP
 from world import systems
 from world.charts import Chart
-from world.kubectl import kubectl
+from world.kubectl import eventually, kubectl
 from world.program import environment
 from world.switching import POD_NAME
 
 PYTHON = "/usr/bin/python3"  # has python3-redis
 AS_IN_A_POD = {"LOCALDOMAIN": "cluster.local", "RES_OPTIONS": "ndots:5"}  # a pod's resolv.conf says so too
+
+
+def is_open(port: int) -> bool:
+    with socket.socket() as probe:
+        probe.settimeout(1)
+        return probe.connect_ex((NODE_IP, port)) == 0
 
 
 class Clients(Chart):
@@ -41,6 +49,9 @@ class Clients(Chart):
             kubectl("set", "selector", "service", f"{name}-outside", f"{POD_NAME}={name}", "-n", self.redis.namespace)
         self.type_of_the_service("NodePort")
         self.addCleanup(self.type_of_the_service, "ClusterIP")
+        for service in ("my-redis-master", *(f"{name}-outside" for name in self.redis.names)):
+            port = self.redis.service(service)["spec"]["ports"][0]["nodePort"]
+            eventually(f"kube-proxy has opened the port of {service}", lambda port=port: is_open(port))
         self.there_and_back("--outside")
 
     def type_of_the_service(self, kind: str) -> None:

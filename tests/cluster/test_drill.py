@@ -17,10 +17,8 @@ SB = systems.System("drilled", 3, own_only=True, parts=[systems.sb("my-redis", "
 
 def setUpModule():
     volumes.serve()
-    # It stands already when the module is tried once more.
-    if f"namespace/{SENTINEL.namespace}" not in kubectl("get", "namespaces", "-o", "name"):
-        kubectl("create", "namespace", SENTINEL.namespace)
-        kubectl("apply", "-f", "-", text_in=volumes.on_volumes(systems.rendered(SENTINEL, *SENTINEL.parts[0]), None))
+    systems.make_namespace(SENTINEL)
+    kubectl("apply", "-f", "-", text_in=volumes.on_volumes(systems.rendered(SENTINEL, *SENTINEL.parts[0]), None))
     systems.need(SB)
     eventually("the Sentinels' pods are ready", lambda: sum(map(ready, pods(SENTINEL.namespace).values())) == SENTINEL.pods, 180)
 

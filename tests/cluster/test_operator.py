@@ -27,20 +27,19 @@ ROLE = "redisfailovers-role"
 RECONCILED = 35  # seconds: the operator looks every 30
 OPERATED = systems.System("operated", 6, own_only=True, parts=[("spotahome.yaml", {"NAME": NAME, "PASSWORD": PASSWORD, **systems.image("redis:7.0")})])
 
+OUTSIDE = systems.System("outside", 1)
 BOOTSTRAPPED = systems.System("bootstrapped", 2, own_only=True, parts=[
-    ("spotahome-bootstrap.yaml", {"NAME": "copy", "PASSWORD": PASSWORD, "OUTSIDE": "10.242.77.77", **systems.image("redis:7.0")})])
+    ("spotahome-bootstrap.yaml", {"NAME": "copy", "PASSWORD": PASSWORD, "OUTSIDE": "10.242.77.77",
+                                  "ELSEWHERE": OUTSIDE.namespace, **systems.image("redis:7.0")})])
 
 
 def setUpModule():
     if not OWN:
         raise unittest.SkipTest("the operator is started beside the tests' own cluster only")
     subprocess.run([SOURCE / "cluster", "operator"], check=True)
-    # They stand already when the module is tried once more.
-    if f"namespace/{OPERATED.namespace}" not in kubectl("get", "namespaces", "-o", "name"):
-        for name in (OPERATED.namespace, BOOTSTRAPPED.namespace, f"{BOOTSTRAPPED.namespace}-outside"):
-            kubectl("create", "namespace", name)
+    systems.make_namespace(OUTSIDE)
     for system in (OPERATED, BOOTSTRAPPED):
-        kubectl("apply", "-f", "-", text_in=systems.rendered(system, *system.parts[0]))
+        systems.begin(system)
     eventually("the operator's pods are ready", lambda: sum(map(ready, pods(OPERATED.namespace).values())) == OPERATED.pods, 180)
 
 

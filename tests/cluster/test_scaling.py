@@ -69,9 +69,8 @@ class Chart(Scaling):
     prefix, together = "bug-redis-node-", True
 
     def test_there_and_back(self):
-        empty = systems.System("scaled", 0)
-        self.addCleanup(systems.end, empty)
-        systems.need(empty)
+        self.addCleanup(systems.end, CHART)
+        systems.make_namespace(CHART)
         text = systems.rendered(CHART, "bitnami-sentinel.yaml", systems.bitnami_sentinel("bug"))
         # The chart's own probe counts nobody.
         kubectl("apply", "-f", "-", text_in=text.replace("slaves=2,sentinels=3", "name=mymaster,status=ok"))
@@ -94,6 +93,7 @@ class Operator(Scaling):
         if not OWN:
             raise unittest.SkipTest("the operator is started beside the tests' own cluster only")
         subprocess.run([SOURCE / "cluster", "operator"], check=True)
+        self.addCleanup(systems.end, OPERATED)
         self.redis = Switched(systems.need(OPERATED), NAME, systems.PASSWORD)
         eventually("the Sentinels know all", lambda: self.counts() == {(2, 2)}, 120)
 

@@ -24,10 +24,7 @@ TEMPORARY = ("pods", "persistentvolumeclaims", "secrets", "configmaps")
 def setUpModule():
     volumes.serve()
     for system, user in (SB, volumes.USER), (SENTINEL, None):
-        # They stand already when the module is tried once more.
-        if f"namespace/{system.namespace}" in kubectl("get", "namespaces", "--field-selector", "status.phase=Active", "-o", "name"):
-            continue
-        kubectl("create", "namespace", system.namespace)
+        systems.make_namespace(system)
         kubectl("apply", "-n", system.namespace, "-f", str(ROOT / "docs" / "rbac.yaml"))
         for part in system.parts:
             kubectl("apply", "-f", "-", text_in=volumes.on_volumes(systems.rendered(system, *part), user))

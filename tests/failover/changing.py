@@ -342,7 +342,9 @@ class Changing(unittest.TestCase):
 def is_master(node: Server) -> bool:
     try:
         return node.command("ROLE")[0] == b"master"
-    except ConnectionResetError:
+    except ConnectionRefusedError:
+        raise
+    except ConnectionError:
         return False  # Sentinels close its connections when they promote it
 
 

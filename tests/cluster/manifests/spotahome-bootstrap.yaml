@@ -6,12 +6,12 @@ stringData: {password: @PASSWORD@}
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: outside, namespace: @NAMESPACE@-outside}
+metadata: {name: outside, namespace: @ELSEWHERE@}
 spec: {clusterIP: @OUTSIDE@, selector: {app: outside}, ports: [{name: redis, port: 6379}]}
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: outside, namespace: @NAMESPACE@-outside, labels: {app: outside}}
+metadata: {name: outside, namespace: @ELSEWHERE@, labels: {app: outside}}
 spec:
   terminationGracePeriodSeconds: 0
   containers:

@@ -114,12 +114,17 @@ def need(system: System) -> System:
     return system
 
 
-def begin(system: System) -> None:
+def make_namespace(system: System) -> None:
+    """It ends with the module: pods that stay would take the processor from all modules behind it."""
     if not _begun:
         atexit.register(take_down)
     _begun.append(system)
     eventually(f"no older {system.namespace} is left", lambda: f"namespace/{system.namespace}" not in kubectl("get", "namespaces", "-o", "name").split(), 120)
     kubectl("apply", "-f", "-", text_in=items([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": system.namespace}}]))
+
+
+def begin(system: System) -> None:
+    make_namespace(system)
     if system in (SB, SWITCHED, SHELL):
         kubectl("apply", "-n", system.namespace, "-f", str(ROOT / "docs" / "rbac.yaml"))
     documents = [certificates_secret()] if system is TLS else []
