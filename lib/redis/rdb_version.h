@@ -2,6 +2,7 @@
 // that is started again both have to. Source: RDB_VERSION in src/rdb.h of the releases.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -11,6 +12,10 @@ struct Release {
     std::string_view server;   // redis | valkey
     std::string_view version;  // "7.0.15"
 };
+
+// The last format that both Redis and Valkey know, and the last type of a value in it (redis/rdb_shape.cpp).
+inline constexpr int last_common_format = 11;
+inline constexpr uint8_t last_common_type = 21;
 
 // nullopt: not known of this release.
 std::optional<int> rdb_version_of(const Release& release);

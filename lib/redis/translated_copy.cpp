@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "redis/node_view.h"
+#include "redis/rdb_version.h"
 
 #include <fmt/core.h>
 
@@ -14,8 +15,7 @@ namespace {
 constexpr std::string_view known_header = "REDIS0011";  // the last that both know
 constexpr size_t zeros_size = 8;                        // of zeros: it has none
 constexpr size_t longest_reply = 65'536;
-// Values up to here are the same in both; a module's are not (redis/rdb_shape.cpp).
-constexpr uint8_t last_in_common = 21, of_module = 7;
+constexpr uint8_t of_module = 7;
 constexpr uint8_t expiring_hash = 24, small_expiring_hash = 25;
 
 std::string what_it_is(uint8_t type) {
@@ -31,7 +31,7 @@ Error unknown(std::string what) {
 }  // namespace
 
 Result<void> TranslatedCopy::key(const RdbKey& key) {
-    if (key.type <= last_in_common && key.type != of_module) return {};
+    if (key.type <= last_common_type && key.type != of_module) return {};
     return fail(
         unknown(fmt::format("key {} of database {} is {}", printable(key.name), key.database, what_it_is(key.type))));
 }

@@ -3,9 +3,11 @@
 #include "backup/check.h"
 #include "base/shell_words.h"
 #include "base/text.h"
+#include "redis/rdb_version.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
 
 namespace redisctl {
@@ -25,6 +27,7 @@ class Survey final : public redis::RdbVisitor {
         if (file_.first_key.empty()) file_.first_key = key.name;
         name_ = fmt::format("{} of db{}", printable(key.name.substr(0, 200)), key.database);
         if (key.type == module_value && file_.of_modules++ == 0) file_.first_of_module = name_;
+        if (key.type > redis::last_common_type && file_.first_of_new_type.empty()) file_.first_of_new_type = name_;
         length_ = 0;
         return {};
     }
@@ -67,6 +70,10 @@ uint64_t RestoreFile::expired() const {
     uint64_t sum = 0;
     for (const auto& [number, database] : databases) sum += database.expired;
     return sum;
+}
+
+int RestoreFile::payload_format() const {
+    return first_of_new_type.empty() ? std::min(facts.version, redis::last_common_format) : facts.version;
 }
 
 Result<RestoreFile> read_restore_file(const backup::Named& named) {

@@ -28,12 +28,15 @@ struct RestoreFile {
     uint64_t largest = 0;         // its value, as RESTORE takes it
     std::string first_of_module;  // printable: a key whose value a module made; empty: none
     uint64_t of_modules = 0;
+    std::string first_of_new_type;  // printable: a key of a type that came after Redis and Valkey parted; empty: none
     // Where the values lie that are too large to be held: by the key's place in the file, from 0 on, the length of the
     // value behind its type.
     std::map<uint64_t, uint64_t> large;
 
     uint64_t live() const;
     uint64_t expired() const;
+    // The format that RESTORE is told. A server refuses a later one than its own, though it may know every value.
+    int payload_format() const;
 };
 
 // A value up to this size is held while it is sent, a larger one is sent as it is read.

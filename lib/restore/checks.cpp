@@ -108,7 +108,8 @@ class RestoreJudge {
         const bool version = said.cause.find("payload version") != std::string::npos;
         if (version)
             add("restore", Verdict::block,
-                fmt::format("{} does not know format {}", target_.version, file_.facts.version),
+                fmt::format("{} does not know format {}{}", target_.version, file_.facts.version,
+                            file_.first_of_new_type.empty() ? "" : ", which key " + file_.first_of_new_type + " needs"),
                 "a server that knows the format",
                 fmt::format("restore to a server that is not older than the one that saved the file{}", saved_by()));
         else

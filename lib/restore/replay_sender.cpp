@@ -120,7 +120,7 @@ Result<void> ReplaySender::value_ends() {
         TRY(send_key(held_.size()));
         TRY(put(held_));
     }
-    std::string end = payload_->footer(task_.file->facts.version) + "\r\n" + word("REPLACE") + word("ABSTTL");
+    std::string end = payload_->footer(task_.file->payload_format()) + "\r\n" + word("REPLACE") + word("ABSTTL");
     if (key_.idle_seconds)
         end += word("IDLETIME") + word(std::to_string(*key_.idle_seconds));
     else if (key_.frequency)

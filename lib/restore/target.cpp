@@ -73,7 +73,7 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
         {"FUNCTION", "LIST"},
         {"MODULE", "LIST"},
         {"SELECT", std::to_string(highest)},
-        {"RESTORE", name, "0", redis::hollow_payload(file.facts.version), "REPLACE", "ABSTTL"},
+        {"RESTORE", name, "0", redis::hollow_payload(file.payload_format()), "REPLACE", "ABSTTL"},
         {"CONFIG", "GET", "client-query-buffer-limit"}};
     // On a connection of its own, because a database is chosen there.
     const std::vector<fleet::Call> calls{{&master, requests, {}, true}};

@@ -59,6 +59,13 @@ class RoundTrip(Restoring):
     def test_redis_into_valkey(self):
         self.round_trip(INSTALLED, "valkey-8.1")
 
+    def test_redis_8_into_valkey(self):
+        """Valkey refuses the format's number, and knows all of these values."""
+        old, source, target = self.backed_up(), self.server(version="8.0"), self.server(version="valkey-8.1")
+        self.restore(old, nodes=[source])
+        self.restore(self.back_up(source), nodes=[target])
+        self.assert_holds(target, self.server(version="valkey-8.1", dump=old.read_bytes()).command("DEBUG", "DIGEST"))
+
     def test_nothing_at_all(self):
         nodes = self.system(*debug(INSTALLED), replicas=0)
         result = self.restore(self.back_up(self.server()), nodes=nodes).result

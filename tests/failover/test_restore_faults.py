@@ -37,6 +37,12 @@ class Refused(Restoring):
         path = self.backed_up("8.0")
         self.assert_says(self.confirmed(path, error="CHECK_FAILED"), "CHECK_FAILED", "restore", "does not know format 12", "not older")
 
+    def test_a_value_that_valkey_does_not_know(self):
+        source, self.nodes = self.server(version="8.0"), [self.server(version="valkey-8.1")]
+        source.command("HSET", "session", "token", "1")
+        source.command("HEXPIRE", "session", 900, "FIELDS", 1, "token")
+        self.assert_says(self.confirmed(self.back_up(source), error="CHECK_FAILED"), "CHECK_FAILED", "restore", "format 12, which key session of db0 needs")
+
     def test_a_value_that_does_not_fit(self):
         source = self.server("rdbcompression no")
         source.command("SET", "too-big", os.urandom(2 << 20))
