@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 
 #include <array>
 #include <cerrno>
@@ -43,6 +44,9 @@ Incoming accept_from(const Fd& listener) {
     sockaddr_storage peer{};
     socklen_t size = sizeof peer;
     Fd socket(::accept4(listener.get(), reinterpret_cast<sockaddr*>(&peer), &size, SOCK_CLOEXEC | SOCK_NONBLOCK));
+    // Else a small write waits for the peer's delayed acknowledgement of the one before: 40 ms.
+    const int yes = 1;
+    if (socket) ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
     std::string from = socket ? ip_text(peer, size) : std::string();
     return {std::move(socket), std::move(from)};
 }
