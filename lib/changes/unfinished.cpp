@@ -16,8 +16,8 @@ namespace redisctl {
 Result<void> none_unfinished(const Environment& environment, const failover::Plan& plan,
                              const std::vector<failover::Recorded>& superseded) {
     const failover::SystemId system = failover::system_of(plan);
-    for (const failover::Recorded& recorded : failover::read_all_journals(environment)) {
-        if (recorded.ended || !failover::concerns(recorded, system)) continue;
+    for (const failover::Recorded& recorded : failover::read_open_journals(environment)) {
+        if (!failover::concerns(recorded, system)) continue;
         if (std::ranges::any_of(superseded, [&](const auto& one) { return one.operation == recorded.operation; }))
             continue;
         const failover::Plan& other = recorded.plan;

@@ -125,7 +125,7 @@ class Switch {
     void supersede(Facts& facts) {
         superseded_.clear();
         const failover::SystemId system = failover::system_of(facts.instance, facts.picture);
-        for (failover::Recorded& recorded : failover::read_all_journals(context_.environment())) {
+        for (failover::Recorded& recorded : failover::read_open_journals(context_.environment())) {
             if (!failover::concerns(recorded, system) || !failover::made_master(recorded, facts.master)) continue;
             for (failover::NodeFacts& node : facts.nodes)
                 if (node.company) std::erase(node.company->operations, "redisctl:" + recorded.operation);

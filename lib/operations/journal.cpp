@@ -228,7 +228,30 @@ Result<Recorded> read_what_is_there(const std::string& path) {
     // The plan comes first, and is on the disk before anything is done: without a byte nothing was.
     std::error_code failed;
     if (std::filesystem::file_size(path, failed) == 0) recorded.ended = true;
+    recorded.written = std::filesystem::last_write_time(path, failed).time_since_epoch().count();
     return recorded;
+}
+
+// Its last line is a whole record of its end. That is found much faster than its plan is read.
+bool has_ended(const std::string& path) {
+    std::ifstream file(path);
+    std::string last;
+    for (std::string line; std::getline(file, line);)
+        if (!line.empty()) last = std::move(line);
+    return last.starts_with(R"({"record":"end")") && Json::accept(last);
+}
+
+std::vector<Recorded> read_folder(const Environment& environment, bool pass_over_ended) {
+    std::vector<Recorded> all;
+    std::error_code failed;
+    for (const auto& entry : std::filesystem::directory_iterator(journal_folder(environment), failed)) {
+        if (entry.path().extension() != ".jsonl" || (pass_over_ended && has_ended(entry.path()))) continue;
+        if (Result<Recorded> recorded = read_what_is_there(entry.path())) all.push_back(std::move(*recorded));
+    }
+    std::sort(all.begin(), all.end(), [](const Recorded& a, const Recorded& b) {
+        return std::tie(a.started, a.written, a.operation) > std::tie(b.started, b.written, b.operation);
+    });
+    return all;
 }
 
 }  // namespace
@@ -266,16 +289,13 @@ bool made_master(const Recorded& recorded, const std::string& node) {
 }
 
 std::vector<Recorded> read_all_journals(const Environment& environment) {
-    std::vector<Recorded> all;
-    std::error_code failed;
-    for (const auto& entry : std::filesystem::directory_iterator(journal_folder(environment), failed)) {
-        if (entry.path().extension() != ".jsonl") continue;
-        if (Result<Recorded> recorded = read_what_is_there(entry.path().string())) all.push_back(std::move(*recorded));
-    }
-    std::sort(all.begin(), all.end(), [](const Recorded& a, const Recorded& b) {
-        return std::tie(a.started, a.operation) > std::tie(b.started, b.operation);
-    });
-    return all;
+    return read_folder(environment, false);
+}
+
+std::vector<Recorded> read_open_journals(const Environment& environment) {
+    std::vector<Recorded> open = read_folder(environment, true);
+    std::erase_if(open, [](const Recorded& one) { return one.ended; });
+    return open;
 }
 
 std::vector<Recorded> read_journals(const Environment& environment, std::vector<Error>& unreadable) {

@@ -59,6 +59,7 @@ struct Recorded {
     // Its plan cannot be read, and why: it is known at most whose it is. Nobody can finish it or undo it.
     std::optional<Error> unreadable;
     std::string operation, path, started;  // RFC 3339
+    int64_t written = 0;                   // last, by the file's clock: orders those that began in one second
     Plan plan;
     std::set<std::string> intended;  // steps that may have been done
     std::string last_step;
@@ -99,7 +100,9 @@ bool made_master(const Recorded& recorded, const std::string& node);
 
 // All, newest first, also those that cannot be read.
 std::vector<Recorded> read_all_journals(const Environment& environment);
-// Those that can be read; of the others `unreadable` tells.
+// Only those that have not ended: cheap however many have.
+std::vector<Recorded> read_open_journals(const Environment& environment);
+// Those of all that can be read; of the others `unreadable` tells.
 std::vector<Recorded> read_journals(const Environment& environment, std::vector<Error>& unreadable);
 
 }  // namespace redisctl::failover

@@ -25,11 +25,8 @@ std::string dead_master(const topology::Picture& picture) {
 }  // namespace
 
 void add_left_changes(const Context& context, Look& seen) {
-    std::vector<failover::Recorded> left = failover::read_all_journals(context.environment());
-    const auto is_at_work = [](const failover::Recorded& one) { return one.running && !one.ended; };
-    std::erase_if(left, [&](const failover::Recorded& one) {
-        return !is_at_work(one) && (!failover::is_left(one) || !one.goes_on_by.empty());
-    });
+    std::vector<failover::Recorded> left = failover::read_open_journals(context.environment());
+    std::erase_if(left, [](const failover::Recorded& one) { return !one.running && !one.goes_on_by.empty(); });
     for (size_t i = 0; i < seen.pictures.size() && !left.empty(); i++) {
         topology::Picture& picture = seen.pictures[i];
         failover::SystemId system = failover::system_of(seen.found.inventory.instances[i], picture);
@@ -37,7 +34,7 @@ void add_left_changes(const Context& context, Look& seen) {
         std::vector<Finding> findings;
         for (const failover::Recorded& one : left) {
             if (!failover::concerns(one, system)) continue;
-            if (is_at_work(one)) {
+            if (one.running) {
                 findings.push_back(
                     {"CHANGE_UNDER_WAY", Severity::warning, picture.full_name(), "",
                      fmt::format("{} {} is running{}: the state shown here will change, and no other change can start",
