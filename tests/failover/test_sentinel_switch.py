@@ -84,11 +84,9 @@ class Mistaken(Watched):
         self.nodes[1].command("REPLICAOF", "NO", "ONE")
         for sentinel in self.sentinels:
             eventually("it takes it for a second master", lambda: self.reported(sentinel)["role-reported"] == "master")
-            sentinel.command("SENTINEL", "DEBUG", "info-period", 10_000)
+            sentinel.command("SENTINEL", "DEBUG", "info-period", 25_000)
         self.nodes[1].command("REPLICAOF", "127.0.0.1", self.nodes[0].port)
         self.nodes[1].wait_linked()
-        # About to ask again: in the middle of the switch, were it made now.
-        eventually("it asked nine seconds ago", lambda: max(int(self.reported(one)["info-refresh"]) for one in self.sentinels[1:]) > 9_400)
         self.assertEqual({self.reported(one)["role-reported"] for one in self.sentinels}, {"master"})
 
     def reported(self, sentinel) -> dict:
@@ -99,9 +97,18 @@ class Mistaken(Watched):
         self.assertEqual(len(several), 1, several)
         return several[0]
 
+    def switched(self, *arguments):
+        """They ask again only when it waits for that, however late the machine is."""
+        running = self.start("failover", *arguments, nodes=self.nodes)
+        running.until_event("known-as-replica", "started")
+        self.assertFalse(is_master(self.nodes[1]))
+        for sentinel in self.sentinels:
+            sentinel.command("SENTINEL", "DEBUG", "info-period", 500)
+        return self.finished(running)
+
     def test_they_are_waited_for(self):
         writer = self.writing(self.nodes)
-        change = self.change("failover", "--yes", nodes=self.nodes)
+        change = self.switched("--yes")
         self.assertEqual((change.result["to"], change.result["lostBytes"]), (self.nodes[1].address, 0), change)
         self.assertIn(("known-as-replica", "done"), [(step["step"], step["status"]) for step in change.result["steps"]], change)
         self.assert_sentinels_name(self.nodes[1])
@@ -115,7 +122,7 @@ class Mistaken(Watched):
             sentinel.command("SENTINEL", "SET", NAME, "down-after-milliseconds", self.down_after)
         self.nodes[0].command("SET", "one", "1")
         self.kill(self.nodes)
-        change = self.emergency(self.nodes)
+        change = self.switched("--accept-data-loss", "--confirm", self.nodes[0].address)
         self.assertEqual((change.result["to"], change.result["engine"]), (self.nodes[1].address, "sentinel"), change)
         self.assertIn("known-as-replica", [step["step"] for step in change.result["steps"]], change)
         self.assertTrue(is_master(self.nodes[1]), change)
