@@ -8,7 +8,8 @@ namespace redisctl::drill {
 
 namespace {
 
-constexpr Millis between_reads{200}, read_in{2'000};
+// Until the new pod has its address, the time between two reads counts as time away.
+constexpr Millis between_first_reads{20}, between_reads{500}, read_in{2'000};
 
 }  // namespace
 
@@ -47,7 +48,7 @@ void Whereabouts::tick(TimePoint now) {
     if (!reading_->done()) return;
     const Result<kube::Pod> pod = reading_->take();
     reading_.reset();
-    next_at_ = now + between_reads;
+    next_at_ = now + (moved_ ? between_reads : between_first_reads);
     if (!pod || pod->ip.empty()) return;
     bool moved = false;
     for (std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
@@ -56,6 +57,7 @@ void Whereabouts::tick(TimePoint now) {
                 node.address.host = pod->ip;
                 moved = true;
             }
+    moved_ |= moved;
     if (moved) book_ = topology::AddressBook(instance_, picture_);
 }
 

@@ -44,6 +44,7 @@ class Whereabouts {
     std::string pod_;  // empty: none is followed
     std::optional<kube::Reading<kube::Pod>> reading_;
     TimePoint next_at_{};
+    bool moved_ = false;
 };
 
 }  // namespace redisctl::drill

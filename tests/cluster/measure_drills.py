@@ -2,7 +2,9 @@
 
 FAULTS="kill isolate" tries only those. It judges nothing: machines differ. docs/measurements.md has what it printed.
 """
+import json
 import os
+import signal
 import subprocess
 from collections.abc import Callable
 
@@ -12,11 +14,16 @@ from onenode.places import SOURCE
 from world import systems, watched
 from world.charts import leading_to
 from world.kubectl import eventually, pods
+from world.program import redisctl, start
 from world.switching import Switched
 
+import dying
 from aware import Aware
+from witness import Witness
 
 FAULTS = os.environ.get("FAULTS", "kill stop hang isolate switch").split()
+# The address of a deleted pod is silent: whoever waits there measures their own patience, not the system.
+CONNECTS_IN = 0.015
 MAY_LOSE = ["--override", "backup", "--override", "persistence"]
 
 
@@ -35,24 +42,34 @@ class Drills(test_drill.Drilling):
         subprocess.run([SOURCE / "cluster", "policies"], check=True)
 
     def measure(self, title: str, client: str, beside: Callable[[], Aware]) -> None:
-        """`beside`: makes the client of our own."""
+        """`beside`: makes the client of our own. No two clients lose the same writes, so a witness counts those of one of the drill's."""
         for fault in FAULTS:
+            words = ["drill", fault, *(MAY_LOSE if fault in ("kill", "stop") else []), *self.flags, "--json"]
             eventually("one master that all others follow", self.the_master, 120)
             self.drill("allow")
-            with beside() as other:
-                report, clients, _ = self.report(fault, *(MAY_LOSE if fault in ("kill", "stop") else []), codes=(0, 1, 9))
-            master = eventually("one master that all others follow", self.the_master, 120)
-            with self.redis.client(master) as asked:
-                lost = other.lost(asked)
-            ours = clients[client]
-            print(f"{title}, {fault}: away {ours['writesAwayMs']} ms, the other client {other.longest_ms():.0f} ms; "
-                  f"lost {ours['lost']} of {ours['acknowledged']}, the other {lost} of {len(other.acked)}; "
+            eventually("a drill may begin", lambda words=words: redisctl(*words, "--dry-run").code == 0, 120, 1)
+            with beside() as other, Witness(f"{self.redis.ip(self.the_master())}:6379") as witness:
+                # It stops when it has asked for the first of its keys, and deleted none.
+                process = start(*words, "--client", f"witness={witness.address}", XDG_STATE_HOME=self.state, **dying.at_send("MGET"))
+                self.addCleanup(process.kill)
+                os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+                other.stop()
+                self.redis.addresses.clear()
+                with self.redis.client(next(name for name, role in self.redis.roles().items() if role == "master")) as master:
+                    lost = witness.lost(master)
+                process.send_signal(signal.SIGCONT)
+                report = self.only(json.loads(process.communicate(timeout=150)[0])["items"])
+            ours, witnessed = (self.by_name(report["clients"])[name] for name in (client, "witness"))
+            print(f"{title}, {fault}: away {ours['writesAwayMs']} ms, the other client {other.longest_ms():.0f} ms; lost {ours['lost']}; "
+                  f"witnessed {witnessed['lost']} of {witnessed['acknowledged']}, the witness {lost} of {len(witness.acknowledged)}; "
                   f"late {report['lateMs']} ms, {1000 * other.late:.0f} ms", flush=True)
 
     def asking(self, nodes: list, sentinels: str, **how: str) -> Callable[[], Aware]:
+        def addresses() -> list:
+            return [f"{pod['status']['podIP']}:26379" for name, pod in pods(self.redis.namespace).items() if name.startswith(sentinels)]
+
         self.redis.names = nodes
-        addresses = [f"{pod['status']['podIP']}:26379" for pod_name, pod in pods(self.redis.namespace).items() if pod_name.startswith(sentinels)]
-        return lambda: Aware(addresses, "mymaster", self.redis.password, every=0.01, **how)
+        return lambda: Aware(addresses(), "mymaster", self.redis.password, every=0.01, connects_in=CONNECTS_IN, **how)
 
     def test_1_bitnami_with_sentinels(self) -> None:
         self.redis = Switched(test_drill.SENTINEL, "ant", systems.PASSWORD)

@@ -1,6 +1,5 @@
 """A drill held against clients that are none of its own, and its findings against what it prints to prevent them."""
 import os
-import re
 import shlex
 import signal
 
@@ -8,23 +7,7 @@ import dying
 from aware import Aware
 from council import NAME
 from drilled import Drilled
-from links import DOWN, UP, Relay
-
-
-class Witness(Relay):
-    """Remembers which writes of a drill were acknowledged through it."""
-
-    ASKED = re.compile(rb"SET\r\n\$\d+\r\nredisctl:drill:\w+:witness:(\d+)\r\n")
-
-    def __init__(self, to: str):
-        super().__init__(to)
-        self.asked, self.acknowledged = {}, set()
-
-    def hear(self, pipe, data: bytes) -> None:
-        if pipe.way == UP and (asked := self.ASKED.search(data)):
-            self.asked[pipe.source] = int(asked[1])
-        if pipe.way == DOWN and data == b"+OK\r\n" and pipe.target in self.asked:
-            self.acknowledged.add(self.asked.pop(pipe.target))
+from witness import Witness
 
 
 class Truth(Drilled):
@@ -38,7 +21,7 @@ class Truth(Drilled):
         running = self.start("drill hang", *words, env=dying.at_send("MGET")).until_stopped(120)
         aware.stop()
         master = next(replica for replica in council.replicas if replica.info()["role"] == "master")
-        there = {int(key.rsplit(b":", 1)[1]) for key in master.command("KEYS", "redisctl:drill:*:witness:*")}
+        lost = witness.lost(master)
         answer = running.go_on().finish()
         report = answer.document["items"][0]
         clients = {client["name"]: client for client in report["clients"]}
@@ -46,7 +29,7 @@ class Truth(Drilled):
         print(f"away {away} ms, another client {felt:.0f} ms; lost {clients['witness']['lost']}; late "
               f"{report['lateMs']} ms, {1000 * aware.late:.0f} ms", flush=True)
         self.assertEqual(clients["witness"]["acknowledged"], len(witness.acknowledged), answer)
-        self.assertEqual(clients["witness"]["lost"], len(witness.acknowledged - there), answer)
+        self.assertEqual(clients["witness"]["lost"], lost, answer)
         self.assertGreater(clients["witness"]["lost"], 10, answer)
         self.assertEqual((clients["sentinel"]["lost"], aware.lost(master)), (0, 0), answer)
         # Both try every ten milliseconds, and ask all Sentinels meanwhile. What a busy machine adds they have measured themselves.

@@ -21,9 +21,10 @@ class Moved(Exception):
 class Aware:
     """Writes from entering on, a key every `every` seconds; stop() ends it. `sentinels`: addresses."""
 
-    def __init__(self, sentinels: list, name: str, password: str = None, every: float = 0.002, sentinel_password: str = None):
+    def __init__(self, sentinels: list, name: str, password: str = None, every: float = 0.002, sentinel_password: str = None,
+                 connects_in: float = 2):
         self.sentinels, self.count, self.name, self.password, self.every = itertools.cycle(sentinels), len(sentinels), name, password, every
-        self.sentinel_password = sentinel_password
+        self.sentinel_password, self.connects_in = sentinel_password, connects_in
         self.ended, self.acked, self.gaps = threading.Event(), [], []
         self.late = 0.0  # how late the machine let it go on, at most, in seconds
         self.thread = threading.Thread(target=self.write, daemon=True)
@@ -37,7 +38,9 @@ class Aware:
         return self
 
     def connect(self, host: str, port: int) -> Client:
-        return Client(socket.create_connection((host, int(port)), timeout=2))
+        connection = socket.create_connection((host, int(port)), timeout=self.connects_in)
+        connection.settimeout(2)
+        return Client(connection)
 
     def named(self) -> tuple:
         """By the next Sentinel."""
