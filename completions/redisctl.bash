@@ -41,7 +41,7 @@ _redisctl() {
     if [[ $cur == --*=* ]]; then before=${cur%%=*} cur=${cur#*=}; fi
     for ((i = 1; i < ${#typed[@]} - 1; i++)); do
         case ${typed[i]} in
-            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --from | --for | --idle-timeout | --into | --top | --db | --rate | --by | --fail-on | --value-file | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --failover-after | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --give-up | --max-saved | --read-timeout | --wait | --limit | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-host | --to-namespace | --to-instance | --to-context | --to-kubeconfig | --link | --max | --new-password-file | --label | --image | --max-seconds | --container | --server | --work-dir | --load-wait | --like | --class | --storage-class | --over | --fewer-keys | --database) ((i++)) ;;
+            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --from | --for | --idle-timeout | --into | --top | --db | --rate | --by | --fail-on | --value-file | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --failover-after | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --give-up | --max-saved | --read-timeout | --wait | --limit | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-host | --to-namespace | --to-instance | --to-context | --to-kubeconfig | --to-sentinel | --link | --max | --new-password-file | --label | --image | --max-seconds | --container | --server | --work-dir | --load-wait | --like | --class | --storage-class | --over | --fewer-keys | --database) ((i++)) ;;
             -*) ;;
             *)
                 [[ -z $command ]] && { command=${typed[i]}; continue; }
@@ -139,6 +139,7 @@ _redisctl() {
         --to-kubeconfig) _redisctl_file; return ;;
         --to-namespace) :; return ;;
         --to-password-file) _redisctl_file; return ;;
+        --to-sentinel) :; return ;;
         --top) :; return ;;
         --type) _redisctl_words $'string\nlist\nset\nzset\nhash\nstream'; return ;;
         --undo-command) :; return ;;
@@ -316,7 +317,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--kubernetes\n--max-bytes\n--max-age'$'\n'"$flags2"; else :; fi
             ;;
         migrate-back | redis-migrate-back)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--engine\n--override\n--handover-timeout\n--no-probe\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--engine\n--override\n--handover-timeout\n--no-probe\n--keep-services\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-cancel | redis-migrate-cancel)
             if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
@@ -328,13 +329,13 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-start | redis-migrate-start)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--replace-all\n--link\n--override\n--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--to-sentinel\n--copy-users\n--copy-settings\n--replace-all\n--link\n--override\n--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-status | redis-migrate-status)
             if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig'$'\n'"$flags4"; else _redisctl_live; fi
             ;;
         migrate-switch | redis-migrate-switch)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--engine\n--override\n--handover-timeout\n--no-probe\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--engine\n--override\n--handover-timeout\n--no-probe\n--keep-services\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         monitor | redis-monitor)
             if [[ $cur == -* ]]; then _redisctl_words $'--duration\n--max\n--master\n--values'$'\n'"$flags1"; else _redisctl_live; fi

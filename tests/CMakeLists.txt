@@ -76,4 +76,5 @@ add_test(NAME includes COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/
 
 # The modules share one cluster, so they are one test; it has the machine for itself.
 add_test(NAME cluster COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/cluster/run)
-set_tests_properties(cluster PROPERTIES LABELS cluster TIMEOUT 3600 RUN_SERIAL TRUE SKIP_RETURN_CODE 125 ENVIRONMENT REDISCTL=$<TARGET_FILE:redisctl>)
+set_tests_properties(cluster PROPERTIES LABELS cluster TIMEOUT 3600 RUN_SERIAL TRUE SKIP_RETURN_CODE 125
+                     ENVIRONMENT "REDISCTL=$<TARGET_FILE:redisctl>;REDISCTL_DYING=$<TARGET_FILE:dying>")

@@ -22,7 +22,7 @@ struct MigrateFlags {
     ChangeFlags change;
     migrate::Options options;
     std::string link, wait, handover_timeout;
-    bool no_probe = false;
+    bool no_probe = false, keep_services = false;
 };
 
 void add_override(MigrateFlags& flags, Spec& spec) {
@@ -101,6 +101,7 @@ Result<ExitCode> run(Context& context, const MigrateFlags& flags, Verb verb) {
     migrate::Options options = flags.options;
     options.of_switch.probe = !flags.no_probe;
     options.of_switch.only_plan = flags.change.dry_run;
+    options.of_switch.move_services = !flags.keep_services;
     options.relayed = flags.link == "relay";
     TRY(read_duration(flags.handover_timeout, options.of_switch.timeout));
     TRY(read_duration(flags.wait, options.copied_in));
@@ -116,6 +117,13 @@ void run_with(const std::shared_ptr<MigrateFlags>& flags, Spec& spec) {
 void bind_migrate_start(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
     spec.options = other_system_options(flags->options.target);
+    spec.options.push_back({"--to-sentinel", "HOST:PORT",
+                            "A Sentinel of the new hosts that is not found by itself (repeatable)",
+                            &flags->options.target.sentinels});
+    spec.options.push_back(
+        {"--copy-users", "", "Copy the ACL users that the new system lacks", &flags->options.copy_users});
+    spec.options.push_back({"--copy-settings", "", "Copy the settings that clients notice, such as maxmemory-policy",
+                            &flags->options.copy_settings});
     spec.options.push_back({"--replace-all", "", "The new system has keys: delete them", &flags->options.replace_all});
     spec.options.push_back({"--link",
                             "LINK",
@@ -146,6 +154,8 @@ void bind_move(Spec& spec) {
         {"--handover-timeout", "DURATION", "Longest time that writes may wait (default 3s)", &flags->handover_timeout});
     spec.options.push_back(
         {"--no-probe", "", "Do not write test keys; the time without writes is then not measured", &flags->no_probe});
+    spec.options.push_back(
+        {"--keep-services", "", "Do not change the selectors of the old system's Services", &flags->keep_services});
     add_change_options(*flags, spec);
     const std::string name = verb == Verb::back ? "back" : "switch";
     spec.examples = {"redisctl migrate " + name + " --host old:6379 --to-host new:6379"};

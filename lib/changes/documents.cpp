@@ -66,7 +66,7 @@ ExitCode exit_of(const failover::Report& report) {
 Json plan_document(const ShownPlan& shown) {
     Json json = envelope("Plan");
     json.update(failover::to_json(shown.plan));
-    for (const char* of_the_journal : {"instead", "wanted"}) json.erase(of_the_journal);
+    for (const char* of_the_journal : {"instead", "wanted", "otherSystem", "newNodes"}) json.erase(of_the_journal);
     for (const ListedStep& step : shown.steps) json["steps"].push_back(step_json(step));
     if (!shown.baseline.is_null()) json["baseline"] = shown.baseline;
     return json;

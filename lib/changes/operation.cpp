@@ -184,6 +184,27 @@ failover::Takeover takeover_of(Context& context, const Operation& operation) {
     return takeover;
 }
 
+// A migration's new system is locked first: refused there, it leaves no plan on the old one's Lease.
+Result<std::unique_ptr<failover::Lock>> lock_for(Context& context, failover::InstanceClient& world,
+                                                 const Operation& operation) {
+    failover::Takeover takeover = takeover_of(context, operation);
+    std::string waited_for;
+    // Who has let one Lease run out is not waited for at the other.
+    if (takeover.wait)
+        takeover.wait = [&waited_for, tell = takeover.wait](const std::string& holder) { tell(waited_for = holder); };
+    const fleet::Instance& instance = *operation.instance;
+    std::unique_ptr<failover::Lock> second;
+    const auto other = std::ranges::find_if(instance.nodes, &fleet::Node::of_other_system);
+    if (kube::Client* client = other == instance.nodes.end() ? nullptr : context.fleet().client_of(*other)) {
+        const std::string holder = failover::holder_identity(context.environment(), operation.id);
+        TRY_ASSIGN(second, failover::LeaseLock::acquire(*client, other->ns, instance.other_system, holder, takeover));
+        if (!waited_for.empty()) takeover.dead.insert(waited_for);
+    }
+    TRY_ASSIGN(auto first, failover::lock_instance(world, context.environment(), context.client(), operation.plan,
+                                                   operation.id, takeover));
+    return second ? failover::both_locks(std::move(first), std::move(second)) : std::move(first);
+}
+
 // A fence without its redisctl refuses writes for ever, servers that hand over by themselves can hang, and Sentinels
 // that were passed by, and not told, put somebody else in the new master's place.
 bool is_guarded(const Plan& plan) {
@@ -321,8 +342,7 @@ Result<Ended> carry_out(Context& context, Operation operation, ChangeObserver& o
     });
     std::unique_ptr<failover::Lock> own;
     if (operation.lock == nullptr) {
-        auto taken = failover::lock_instance(world, context.environment(), context.client(), operation.plan,
-                                             operation.id, takeover_of(context, operation));
+        auto taken = lock_for(context, world, operation);
         if (!taken) return refused(taken.error());
         own = std::move(*taken);
     } else {

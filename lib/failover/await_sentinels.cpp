@@ -75,11 +75,12 @@ Result<Waited> await_sentinels(Context& context, OneInstance& one, const failove
     }
 }
 
-Result<bool> Settling::look_again(Context& context, const std::vector<failover::Check>& checks) {
+Result<bool> Settling::look_again(Context& context, const std::vector<failover::Check>& checks, bool were_reset) {
     bool refused = false;
     for (const failover::Check& check : checks) {
         if (!failover::refuses(check)) continue;
-        if (check.name != "sentinel-candidate" && check.name != "sentinel-calm") return false;
+        const bool by_reset = were_reset && (check.name == "sentinel-quorum" || check.name == "sentinel-peers");
+        if (!by_reset && check.name != "sentinel-candidate" && check.name != "sentinel-calm") return false;
         refused = true;
     }
     if (!refused) return false;

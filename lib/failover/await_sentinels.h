@@ -29,7 +29,8 @@ class Settling {
   public:
     // All that refuses is of this kind: pauses, and tells that a new look is worth it. False when they had their time.
     // Errors: interrupted.
-    Result<bool> look_again(Context& context, const std::vector<failover::Check>& checks);
+    // `were_reset`: they may not have found each other again either.
+    Result<bool> look_again(Context& context, const std::vector<failover::Check>& checks, bool were_reset = false);
 
   private:
     std::optional<Deadline> until_;

@@ -278,10 +278,11 @@ net::HostPort address_to_follow(const Facts& facts, const std::string& node) {
     const size_t index = *facts.index_of(node);
     const fleet::Node& self = facts.instance.nodes[index];
     const std::string& pod = self.pod;
-    // What its own replicas call it may mean nothing in the other system's namespace.
+    // What its own replicas call it may mean nothing in the other system's namespace, and no name of a
+    // cluster means anything to a plain host.
     if (!facts.instance.other_system.empty() && !pod.empty()) {
         const auto name = std::ranges::find(self.aliases, self.dns_name, &net::HostPort::host);
-        return name != self.aliases.end() ? *name : self.address;
+        return name != self.aliases.end() && !facts.instance.ns.empty() ? *name : self.address;
     }
     std::optional<net::HostPort> by_custom;
     for (size_t i = 0; i < facts.nodes.size(); i++) {

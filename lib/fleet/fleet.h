@@ -60,6 +60,9 @@ class Fleet {
     // interrupted.
     Result<std::optional<redis::Login>> login(const Node& node, Deadline deadline);
 
+    // Of the cluster that the node's pod is in; nullptr: a plain host.
+    kube::Client* client_of(const Node& node) const { return dialer_.client_of(node); }
+
     // replication_stream.h
     Result<HistoryPart> read_history(const Node& node, const HistoryRange& range, Deadline deadline) {
         return fleet::read_history(dialer_, keyring_, client_name_, node, range, deadline);

@@ -74,7 +74,8 @@ std::optional<Result<std::optional<redis::Login>>> Keyring::login(const Node& no
     if (refused_first_.contains(net::to_string(node.address)))
         return Answer(redis::Login{flags.user, *flags.other, true});
     // Of two systems one may have no password.
-    if (trusted_ && flags.password) return Answer(redis::Login{flags.user, *flags.password, flags.other.has_value()});
+    if (trusted_ && flags.password && !beside_hosts(node))
+        return Answer(redis::Login{flags.user, *flags.password, flags.other.has_value()});
 
     const std::optional<std::optional<SecretRef>> named = secret_for(node, waiter);
     if (!named) return std::nullopt;
@@ -114,8 +115,10 @@ std::optional<Result<std::optional<redis::Login>>> Keyring::login(const Node& no
 
 std::optional<Result<std::optional<net::TlsOptions>>> Keyring::tls(const Node& node, net::Task& waiter) {
     using Answer = Result<std::optional<net::TlsOptions>>;
-    if (!tls_.enabled && !node.tls.enabled) return Answer(std::optional<net::TlsOptions>());
-    net::TlsOptions options = tls_.options;
+    const GivenTls none;
+    const GivenTls& flags = beside_hosts(node) ? none : tls_;
+    if (!flags.enabled && !node.tls.enabled) return Answer(std::optional<net::TlsOptions>());
+    net::TlsOptions options = flags.options;
     if (options.server_name.empty()) options.server_name = node.dns_name;
     const bool from_pod =
         !node.tls.secret.empty() && client_of(node) && options.ca_pem.empty() && options.cert_pem.empty();

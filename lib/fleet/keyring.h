@@ -69,6 +69,8 @@ class Keyring {
         std::unique_ptr<kube::Fetch> fetch;
     };
     kube::Client* client_of(const Node& node) const { return node.of_other_system ? others_ : client_; }
+    // A pod to which plain hosts move: the flags are meant for those, and it names its own password and certificates.
+    bool beside_hosts(const Node& node) const { return client_ == nullptr && !node.pod.empty(); }
     Lookup& look_up(const Node& node, const std::string& name);
     FailoverLookup& look_up_failover(const Node& node, const std::string& name);
     // The Secret to read; nullopt while the CR that names it is under way, an empty one when none is named anywhere.

@@ -75,6 +75,8 @@ struct Instance {
                                  // follow and who may still serve
     std::vector<Stranger> strangers;  // plain hosts; nobody changes them
     std::string other_system;         // the name of the one whose nodes joined these; empty: none (other_system.h)
+    // Of joined systems in one namespace: the old one's Services that lead to the master, or that a switch has moved.
+    std::vector<kube::Service> movable_services;
     bool services_known = true;  // false when listing Services or EndpointSlices was not permitted: no witness then,
                                  // rather than a false one
 

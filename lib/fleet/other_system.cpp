@@ -8,13 +8,25 @@
 
 namespace redisctl::fleet {
 
-Result<std::vector<net::HostPort>> OtherSystem::addresses() const {
+namespace {
+
+Result<std::vector<net::HostPort>> parse_all(const std::vector<std::string>& hosts, uint16_t default_port) {
     std::vector<net::HostPort> parsed;
     for (const std::string& text : hosts) {
-        TRY_ASSIGN(net::HostPort host, net::parse_host_port(text, 6379));
+        TRY_ASSIGN(net::HostPort host, net::parse_host_port(text, default_port));
         parsed.push_back(std::move(host));
     }
     return parsed;
+}
+
+}  // namespace
+
+Result<std::vector<net::HostPort>> OtherSystem::addresses() const {
+    return parse_all(hosts, 6379);
+}
+
+Result<std::vector<net::HostPort>> OtherSystem::sentinel_addresses() const {
+    return parse_all(sentinels, 26379);
 }
 
 void mark_as_other(Instance& instance, const std::string& place) {

@@ -37,11 +37,13 @@ echo "it has neither perl nor nc" >&2; exit 127)";
 }  // namespace
 
 PodDoor::PodDoor(Dialer& dialer, kube::Client& client, DoorPlace place, Node leads_to,
-                 std::function<std::unique_ptr<Passage>()> passage, Millis connect_timeout)
+                 std::optional<net::TlsOptions> tls, std::function<std::unique_ptr<Passage>()> passage,
+                 Millis connect_timeout)
     : dialer_(dialer),
       client_(client),
       place_(std::move(place)),
       leads_to_(std::move(leads_to)),
+      tls_(std::move(tls)),
       make_passage_(std::move(passage)),
       connect_timeout_(connect_timeout),
       open_at_(Deadline::after(Millis(0))) {
@@ -128,7 +130,7 @@ void PodDoor::carry() {
         if (!far_) {
             connected_by_ = Deadline::after(connect_timeout_);
             passage_ = make_passage_();
-            far_ = dialer_.dial(leads_to_, std::nullopt, connected_by_);
+            far_ = dialer_.dial(leads_to_, tls_, connected_by_);
             far_->set_owner(this);
         }
         if (!pass(passage_->to_node(said, to_far_))) return;

@@ -27,7 +27,7 @@ struct DoorPlace {
 
 class PodDoor final : private net::Task {
   public:
-    PodDoor(Dialer& dialer, kube::Client& client, DoorPlace place, Node leads_to,
+    PodDoor(Dialer& dialer, kube::Client& client, DoorPlace place, Node leads_to, std::optional<net::TlsOptions> tls,
             std::function<std::unique_ptr<Passage>()> passage, Millis connect_timeout);
     ~PodDoor() override;
 
@@ -50,6 +50,7 @@ class PodDoor final : private net::Task {
     kube::Client& client_;
     DoorPlace place_;
     Node leads_to_;
+    std::optional<net::TlsOptions> tls_;  // spoken to that one; the pod speaks none to its own loopback
     std::function<std::unique_ptr<Passage>()> make_passage_;
     Millis connect_timeout_;
 

@@ -26,15 +26,15 @@ constexpr Millis kSilentFor{5'000};
 // Two sockets need two tasks, for a task waits for one; either of them moves everything.
 class Relay::Connection {
   public:
-    Connection(Dialer& dialer, Fd client, const Node& node, std::unique_ptr<Passage> passage, Millis connect_timeout)
+    Connection(Dialer& dialer, Fd client, const Node& node, const ListenAt& at, Millis connect_timeout)
         : loop_(dialer.loop()),
           client_(std::move(client)),
           connect_deadline_(Deadline::after(connect_timeout)),
           node_(node.name),
           near_(*this),
           far_(*this),
-          passage_(std::move(passage)),
-          stream_(dialer.dial(node, std::nullopt, connect_deadline_)) {
+          passage_(at.passage ? at.passage() : nullptr),
+          stream_(dialer.dial(node, at.tls, connect_deadline_)) {
         stream_->set_owner(&far_);
         loop_.add(near_);
         loop_.add(far_);
@@ -184,8 +184,7 @@ void Relay::advance() {
         auto [client, from] = net::accept_from(listener_);
         if (!client) return;
         if (!node_ || (!at_.only_from.empty() && from != at_.only_from)) continue;
-        connections_.push_back(std::make_unique<Connection>(dialer_, std::move(client), *node_,
-                                                            at_.passage ? at_.passage() : nullptr, connect_timeout_));
+        connections_.push_back(std::make_unique<Connection>(dialer_, std::move(client), *node_, at_, connect_timeout_));
     }
 }
 

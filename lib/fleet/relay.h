@@ -31,6 +31,7 @@ struct ListenAt {
     uint16_t port = 0;                                       // 0: a free one
     std::string only_from = {};                              // the only IP that may connect; empty: all may
     std::function<std::unique_ptr<Passage>()> passage = {};  // for each connection; nothing: the bytes stay as they are
+    std::optional<net::TlsOptions> tls = {};                 // spoken to the node, for a client that speaks none
 };
 
 class Relay final : private net::Task {

@@ -77,6 +77,7 @@ constexpr std::array settings{
     "repl-diskless-load",
     "notify-keyspace-events",
     "timeout",
+    "lua-time-limit",
     "client-output-buffer-limit",
     "databases",
     "hz",

@@ -16,16 +16,18 @@ constexpr Millis survey_in{15'000};
 
 // Nobody named them, and their connections are seen.
 bool others_watch(const Context& context, const failover::Facts& facts) {
-    return context.globals().without_kubernetes() && facts.instance.sentinels.empty() &&
-           std::ranges::any_of(facts.nodes, [](const failover::NodeFacts& node) {
-               return node.company && !node.company->sentinels.empty();
-           });
+    if (!context.globals().without_kubernetes() || !context.globals().sentinels.empty()) return false;
+    for (size_t i = 0; i < facts.nodes.size(); i++)
+        if (const auto& company = facts.nodes[i].company;
+            facts.instance.nodes[i].pod.empty() && company && !company->sentinels.empty())
+            return true;
+    return false;
 }
 
 std::vector<const fleet::Node*> those_that_answer(const failover::Facts& facts) {
     std::vector<const fleet::Node*> nodes;
     for (size_t i = 0; i < facts.nodes.size(); i++)
-        if (facts.nodes[i].view) nodes.push_back(&facts.instance.nodes[i]);
+        if (facts.nodes[i].view && facts.instance.nodes[i].pod.empty()) nodes.push_back(&facts.instance.nodes[i]);
     return nodes;
 }
 
@@ -52,7 +54,7 @@ Result<void> survey(Context& context, OneInstance& one, const std::string& clien
     const Deadline deadline = Deadline::after(survey_in);
     TRY(survey_servers(context, one.facts, client_name, deadline));
     if (others_watch(context, one.facts)) {
-        TRY_ASSIGN(const bool heard, hear_sentinels(context, those_that_answer(one.facts)));
+        TRY_ASSIGN(const bool heard, hear_sentinels(context, those_that_answer(one.facts), one.facts.instance.sentinels));
         if (heard) {
             TRY_ASSIGN(one, one_instance(context));
             return survey(context, one, client_name, needed);

@@ -57,12 +57,28 @@ redis::Release release_of(const NodeFacts& node) {
     return {node.view->server, node.view->version};
 }
 
+std::string by_relay(const Sides& sides) {
+    return "redisctl can carry the replication: " + sides.line("relay");
+}
+
+// Each follows the other at some time, and a server without TLS has no certificates for that.
+void check_encryption(const StartFacts& start, Checks& out) {
+    const auto said = [](bool tls) { return tls ? "TLS" : "no TLS"; };
+    const std::string both = fmt::format("{}, the source has {}", said(start.target_tls), said(start.source_tls));
+    Verdicts tls(out, "tls", start.sides.target, "as on the source", by_relay(start.sides));
+    if (!start.relayed) return tls.good_if(start.source_tls == start.target_tls, both);
+    const bool leaves_pods = node_named(start.facts, start.sides.source).pod.empty() ||
+                             node_named(start.facts, start.sides.target).pod.empty();
+    tls.hint("between a plain host and the relay the data are not encrypted: run the relay on that host")
+        .warn_unless(!leaves_pods || !(start.source_tls || start.target_tls), both);
+}
+
 void check_format(const StartFacts& start, const NodeFacts& source, const NodeFacts& target, Checks& out) {
     Verdicts format(out, "format", start.sides.target, "can load the source's data",
                     "choose a target that is not older");
     if (start.untranslated) {
         if (const auto& why = *start.untranslated)
-            format.hint(why->hint).block(failover::shown(*why));
+            format.hint(by_relay(start.sides)).block(failover::shown(*why));
         else
             format.good_if(true, release(target) + " takes it, as redisctl translates it on its way");
         return;
@@ -101,8 +117,7 @@ void check_lacking(const StartFacts& start, Checks& out) {
         modules.hint("a value of theirs ends the copy, and everything is undone").warn(missing);
     else
         modules.block(missing);
-    Verdicts(out, "users", name, "those of the source",
-             "their clients could not log in: copy each line of ACL LIST there, with its hashes, by ACL SETUSER")
+    Verdicts(out, "users", name, "those of the source", "their clients could not log in: add --copy-users")
         .warn_unless(lacking.users.empty(), lacking.users.empty()
                                                 ? "none is missing"
                                                 : fmt::format("missing: {}", fmt::join(lacking.users, ", ")));
@@ -121,11 +136,20 @@ std::optional<int64_t> replica_buffer(const NodeFacts& source) {
     return std::nullopt;
 }
 
+// A server that never had a replica keeps no offset; then all that its clients send has to stand for their writes.
+std::optional<int64_t> written_in_a_second(NodeFacts source) {
+    if (source.view->backlog_active == false && source.earlier && source.later) {
+        source.earlier->offset = redis::count_of(source.info_before, "total_net_input_bytes").value_or(0);
+        source.later->offset = redis::count_of(source.info, "total_net_input_bytes").value_or(0);
+    }
+    return failover::write_rate(source);
+}
+
 // What is written during the copy waits in the source's memory; above the limit the copy begins anew, for ever.
 void check_buffer(const StartFacts& start, const NodeFacts& source, Checks& out) {
     Verdicts buffer(out, "output-buffer", start.sides.source, "room for what is written during the copy",
                     "raise the replica class of client-output-buffer-limit on the source for the copy");
-    const auto limit = replica_buffer(source), rate = failover::write_rate(source),
+    const auto limit = replica_buffer(source), rate = written_in_a_second(source),
                used = redis::count_of(source.info, "used_memory");
     if (!limit || !rate || !used) return buffer.warn("unknown");
     const int64_t needed = *rate * (*used / copied_in_a_second + 1);
@@ -159,7 +183,7 @@ void check_login(const StartFacts& start, Checks& out) {
 // any more, and tear it off.
 void check_sentinels(const StartFacts& start, const NodeFacts& target, Checks& out) {
     Verdicts sentinels(out, "target-sentinels", start.sides.target, "all can be asked",
-                       "remove it from them until the migration is finished: SENTINEL REMOVE NAME on each");
+                       "name each of them: --to-sentinel HOST:PORT");
     if (!target.company) return sentinels.unknown(target.company.error());
     const size_t connected = target.company->sentinels.size(),
                  known = watchers_of(start.facts, start.sides.target).size();
@@ -207,6 +231,7 @@ std::vector<Check> start_checks(const StartFacts& start) {
     check_lacking(start, out);
     check_buffer(start, source, out);
     if (!start.relayed) check_address(start, out);
+    check_encryption(start, out);
     check_login(start, out);
     check_sentinels(start, target, out);
     check_fence(start.sides.source, source, out);
@@ -215,6 +240,9 @@ std::vector<Check> start_checks(const StartFacts& start) {
     const failover::SwitchOptions options;
     check_pair({facts, options, start.sides.target, source, target}, pair);
     only_tell(pair);
+    for (Check& check : pair)
+        if (check.name == "maxmemory-policy" || check.name == "settings")
+            check.hint = "clients will get the target's values: --copy-settings sets those that they notice";
     // Versions and logins are judged above; whether enough replicas are left shows when it has some.
     for (Check& check : pair)
         if (check.name == "maxmemory" || check.name == "maxmemory-policy" || check.name == "persistence" ||
@@ -227,9 +255,9 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
                                          const failover::SwitchOptions& options, Lending lending,
                                          const std::string& way_out) {
     TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(facts, options, target));
-    // It follows, and that tells more than versions and pods do.
+    // It follows, and that tells more than versions and pods do. The migration itself has barred it.
     std::erase_if(checks, [&](const Check& check) {
-        return check.name == "version" || check.name == "pod" ||
+        return check.name == "version" || check.name == "pod" || check.name == "target-priority" ||
                (check.name == "reverse-login" && lending != Lending::refused);
     });
     only_tell(checks);

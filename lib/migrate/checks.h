@@ -25,6 +25,7 @@ struct StartFacts {
     // The copy needs a Translation: nullopt where it has one, else why there is none. nullptr: it needs none.
     const std::optional<Error>* untranslated = nullptr;
     bool relayed = false;
+    bool source_tls = false, target_tls = false;
 };
 // Does the target load what the source writes only by a Translation?
 bool needs_translation(const failover::Facts& facts, const Sides& sides);

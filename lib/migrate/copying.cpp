@@ -12,7 +12,7 @@ namespace redisctl::migrate {
 
 namespace {
 
-constexpr Millis look_every{200}, tell_every{5'000};
+constexpr Millis look_every{50}, tell_every{5'000};
 // A copy that ended early for a moment's trouble is made once more. What ends each one does not go away by itself.
 constexpr int64_t most_copies = 3;
 // One that writes or loads the copy may be busy for a while.
@@ -29,7 +29,7 @@ std::string how_far(const redis::InfoFields& replication) {
 }  // namespace
 
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
-                        Deadline deadline) {
+                        int64_t followers, Deadline deadline) {
     std::optional<int64_t> copies_before;
     Deadline tell_at = Deadline::after(tell_every), silent_until = Deadline::after(silent_at_most);
     for (;;) {
@@ -50,7 +50,7 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         const int64_t copies = redis::count_of(stats, "sync_full").value_or(0);
         if (!copies_before) copies_before = copies;
         if (replication && redis::text_of(*replication, "master_link_status") == "up") return Copy::complete;
-        if (copies - *copies_before >= most_copies)
+        if (copies - *copies_before >= most_copies * followers)
             return fail(Error{ErrorCode::refused, fmt::format("the copy to {} fails again and again", target.name),
                               "the log of that server names the reason", sides.line("cancel"), "COPY_FAILS"});
         if (deadline.passed())

@@ -10,8 +10,9 @@ namespace redisctl::migrate {
 
 // Tells how far it is until the target has everything, or somebody presses Ctrl-C: the copy goes on then. Errors:
 // timeout; refused, when it begins anew again and again; those of a node that does not answer any more.
+// `followers`: so many nodes may copy from the source.
 enum class Copy { complete, left_alone };
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
-                        Deadline deadline);
+                        int64_t followers, Deadline deadline);
 
 }  // namespace redisctl::migrate

@@ -42,11 +42,6 @@ Result<net::HostPort> door_beside(const fleet::Node& node, uint16_t port) {
 Result<std::unique_ptr<Doors>> Doors::open(Context& context, const failover::Facts& facts, const Sides& sides) {
     const fleet::Node &source = facts.instance.nodes[*facts.index_of(sides.source)],
                       &target = facts.instance.nodes[*facts.index_of(sides.target)];
-    for (const fleet::Node* node : {&source, &target})
-        if (node->tls.enabled || context.globals().tls)
-            return fail(Error{ErrorCode::refused, fmt::format("{} uses TLS", node->name),
-                              "redisctl carries the replication without it",
-                              "let it also listen without TLS (CONFIG SET port) for the migration", "TLS"});
     auto doors = std::make_unique<Doors>();
     TRY(doors->add(context, target, source, fleet::door_to_old, needs_translation(facts, sides)));
     TRY(doors->add(context, source, target, fleet::door_to_new, false));
@@ -63,12 +58,13 @@ Result<void> Doors::add(Context& context, const fleet::Node& beside, const fleet
     if (kube::Client* client = dialer.client_of(beside)) {
         TRY_ASSIGN(std::vector<std::string> containers, containers_of(*client, beside));
         door.in_pod = std::make_unique<fleet::PodDoor>(
-            dialer, *client, fleet::DoorPlace{beside.ns, beside.pod, std::move(containers), port}, leads_to, passage,
-            connected_in);
+            dialer, *client, fleet::DoorPlace{beside.ns, beside.pod, std::move(containers), port}, leads_to,
+            context.tls(leads_to), passage, connected_in);
         return {};
     }
     TRY_ASSIGN(const net::Route route, net::route_to(beside.address));
-    TRY_ASSIGN(door.here, fleet::Relay::listen(dialer, {address.host, port, route.peer, passage}, connected_in));
+    TRY_ASSIGN(door.here, fleet::Relay::listen(dialer, {address.host, port, route.peer, passage, context.tls(leads_to)},
+                                               connected_in));
     door.here->lead_to(leads_to);
     return {};
 }

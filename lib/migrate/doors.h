@@ -22,7 +22,7 @@ Result<net::HostPort> door_beside(const fleet::Node& node, uint16_t port);
 
 class Doors {
   public:
-    // Both. Errors: refused, when a server uses TLS; forbidden, unreachable and timeout for a pod that cannot be read.
+    // Both. Errors: forbidden, unreachable and timeout for a pod that cannot be read.
     static Result<std::unique_ptr<Doors>> open(Context& context, const failover::Facts& facts, const Sides& sides);
 
     struct State {

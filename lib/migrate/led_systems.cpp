@@ -1,13 +1,12 @@
 #include "migrate/led_systems.h"
 
-#include "failover/switch_input.h"
 #include "kube/resource.h"
 #include "kube/spotahome.h"
+#include "migrate/sides.h"
+#include "operations/steps.h"
 
 #include <fmt/core.h>
 
-#include <algorithm>
-#include <cstddef>
 #include <set>
 #include <utility>
 
@@ -17,70 +16,99 @@ using namespace failover;
 
 namespace {
 
+// It looks at once when the spec changes. Less than a Lease lasts.
+constexpr int64_t operator_reads_in_ms = 25'000;
+
 std::string failover_of(const fleet::Node& node) {
     const auto label = node.labels.find(std::string(kube::failover_label));
     return label == node.labels.end() ? std::string() : label->second;
 }
 
+Send acl_rule(const std::vector<std::string>& nodes, const char* rule) {
+    Send send;
+    for (const std::string& node : nodes) send.to.push_back({node, {{"ACL", "SETUSER", "default", rule}}});
+    return send;
+}
+
 }  // namespace
 
 bool is_led(const Facts& facts, const std::string& node) {
-    return !failover_of(facts.instance.nodes[*facts.index_of(node)]).empty();
+    return !failover_of(node_named(facts, node)).empty();
 }
 
-Step* add_lead(Plan& plan, const Facts& facts, const std::string& name, const net::HostPort& outside,
-               const std::string& whom, bool sentinels) {
-    if (!is_led(facts, name)) return nullptr;
-    const fleet::Node& node = facts.instance.nodes[*facts.index_of(name)];
-    const std::string failover = failover_of(node);
-    return &add_step(plan, "lead-" + failover, fmt::format("Let the operator make {} follow {}.", failover, whom), name,
-                     LeadOperator{node.ns, failover, outside.host, outside.port, sentinels});
+net::HostPort parking_of(const Facts& facts, const std::string& node) {
+    net::HostPort parking{redis::parking_host, redis::parking_port};
+    if (is_led(facts, node)) parking.port = node_named(facts, node).address.port;
+    return parking;
 }
 
-void add_freeing(Plan& plan, const Facts& facts, const std::string& name) {
-    if (!is_led(facts, name)) return;
-    const fleet::Node& node = facts.instance.nodes[*facts.index_of(name)];
-    const std::string failover = failover_of(node);
-    add_step(plan, "free-" + failover, fmt::format("Let the operator see to a master in {}.", failover), name,
-             LeadOperator{node.ns, failover, "", 0, false});
+bool is_let_go(const Facts& facts, const std::string& node) {
+    const redis::NodeView& view = *facts.view_of(node);
+    const net::HostPort parking = parking_of(facts, node);
+    return view.role == redis::Role::replica && view.master_host == parking.host && view.master_port == parking.port;
 }
 
-void tell_operators(Plan& plan, const Facts& facts, const std::string& from, const std::string& to) {
-    Plan told;
-    add_lead(told, facts, from, address_to_follow(facts, to), to, true);
-    add_freeing(told, facts, to);
-    // The operator has barred all that follow one outside, and does not take that back.
-    Send priorities;
-    for (size_t i = 0; i < facts.instance.nodes.size(); i++)
-        if (const fleet::Node& node = facts.instance.nodes[i];
-            facts.nodes[i].view && facts.nodes[i].view->priority == 0 && !failover_of(node).empty() &&
-            node.of_other_system == facts.instance.nodes[*facts.index_of(to)].of_other_system)
-            priorities.to.push_back({node.name, {config_set("replica-priority", "100")}});
-    if (!priorities.to.empty())
-        add_step(told, "priorities", "Let the nodes be promoted again.", "", std::move(priorities)).essential = false;
-    const auto moved = std::ranges::find_if(plan.steps, &Step::commits);
-    if (moved != plan.steps.end())
-        plan.steps.insert(moved + 1, std::make_move_iterator(told.steps.begin()),
-                          std::make_move_iterator(told.steps.end()));
+OperatorSteps::OperatorSteps(const Facts& facts, const std::string& node)
+    : ns_(node_named(facts, node).ns), failover_(failover_of(node_named(facts, node))), side_(side_of(facts, node)) {}
+
+void OperatorSteps::hold_off(Plan& plan, const std::vector<std::string>& nodes) const {
+    if (failover_.empty()) return;
+    add_step(plan, id("hold-operator"), "Keep the operator from changing roles until it has read its new spec.", "",
+             acl_rule(nodes, "-slaveof"))
+        .undo = {acl_rule(nodes, "+slaveof")};
 }
 
-void leave_out_led_sentinels(Facts& facts) {
-    std::vector<fleet::Node>& nodes = facts.instance.sentinels;
-    for (size_t i = nodes.size(); i-- > 0;) {
-        if (failover_of(nodes[i]).empty()) continue;
-        const auto at = static_cast<std::ptrdiff_t>(i);
-        nodes.erase(nodes.begin() + at);
-        facts.sentinels.erase(facts.sentinels.begin() + at);
-        facts.picture.sentinels.erase(facts.picture.sentinels.begin() + at);
-    }
+void OperatorSteps::let_in(Plan& plan) const {
+    if (failover_.empty()) return;
+    add_step(plan, id("release-operator"), "Let the operator change roles again.", "", acl_rule(side_, "+slaveof"));
 }
 
-std::vector<kube::Access> access_to_led(const Facts& facts) {
+void OperatorSteps::lead(Plan& plan, const net::HostPort& outside, const std::string& whom) const {
+    if (failover_.empty()) return;
+    add_step(plan, id("lead"), fmt::format("Let the operator make {} follow {}.", failover_, whom), "",
+             bootstrap(outside))
+        .undo = {bootstrap({})};
+    await(plan, SettingIs{side_.front(), "replica-priority", "0"});
+}
+
+void OperatorSteps::park(Plan& plan, const net::HostPort& parking) const {
+    if (failover_.empty()) return;
+    add_step(plan, id("lead"), fmt::format("Let the operator make {} follow nobody.", failover_), "",
+             bootstrap(parking));
+    await(plan, FollowsAddress{side_.front(), parking.host, parking.port});
+}
+
+void OperatorSteps::set_free(Plan& plan) const {
+    if (failover_.empty()) return;
+    add_step(plan, id("free"), fmt::format("Let the operator see to a master in {}.", failover_), "", bootstrap({}));
+    await(plan, SettingIs{side_.front(), "replica-priority", "100"});
+}
+
+void OperatorSteps::lead_sentinels(Plan& plan, const net::HostPort& outside) const {
+    if (failover_.empty()) return;
+    add_step(plan, id("lead-sentinels"), "Let the operator keep its Sentinels at the new master.", "",
+             bootstrap(outside, true));
+}
+
+LeadOperator OperatorSteps::bootstrap(const net::HostPort& outside, bool sentinels) const {
+    return {ns_, failover_, outside.host, outside.port, sentinels, side_.front()};
+}
+
+// One that does not run gives no sign, and does no harm.
+void OperatorSteps::await(Plan& plan, Condition sign) const {
+    Step& step = add_step(plan, id("operator-knows"), "Wait until the operator has read that.", "", Wait{});
+    step.after = {std::move(sign)};
+    step.patience_ms = operator_reads_in_ms;
+    step.essential = false;
+}
+
+std::vector<kube::Access> access_to_led(const Facts& facts, bool of_other_system) {
     std::vector<kube::Access> needed;
     std::set<std::string> known;
     for (const fleet::Node& node : facts.instance.nodes)
-        if (const std::string failover = failover_of(node);
-            !failover.empty() && known.insert(node.ns + "/" + failover).second)
+        if (const std::string failover = failover_of(node); !failover.empty() &&
+                                                            (of_other_system || !node.of_other_system) &&
+                                                            known.insert(node.ns + "/" + failover).second)
             needed.push_back(kube::access_to("patch", kube::resource::redis_failovers, node.ns, failover));
     return needed;
 }

@@ -1,6 +1,11 @@
 // Systems under the Spotahome operator. It looks every 30 s, makes a master of its oldest pod where it finds none, and
-// so undoes a migration, unless its RedisFailover names one outside (spec.bootstrapNode). Source: github.com/spotahome/
-// redis-operator operator/redisfailover/checker.go. Pure.
+// so undoes a migration, unless its RedisFailover names one outside (spec.bootstrapNode).
+//
+// A look that has begun acts on the old spec to its end, and may demote the master that was just made. So the operator
+// is held off while roles change: it says SLAVEOF, which an ACL can refuse, and we say REPLICAOF. It has read the new
+// spec when it sets replica-priority: 0 with a bootstrapNode, else 100.
+// Source: github.com/spotahome/redis-operator operator/redisfailover/checker.go, api/redisfailover/v1/validate.go.
+// Pure.
 #pragma once
 
 #include "health/facts.h"
@@ -15,20 +20,41 @@ namespace redisctl::migrate {
 
 bool is_led(const failover::Facts& facts, const std::string& node);
 
-// At the end of the plan, for a node that is led: its operator makes all of its system follow one outside, which the
-// plan calls `whom`; with `sentinels` theirs watch that one. nullptr: no operator.
-failover::Step* add_lead(failover::Plan& plan, const failover::Facts& facts, const std::string& node,
-                         const net::HostPort& outside, const std::string& whom, bool sentinels = false);
-// It sees to a master among them again.
-void add_freeing(failover::Plan& plan, const failover::Facts& facts, const std::string& node);
+// What a node follows that is let go. The operator dials its own pods at the bootstrapNode's port (service/redis/
+// client.go MakeSlaveOfWithPort), so theirs is their own port, as at their start.
+net::HostPort parking_of(const failover::Facts& facts, const std::string& node);
+bool is_let_go(const failover::Facts& facts, const std::string& node);
 
-// Behind the step where the master moves from one to the other: the operators hear of it before they look again.
-void tell_operators(failover::Plan& plan, const failover::Facts& facts, const std::string& from, const std::string& to);
+// Adds steps for the operator of one node's system at the end of a plan; none where it has no operator.
+class OperatorSteps {
+  public:
+    OperatorSteps(const failover::Facts& facts, const std::string& node);
 
-// An operator that is told makes its Sentinels watch the new master at once; until it has done so after the last change
-// they may have no quorum, which is in nobody's way.
-void leave_out_led_sentinels(failover::Facts& facts);
+    // It changes the role of no node; or not of this one, behind which it may well gather the others.
+    void hold_off_all(failover::Plan& plan) const { hold_off(plan, side_); }
+    void hold_off_master(failover::Plan& plan) const { hold_off(plan, {side_.front()}); }
+    void let_in(failover::Plan& plan) const;
 
-std::vector<kube::Access> access_to_led(const failover::Facts& facts);
+    // It makes all nodes follow one outside, which the plan calls `whom`. Each waits until it has read that.
+    void lead(failover::Plan& plan, const net::HostPort& outside, const std::string& whom) const;
+    // They follow nobody, and refuse writes.
+    void park(failover::Plan& plan, const net::HostPort& parking) const;
+    // It sees to a master among them again.
+    void set_free(failover::Plan& plan) const;
+    // Behind lead(): it keeps its Sentinels at the one outside.
+    void lead_sentinels(failover::Plan& plan, const net::HostPort& outside) const;
+
+  private:
+    void hold_off(failover::Plan& plan, const std::vector<std::string>& nodes) const;
+    failover::LeadOperator bootstrap(const net::HostPort& outside, bool sentinels = false) const;
+    void await(failover::Plan& plan, failover::Condition sign) const;
+    std::string id(const char* verb) const { return verb + ("-" + side_.front()); }
+
+    std::string ns_, failover_;
+    std::vector<std::string> side_;
+};
+
+// `of_other_system`: the new system's RedisFailover is in the same cluster.
+std::vector<kube::Access> access_to_led(const failover::Facts& facts, bool of_other_system);
 
 }  // namespace redisctl::migrate

@@ -56,11 +56,19 @@ void add_one_password(failover::Plan& plan, const std::vector<std::string>& node
     step.essential = false;
 }
 
-std::optional<failover::Action> giving_back(const failover::NodeFacts& replica, const std::string& name,
-                                            const std::optional<redis::Login>& own,
-                                            const std::optional<redis::Login>& others) {
-    if (!replica.settings || !others || (own && own->password == others->password)) return std::nullopt;
-    if (!(replica.settings->master_password == others->password)) return std::nullopt;
+void add_followers_login(failover::Plan& plan, const std::vector<std::string>& replicas, const std::string& master,
+                         const std::string& before) {
+    for (const std::string& replica : replicas)
+        failover::add_step(plan, "lend-login-" + replica, fmt::format("Let {} log in to {}.", replica, master), replica,
+                           LogInAs{replica, master})
+            .undo = {LogInAs{replica, before}};
+}
+
+std::optional<LogInAs> giving_back(const failover::NodeFacts& replica, const std::string& name,
+                                   const std::optional<redis::Login>& own, const std::optional<redis::Login>& others) {
+    const Secret none;
+    const Secret &its = own ? own->password : none, &theirs = others ? others->password : none;
+    if (!replica.settings || its == theirs || !(replica.settings->master_password == theirs)) return std::nullopt;
     return LogInAs{name, own ? name : ""};
 }
 

@@ -32,9 +32,14 @@ void add_lending(failover::Plan& plan, Lending lending, const std::string& repli
 void add_second_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source);
 void add_one_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source);
 
+// An operator makes all of its nodes follow the master itself. So these log in as we do at
+// `master`, and as at `before` when that is undone.
+void add_followers_login(failover::Plan& plan, const std::vector<std::string>& replicas, const std::string& master,
+                         const std::string& before);
+
 // What gives the replica's own back, whatever it was lent since; nothing where it has only its own.
-std::optional<failover::Action> giving_back(const failover::NodeFacts& replica, const std::string& name,
-                                            const std::optional<redis::Login>& own,
-                                            const std::optional<redis::Login>& others);
+std::optional<failover::LogInAs> giving_back(const failover::NodeFacts& replica, const std::string& name,
+                                             const std::optional<redis::Login>& own,
+                                             const std::optional<redis::Login>& others);
 
 }  // namespace redisctl::migrate

@@ -5,27 +5,33 @@
 #include "changes/unfinished.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
+#include "failover/engine_choice.h"
 #include "failover/pre_checks.h"
 #include "health/one_instance.h"
 #include "health/survey_redis.h"
+#include "kube/reads.h"
+#include "kube/request.h"
 #include "migrate/checks.h"
 #include "migrate/copying.h"
 #include "migrate/doors.h"
+#include "migrate/history.h"
+#include "migrate/inherited.h"
 #include "migrate/lacking.h"
 #include "migrate/led_systems.h"
 #include "migrate/logins.h"
+#include "migrate/move_plan.h"
 #include "migrate/places.h"
 #include "migrate/plans.h"
 #include "migrate/translation.h"
 #include "migrate/watchers.h"
 #include "operations/journal.h"
-#include "operations/same_system.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <utility>
 
 namespace redisctl::migrate {
 
@@ -38,17 +44,17 @@ using failover::Plan;
 std::string name_of(Verb verb) {
     switch (verb) {
         case Verb::start:
-            return "migrate start";
+            return start_command;
         case Verb::move:
-            return "migrate switch";
+            return switch_command;
         case Verb::back:
-            return "migrate back";
+            return back_command;
         case Verb::finish:
-            return "migrate finish";
+            return finish_command;
         case Verb::cancel:
             break;
     }
-    return "migrate cancel";
+    return cancel_command;
 }
 
 class Migration {
@@ -66,17 +72,24 @@ class Migration {
         result_.instance = facts.picture.name;
         const failover::AccessNeeded needed = [&](const Facts& known) {
             std::vector<kube::Access> all = failover::access_needed(known, options_.of_switch);
-            std::ranges::move(access_to_led(known), std::back_inserter(all));
+            std::ranges::move(access_to_led(known, options_.target.in_same_cluster()), std::back_inserter(all));
             return all;
         };
         TRY(survey(context_, *one_, "redisctl:" + id_, needed));
         const Result<Sides> sides = sides_of(facts, places);
         if (!sides) return refused(sides.error());
         sides_ = *sides;
+        history_ = history_of(context_.environment(), facts, sides_);
+        returned_ = history_.old_one_returned(facts, sides_);
+        mark_new_hosts(facts, sides_,
+                       history_.changes.empty() ? std::vector<std::string>() : history_.changes.front().plan.new_nodes);
+        if (returned_ && verb_ != Verb::finish)
+            return not_now(fmt::format("{} has taken over, and {} is a master again that lacks the writes since",
+                                       sides_.target, sides_.source),
+                           "finish");
         // While both are masters the survey cannot know which one it is about.
-        facts.master = sides_.stage == Stage::moved ? sides_.target : sides_.source;
+        facts.master = sides_.stage == Stage::moved || returned_ ? sides_.target : sides_.source;
         TRY(failover::survey_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
-        take_over_killed_start();
         switch (verb_) {
             case Verb::start:
                 return start();
@@ -113,10 +126,14 @@ class Migration {
         if (sides_.stage == Stage::moved)
             return not_now(fmt::format("{} has taken over from {} already", sides_.target, sides_.source), "back");
         const Facts& facts = one_->facts;
-        if (options_.relayed && (is_led(facts, sides_.source) || is_led(facts, sides_.target)))
+        const bool translated = needs_translation(facts, sides_);
+        if ((options_.relayed && is_led(facts, sides_.source)) ||
+            ((options_.relayed || translated) && is_led(facts, sides_.target)))
             return refused({ErrorCode::refused, "a system of an operator cannot move through a relay",
                             "the operator lets all of its nodes follow the other system, and the relay leads only one",
-                            "let the two systems reach each other, and omit --link", "LED"});
+                            options_.relayed ? "let the two systems reach each other, and omit --link"
+                                             : "stop the writers, and restore a backup there: redisctl backup rdb",
+                            "LED"});
         const failover::NodeFacts& target = *facts.find(sides_.target);
         // A start that was killed while redisctl passed the copy on leaves it so.
         if (target.view->role != redis::Role::master)
@@ -125,13 +142,20 @@ class Migration {
                 !clear)
                 return refused(clear.error());
         start_.lending = lending_to(target, target.admitted_by_master, login_at(sides_.target));
-        start_.over_tls = context_.globals().tls;
+        start_.over_tls = has_tls(sides_.source);
         start_.other_password = other_password();
-        const Result<Lacking> lacking = lacking_in(context_, node(sides_.source), node(sides_.target));
+        start_.second_password = start_.other_password && knows_both_passwords();
+        start_.copy_settings = options_.copy_settings;
+        Result<Lacking> lacking = lacking_in(context_, node(sides_.source), node(sides_.target));
+        // The operator's probes log in as this one (operator/redisfailover/service/generator.go).
+        if (lacking && is_led(facts, sides_.source)) std::erase(lacking->users, "pinger");
+        if (options_.copy_users) {
+            if (!lacking) return refused(lacking.error());
+            start_.users = std::exchange(lacking->users, {});
+        }
         // As long as the copy takes.
         std::unique_ptr<Translation> translation;
         std::optional<Error> untranslated;
-        const bool translated = needs_translation(facts, sides_);
         if (options_.relayed) {
             TRY_ASSIGN(start_.door, door_beside(node(sides_.target), fleet::door_to_old));
         } else if (translated) {
@@ -141,15 +165,18 @@ class Migration {
             else
                 untranslated = begun.error();
         }
-        std::vector<Check> checks = start_checks({facts, sides_, lacking, start_.lending, options_.replace_all,
-                                                  translated ? &untranslated : nullptr, options_.relayed});
+        const Facts then = options_.copy_settings ? with_client_settings(facts, sides_) : facts;
+        std::vector<Check> checks = start_checks({then, sides_, lacking, start_.lending, options_.replace_all,
+                                                  translated ? &untranslated : nullptr, options_.relayed,
+                                                  start_.over_tls, has_tls(sides_.target)});
         TRY(failover::apply_overrides(checks, options_.of_switch.overrides, failover::overridable_checks()));
         Plan plan = plan_start(facts, sides_, start_);
         const int64_t keys = redis::count_keys(target.info);
         if (keys > 0)
             plan.notes.push_back(
                 fmt::format("{} keys of {} are deleted, and no undo brings them back", keys, sides_.target));
-        TRY_ASSIGN(Ended started, carry_out(std::move(plan), std::move(checks), "the start", keys > 0));
+        TRY_ASSIGN(Ended started,
+                   carry_out(std::move(plan), std::move(checks), "the start", keys > 0 ? keys_go() : ""));
         if (started && translation && translation->error()) {
             std::vector<Error>& errors = started->report.errors;
             errors.insert(errors.begin(), *translation->error());
@@ -169,8 +196,10 @@ class Migration {
         if (!started || options_.of_switch.only_plan) return started;
         failover::Report& report = started->report;
         if (report.outcome != done && report.outcome != noop) return started;
-        const Result<Copy> copy =
-            await_copy(context_, node(sides_.source), node(sides_.target), sides_, Deadline::after(options_.copied_in));
+        const int64_t followers =
+            is_led(one_->facts, sides_.target) ? std::ssize(side_of(one_->facts, sides_.target)) : 1;
+        const Result<Copy> copy = await_copy(context_, node(sides_.source), node(sides_.target), sides_, followers,
+                                             Deadline::after(options_.copied_in));
         if (!copy) {
             report.outcome = incomplete;
             report.errors.push_back(copy.error());
@@ -188,156 +217,172 @@ class Migration {
         if (sides_.stage == Stage::apart)
             return not_now(fmt::format("{} does not follow {}", to, from), verb_ == Verb::back ? "" : "start");
         if (sides_.stage != wanted) return end_early(result_, std::nullopt);
-        const bool led = is_led(one_->facts, to) || (verb_ == Verb::back && is_led(one_->facts, from));
-        if (led) leave_out_led_sentinels(one_->facts);
-        const Facts& facts = one_->facts;
-        const failover::NodeFacts& next = *facts.find(to);
-        MoveInput input{result_.command, id_, to, Lending::none, false, {}};
-        if (sides_.door) {
-            const uint16_t port = verb_ == Verb::back ? fleet::door_to_old : fleet::door_to_new;
-            TRY_ASSIGN(input.door, door_beside(node(from), port));
-            if (verb_ == Verb::move)
-                input.forgetting = watchers_of(facts, from);
-            else
-                input.watching_again = told_to_forget_by(Verb::move);
-            for (failover::SentinelFacts& sentinel : one_->facts.sentinels)
-                sentinel.word = fail(ErrorCode::refused, "it forgets the master for the migration");
+        TRY_ASSIGN(const MoveInput input, move_input(from, to));
+        Facts facts = one_->facts;
+        leave_out_sentinels(facts, [&](const fleet::Node& sentinel) {
+            return input.old_ones_left_out || sentinel.of_other_system ||
+                   has_sentinel(input.councils.new_ones, sentinel.name);
+        });
+        const bool all_left_out = facts.sentinels.empty() && !one_->facts.sentinels.empty();
+        const std::string way_out = input.back ? fmt::format("{} lacks data: stay with {}", to, from)
+                                               : sides_.line("cancel") + "\n" + sides_.line("start");
+        failover::SwitchOptions options = options_.of_switch;
+        if (failover::watched_by_sentinels(facts)) options.engine = engine_beside_sentinels(facts, to, options);
+        TRY_ASSIGN(std::vector<Check> checks, switch_checks(facts, to, options, input.lending, way_out));
+        std::erase_if(checks, [&](const Check& check) {
+            return (check.name == "sentinels" && (all_left_out || (input.back && !input.councils.new_ones.empty()))) ||
+                   (check.name == "tls-replication" && input.door);
+        });
+        // Behind NAT the master knows no address of its follower, and could not follow it.
+        for (Check& check : checks)
+            if (check.name == "target-announced" && !input.door && !input.back && facts.view_of(to)->link_up == true)
+                check.hint = sides_.line("cancel") + "\n" + sides_.line("relay");
+        if (!options.only_plan) {
+            TRY_ASSIGN(const bool again, settling_.look_again(context_, checks, !history_.steps("forget").empty()));
+            if (again) return run();
         }
-        const std::optional<redis::Login> here = login_at(from), there = login_at(to);
-        input.other_password = there && (!here || !(here->password == there->password));
-        input.lending = lending_to(*facts.find(from), next.admits_master, here);
-        if (verb_ == Verb::back)
+        return carry_out(plan_move(facts, history_, input, options), checks, "the switch");
+    }
+
+    Result<MoveInput> move_input(const std::string& from, const std::string& to) {
+        const Facts& facts = one_->facts;
+        MoveInput input;
+        input.operation = id_;
+        input.target = to;
+        input.target_flags = flags_to(context_, facts.instance, node(to));
+        input.back = verb_ == Verb::back;
+        input.lending = lending_to(*facts.find(from), facts.find(to)->admits_master, login_at(from));
+        input.other_password = other_password();
+        const fleet::OtherSystem& other = context_.other_system();
+        input.across = other.given() && !(context_.in_kubernetes() && other.in_same_cluster());
+        input.councils = councils_of(facts, history_);
+        // One that promotes would be held off with the operator.
+        const bool promotes = input.councils.old_ones.size() == 1 || options_.of_switch.engine == "fenced" ||
+                              !failover::why_no_failover_command(facts, to, options_.of_switch.overrides).empty();
+        const bool promotes_led = promotes && is_led(facts, sides_.target);
+        input.old_ones_left_out = sides_.door || is_led(facts, sides_.source) || promotes_led;
+        if (sides_.door) {
+            TRY_ASSIGN(input.door, door_beside(node(from), input.back ? fleet::door_to_old : fleet::door_to_new));
+            if (input.back) input.councils.old_ones = told_to_forget(facts, history_, switch_command);
+        }
+        TRY_ASSIGN(input.routes, routes_to(node(to)));
+        if (input.back)
             input.next = {"to try again: " + sides_.line("switch"),
                           "to give the migration up: " + sides_.line("cancel")};
         else
             input.next = {"the way back is open: " + sides_.line("back"),
                           "when no client is left behind: " + sides_.line("finish")};
-        const std::string way_out = verb_ == Verb::back ? fmt::format("{} lacks data: stay with {}", to, from)
-                                                        : sides_.line("cancel") + "\n" + sides_.line("start");
-        failover::SwitchOptions options = options_.of_switch;
-        if (failover::watched_by_sentinels(facts)) options.engine = engine_beside_sentinels(facts, to, options);
-        TRY_ASSIGN(std::vector<Check> checks, switch_checks(facts, to, options, input.lending, way_out));
-        if (!options.only_plan) {
-            TRY_ASSIGN(const bool again, settling_.look_again(context_, checks));
-            if (again) return run();
-        }
-        // It has barred all that follow one outside.
-        if (led)
-            std::erase_if(checks, [](const Check& check) {
-                return check.name == "target-priority" || check.name == "sentinels";
-            });
-        if (sides_.door) std::erase_if(checks, [](const Check& check) { return check.name.starts_with("sentinels"); });
-        return carry_out(plan_move(facts, input, options), checks, "the switch", false);
+        // The start's journal has their settings, and is on another machine.
+        if (!input.back && !is_led(facts, to) && input.councils.new_ones.empty() &&
+            std::ranges::any_of(facts.instance.sentinels, &fleet::Node::of_other_system))
+            input.next.push_back("its Sentinels do not watch it yet: redisctl status " + input.target_flags);
+        return input;
+    }
+
+    Result<Routes> routes_to(const fleet::Node& to) {
+        const Facts& facts = one_->facts;
+        if (!options_.of_switch.move_services || facts.instance.movable_services.empty()) return Routes();
+        kube::Client& client = *context_.client();
+        const Deadline deadline = Deadline::after(Millis(10'000));
+        TRY_ASSIGN(const kube::Pod pod, kube::await(client, kube::read_pod(client, to.ns, to.pod, deadline), deadline));
+        if (verb_ == Verb::back) return routes_back(facts, pod);
+        const bool tls = has_tls(sides_.source) || has_tls(sides_.target);
+        return routes_there(facts, to, pod,
+                            other_password() ? "the new one has another password"
+                            : tls            ? "its clients may not accept the new one's certificate"
+                                             : "");
     }
 
     Result<Ended> finish() {
         if (sides_.stage == Stage::follows)
             return not_now(fmt::format("{} is still the master", sides_.source), "switch");
-        if (sides_.stage == Stage::apart) return end_early(result_, std::nullopt);
+        if (sides_.stage == Stage::apart && !returned_) return nothing_to_end();
         return carry_out(
-            plan_finish(one_->facts, sides_, told_to_forget_by(Verb::start), own_settings(), lent_password()), {},
-            "the end", false);
+            plan_finish(one_->facts, sides_, history_, own_logins()), {}, "the end",
+            returned_ ? fmt::format("What {} has taken since its restart stays there alone. ", sides_.source) : "");
     }
 
     Result<Ended> cancel() {
         if (sides_.stage == Stage::moved)
             return not_now(fmt::format("{} is the master already", sides_.target), "back");
-        if (sides_.stage == Stage::apart && superseded_.empty()) return end_early(result_, std::nullopt);
-        Plan plan = plan_cancel(one_->facts, sides_, told_to_forget_by(Verb::start), own_settings(), lent_password());
-        // It may still follow the address by which redisctl passed the copy on.
-        for (const failover::Recorded& start : superseded_)
+        const bool let_go = is_let_go(one_->facts, sides_.source);
+        if (sides_.stage == Stage::apart && (history_.changes.empty() || let_go)) return nothing_to_end();
+        Plan plan = plan_cancel(one_->facts, sides_, history_, own_logins());
+        // What a killed start has left is undone here as well as by its abort. The target may still follow the address
+        // by which that passed the copy on.
+        for (const failover::Recorded& start : history_.changes) {
+            if (start.plan.command != start_command || !failover::is_left(start)) continue;
+            superseded_.push_back(start);
             for (const auto& [node, addresses] : start.plan.addresses)
                 plan.addresses[node].insert(plan.addresses[node].end(), addresses.begin(), addresses.end());
+        }
         // It empties a replica. Where no start of it is known that may be one which was always the old system's.
-        return carry_out(std::move(plan), {}, "the cancellation", !last(Verb::start));
+        const bool started = std::ranges::any_of(
+            history_.changes, [](const failover::Recorded& change) { return change.plan.command == start_command; });
+        return carry_out(std::move(plan), {}, "the cancellation", started ? "" : keys_go());
     }
 
-    Result<Ended> carry_out(Plan plan, std::vector<Check> checks, std::string_view what, bool loses) {
+    // The two are apart, which they also are in the middle of a killed change.
+    OperationResult nothing_to_end() {
+        const Result<void> clear =
+            none_unfinished(context_.environment(), head_of(context_, one_->facts.picture, result_.command));
+        return clear ? end_early(result_, std::nullopt) : refused(clear.error());
+    }
+
+    std::string keys_go() const { return fmt::format("The keys of {} are deleted. ", sides_.target); }
+
+    // `warning`: of what is lost; then the instance's name is asked for.
+    Result<Ended> carry_out(Plan plan, std::vector<Check> checks, std::string_view what, std::string warning = {}) {
         plan.checks = std::move(checks);
         plan.context = context_.kube_context();
         plan.other = context_.other_system();
-        Operation operation{id_, &one_->facts.instance, std::move(plan)};
+        plan.new_nodes = side_of(one_->facts, sides_.target);
+        std::ranges::sort(plan.sentinels);
+        plan.sentinels.erase(std::unique(plan.sentinels.begin(), plan.sentinels.end()), plan.sentinels.end());
+        // Nothing leads to a plain host's Sentinels while they watch nothing: they are asked by name.
+        fleet::Instance instance = one_->facts.instance;
+        for (const std::string& name : plan.sentinels) {
+            if (std::ranges::find(instance.sentinels, name, &fleet::Node::name) != instance.sentinels.end()) continue;
+            TRY_ASSIGN(const net::HostPort address, net::parse_host_port(name, 26379));
+            instance.sentinels.push_back(fleet::host_node(address, fleet::NodeKind::sentinel));
+            if (!plan.other.hosts.empty()) plan.other.sentinels.push_back(name);
+        }
+        Operation operation{id_, &instance, std::move(plan)};
         operation.proposal.what = what;
         operation.proposal.only_plan = options_.of_switch.only_plan;
-        if (loses) operation.proposal.warning = fmt::format("The keys of {} are deleted. ", sides_.target);
+        operation.proposal.warning = std::move(warning);
         operation.proposal.supersedes = std::move(superseded_);
         return redisctl::carry_out(context_, std::move(operation), observer_);
     }
 
-    // What a killed start has left is undone by a cancel as well as by its abort.
-    void take_over_killed_start() {
-        if (verb_ != Verb::cancel) return;
-        const failover::SystemId system = failover::system_of(one_->facts.instance, one_->facts.picture);
-        for (failover::Recorded& recorded : failover::read_all_journals(context_.environment()))
-            if (failover::is_left(recorded) && !recorded.unreadable && failover::concerns(recorded, system) &&
-                recorded.plan.command == name_of(Verb::start))
-                superseded_.push_back(std::move(recorded));
-    }
+    const fleet::Node& node(const std::string& name) const { return node_named(one_->facts, name); }
 
-    const fleet::Node& node(const std::string& name) const {
-        const Facts& facts = one_->facts;
-        return facts.instance.nodes[*facts.index_of(name)];
-    }
+    bool has_tls(const std::string& name) const { return context_.tls(node(name)).has_value(); }
 
     std::optional<redis::Login> login_at(const std::string& name) const {
         Result<std::optional<redis::Login>> login = context_.login(node(name));
         return login ? *login : std::nullopt;
     }
 
-    // The old system has one that the new one does not accept. Pods name their own; what a flag gives is offered to
-    // both systems, so that nobody can tell whose it is.
     bool other_password() const {
-        if (node(sides_.source).pod.empty() || node(sides_.target).pod.empty() || context_.globals().redis.given())
-            return false;
         const auto source = login_at(sides_.source), target = login_at(sides_.target);
-        return source && !source->password.empty() && target && !(source->password == target->password);
+        return source.has_value() != target.has_value() || (source && !(source->password == target->password));
     }
 
-    // The new system accepts it since the start of this migration; one that somebody else gave it stays.
-    bool lent_password() const {
-        const auto start = last(Verb::start);
-        return start && start->intended.contains("second-password");
+    // Pods name their own. What a flag gives is offered to both systems, so that nobody can tell whose it is.
+    bool knows_both_passwords() const {
+        const bool by_flag = context_.in_kubernetes() && context_.globals().redis.given();
+        return !node(sides_.target).pod.empty() && !by_flag && login_at(sides_.source) && login_at(sides_.target);
     }
 
-    // As its journal has it; nullopt where that is on another machine.
-    std::optional<failover::Recorded> last(Verb verb) const {
+    std::vector<failover::LogInAs> own_logins() const {
         const Facts& facts = one_->facts;
-        const failover::SystemId system = failover::system_of(facts.instance, facts.picture);
-        std::vector<Error> unreadable;
-        for (failover::Recorded& recorded : failover::read_journals(context_.environment(), unreadable))
-            if (recorded.plan.command == name_of(verb) && failover::concerns(recorded, system))
-                return std::move(recorded);
-        return std::nullopt;
-    }
-
-    // They are asked by name then, and nothing on the target leads to them any more.
-    std::vector<failover::Monitor> told_to_forget_by(Verb verb) {
-        const std::optional<failover::Recorded> change = last(verb);
-        if (!change) return {};
-        Facts& facts = one_->facts;
-        std::vector<failover::Monitor> watchers = told_to_forget(*change);
-        for (const failover::Monitor& one : watchers)
-            if (const auto address = net::parse_host_port(one.node, 26379);
-                address && std::ranges::find(facts.instance.sentinels, one.node, &fleet::Node::name) ==
-                               facts.instance.sentinels.end())
-                facts.instance.sentinels.push_back(fleet::host_node(*address, fleet::NodeKind::sentinel));
-        return watchers;
-    }
-
-    // What each has of the other's is given back.
-    std::vector<failover::Action> own_settings() const {
-        const Facts& facts = one_->facts;
-        const auto source = login_at(sides_.source), target = login_at(sides_.target);
-        std::vector<failover::Action> back;
-        if (auto action = giving_back(*facts.find(sides_.source), sides_.source, source, target))
-            back.push_back(*action);
-        if (auto action = giving_back(*facts.find(sides_.target), sides_.target, target, source))
-            back.push_back(*action);
-        if (const auto start = last(Verb::start))
-            for (const failover::Step& step : start->plan.steps)
-                if (step.id == "replicate-over-tls" && start->intended.contains(step.id))
-                    back.insert(back.end(), step.undo.begin(), step.undo.end());
-        return back;
+        std::vector<failover::LogInAs> logins;
+        for (const auto& [top, other] : {std::pair{sides_.source, sides_.target}, {sides_.target, sides_.source}})
+            for (const std::string& name : side_of(facts, top))
+                if (auto login = giving_back(*facts.find(name), name, login_at(top), login_at(other)))
+                    logins.push_back(std::move(*login));
+        return logins;
     }
 
     Context& context_;
@@ -347,6 +392,8 @@ class Migration {
     std::string id_;
     std::optional<OneInstance> one_;
     Sides sides_;
+    History history_;
+    bool returned_ = false;  // History::old_one_returned
     StartOptions start_;
     std::vector<failover::Recorded> superseded_;
     Settling settling_;

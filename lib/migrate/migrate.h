@@ -15,10 +15,11 @@ namespace redisctl::migrate {
 
 struct Options {
     fleet::OtherSystem target;
-    failover::SwitchOptions of_switch;  // its overrides are those of the other steps too
-    Millis copied_in{24 * 3'600'000};   // so long the copy is waited for
-    bool replace_all = false;           // the new system's keys may go
-    bool relayed = false;               // the servers do not reach each other: through redisctl (doors.h)
+    failover::SwitchOptions of_switch;               // its overrides are those of the other steps too
+    Millis copied_in{24 * 3'600'000};                // so long the copy is waited for
+    bool replace_all = false;                        // the new system's keys may go
+    bool copy_users = false, copy_settings = false;  // inherited.h
+    bool relayed = false;                            // the servers do not reach each other: through redisctl (doors.h)
 };
 
 enum class Verb { start, move, back, finish, cancel };

@@ -36,12 +36,25 @@ Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
             return fail(ErrorCode::usage, "migrate needs a server of the old system", {}, "--host HOST:PORT");
         places.source = context.globals().hosts.front();
         if (places.target) {
-            context.add_hosts(hosts);
+            TRY_ASSIGN(const std::vector<net::HostPort> sentinels, target.sentinel_addresses());
+            context.add_hosts(hosts, sentinels);
+            context.add_system({});
             return places;
         }
     }
     context.add_system(target);
     return places;
+}
+
+std::string flags_to(Context& context, const fleet::Instance& instance, const fleet::Node& node) {
+    if (node.pod.empty()) return "--host " + node.name;
+    std::vector<std::string> words{"-n", node.ns, "--instance",
+                                   node.of_other_system ? instance.other_system : instance.name};
+    if (const fleet::OtherSystem& other = context.other_system(); node.of_other_system && !other.in_same_cluster()) {
+        words.insert(words.end(), {"--context", context.fleet().client_of(node)->config().context});
+        if (!other.kubeconfig.empty()) words.insert(words.end(), {"--kubeconfig", other.kubeconfig});
+    }
+    return shell_line(words);
 }
 
 }  // namespace redisctl::migrate

@@ -19,4 +19,7 @@ struct Places {
 // Before Context::find(), which then finds both systems. Errors: usage.
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target);
 
+// The flags that lead any command to the system of this node: "--host db1:6379", "-n shop --instance redis".
+std::string flags_to(Context& context, const fleet::Instance& instance, const fleet::Node& node);
+
 }  // namespace redisctl::migrate

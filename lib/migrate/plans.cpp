@@ -1,10 +1,11 @@
 #include "migrate/plans.h"
 
-#include "failover/engine_choice.h"
-#include "failover/planner.h"
 #include "failover/switch_input.h"
+#include "migrate/borrowed.h"
 #include "migrate/checks.h"
+#include "migrate/inherited.h"
 #include "migrate/led_systems.h"
+#include "migrate/services.h"
 #include "migrate/watchers.h"
 #include "operations/steps.h"
 #include "redis/node_view.h"
@@ -12,6 +13,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace redisctl::migrate {
@@ -40,7 +42,7 @@ std::vector<Words> leave_and_empty(const std::string& own) {
 // A pod's file is written anew at each start.
 bool has_file(const Facts& facts, const std::string& node) {
     const redis::NodeView* view = facts.view_of(node);
-    return view != nullptr && !view->config_file.empty() && facts.instance.nodes[*facts.index_of(node)].pod.empty();
+    return view != nullptr && !view->config_file.empty() && node_named(facts, node).pod.empty();
 }
 
 // A restart goes back to the role that the file gives.
@@ -54,15 +56,16 @@ void add_persist(Plan& plan, const Facts& facts, const std::vector<std::string>&
         .essential = false;
 }
 
-void add_giving_back(Plan& plan, std::vector<Action> back) {
-    for (Action& action : back) {
-        const auto* login = std::get_if<LogInAs>(&action);
-        const std::string node = login ? login->node : std::get<Send>(action).to.front().node;
-        add_step(plan, (login ? "own-login-" : "own-tls-") + node,
-                 fmt::format("Give {} its own {} back.", node, login ? "masterauth" : replicate_over_tls), node,
-                 std::move(action))
+void add_giving_back(Plan& plan, const Facts& facts, const Sides& sides, const History& history,
+                     const std::vector<LogInAs>& own_logins) {
+    for (const LogInAs& login : own_logins)
+        add_step(plan, "own-login-" + login.node, fmt::format("Give {} its own masterauth back.", login.node),
+                 login.node, login)
             .essential = false;
-    }
+    // One that somebody else gave it stays.
+    if (!history.steps("second-password").empty()) add_one_password(plan, side_of(facts, sides.target), sides.source);
+    for (const std::string& top : {sides.source, sides.target}) add_own_settings(plan, facts, history, top);
+    add_no_own_selectors(plan, facts);
 }
 
 // Sentinels and operators make every replica that they know follow the new master, also those of the other system.
@@ -71,36 +74,39 @@ void add_giving_back(Plan& plan, std::vector<Action> back) {
 void add_own_replicas(Plan& plan, const Facts& facts, const std::string& lead, const std::string& other_lead,
                       bool before_parting) {
     const net::HostPort address = address_to_follow(facts, lead);
-    const bool other = facts.instance.nodes[*facts.index_of(lead)].of_other_system;
     Send send;
     std::vector<Condition> follow;
-    for (size_t i = 0; i < facts.instance.nodes.size(); i++) {
-        const std::string& name = facts.instance.nodes[i].name;
-        if (name == lead || name == other_lead || facts.instance.nodes[i].of_other_system != other ||
-            facts.picture.nodes[i].master_node != other_lead)
-            continue;
+    for (const std::string& name : replicas_of(facts, lead)) {
+        if (facts.picture.nodes[*facts.index_of(name)].master_node != other_lead) continue;
         send.to.push_back({name, {replicaof(address.host, address.port)}});
         follow.emplace_back(FollowsAddress{name, address.host, address.port});
     }
-    if (facts.instance.other_system.empty() || send.to.empty()) return;
+    if (send.to.empty()) return;
     Step& step = add_step(plan, before_parting ? "keep-replicas" : "own-replicas",
                           fmt::format("Let {} have its own replicas again.", lead), "", std::move(send));
     step.after = std::move(follow);
     step.essential = before_parting;
 }
 
-// All of the target's system that is known.
-std::vector<std::string> system_of_target(const Facts& facts, const std::string& target) {
-    std::vector<std::string> nodes{target};
-    for (size_t i = 0; i < facts.instance.nodes.size(); i++)
-        if (facts.instance.nodes[i].of_other_system && facts.nodes[i].view && facts.instance.nodes[i].name != target)
-            nodes.push_back(facts.instance.nodes[i].name);
-    return nodes;
-}
-
-// The counter of the commands that it does not know has to begin with this migration.
-bool counts_anew(const Facts& facts, const std::string& node) {
-    return refused_commands(facts.find(node)->info).value_or(0) != 0;
+// All that the target's system needs before it follows.
+void add_preparing(Plan& plan, const Facts& facts, const Sides& sides, const StartOptions& options) {
+    const std::string &source = sides.source, &target = sides.target;
+    const std::vector<Monitor> watchers = watchers_of(facts, target);
+    add_unwatching(plan, watchers);
+    if (!watchers.empty())
+        plan.notes.push_back(fmt::format("its own Sentinels watch {} again after the switch", target));
+    // Through a relay those of the source hear nothing of it.
+    const Result<Company>& company = facts.find(source)->company;
+    if (!options.door && (!watchers_of(facts, source).empty() || (company && !company->sentinels.empty()))) {
+        if (options.second_password) add_second_password(plan, side_of(facts, target), source);
+        add_barring(plan, facts, target);
+    }
+    add_lending(plan, options.lending, target, source);
+    if (options.other_password && is_led(facts, target))
+        add_followers_login(plan, replicas_of(facts, target), source, target);
+    add_replication_tls(plan, facts, target, options.over_tls && !options.door);
+    add_users(plan, facts, sides, options.users);
+    if (options.copy_settings) add_client_settings(plan, facts, sides);
 }
 
 // Of a migration where no master changes: `master` stays the one that takes the writes.
@@ -115,30 +121,26 @@ Plan begin_parting(const Facts& facts, std::string command, const std::string& m
 
 Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& options) {
     const std::string &source = sides.source, &target = sides.target;
-    Plan plan = begin_plan(facts, "migrate start", source);
+    Plan plan = begin_plan(facts, start_command, source);
     plan.replica = target;
     plan.loss_bound = 0;
     plan.notes.push_back(fmt::format("clients stay where they are: {} goes on taking all writes", source));
-    const std::vector<Monitor> watchers = watchers_of(facts, target);
-    add_unwatching(plan, watchers);
-    if (!watchers.empty())
-        plan.notes.push_back(
-            fmt::format("no Sentinel watches {} until the migration is finished or cancelled", target));
-    if (options.other_password && !watchers_of(facts, source).empty())
-        add_second_password(plan, system_of_target(facts, target), source);
-    add_lending(plan, options.lending, target, source);
-    if (options.over_tls && tls_replication(*facts.find(target)) == "no")
-        add_yes(plan, "replicate-over-tls", fmt::format("Let {} replicate over TLS.", target), target,
-                replicate_over_tls);
-
     const net::HostPort own = options.door.value_or(address_to_follow(facts, source)),
                         address = options.copied_through.value_or(own);
+    const OperatorSteps led(facts, target);
+    led.hold_off_all(plan);
+    led.lead(plan, own, source);
+    add_preparing(plan, facts, sides, options);
     if (options.door) {
         plan.addresses[source].push_back(net::to_string(address));
         plan.notes.push_back("redisctl carries the replication: while the relay is stopped, the copy falls behind");
+    } else if (node_named(facts, source).pod.empty() != node_named(facts, target).pod.empty()) {
+        plan.notes.push_back("each follows the other at some time; if the host cannot reach the IPs of pods: " +
+                             sides.line("relay"));
     }
     std::vector<Words> words;
-    if (counts_anew(facts, target)) words.push_back({"CONFIG", "RESETSTAT"});
+    // The count of the commands that it does not know has to begin with this migration.
+    if (refused_commands(facts.find(target)->info).value_or(0) != 0) words.push_back({"CONFIG", "RESETSTAT"});
     words.push_back(replicaof(address.host, address.port));
     Step& attach = add_step(plan, "attach", fmt::format("Make {} a replica of {}.", target, source), target,
                             send_to(target, std::move(words)));
@@ -146,20 +148,10 @@ Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& opti
                      SameProcess{target, facts.view_of(target)->run_id}, RoleIs{target, "master"}};
     attach.already = attach.after = {FollowsAddress{target, address.host, address.port}};
     attach.undo = {send_to(target, leave_and_empty(facts.view_of(target)->replid))};
-    // Through a relay they hear nothing of it.
-    if (auto forget = options.door ? std::nullopt : forget_replicas(watchers_of(facts, source))) {
+    if (auto forget = options.door ? std::nullopt : forget_replicas(watchers_of(facts, source)))
         attach.undo.emplace_back(std::move(*forget));
-        plan.notes.push_back(fmt::format("the Sentinels take {} for one more replica: if {} fails, they can promote it",
-                                         target, source));
-    }
-    if (has_file(facts, target)) attach.undo.emplace_back(send_to(target, {{"CONFIG", "REWRITE"}}));
     attach.undone = {RoleIs{target, "master"}};
 
-    if (Step* lead = add_lead(plan, facts, target, own, source)) {
-        auto free = std::get<LeadOperator>(lead->action);
-        free.host.clear();
-        lead->undo = {std::move(free)};
-    }
     if (options.copied_through) {
         plan.addresses[source].push_back(net::to_string(address));
         plan.notes.push_back("redisctl passes the copy on, and has to run until it is complete");
@@ -173,142 +165,73 @@ Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& opti
         add_step(plan, "reached", fmt::format("Wait until {} is connected to {}.", target, source), target, Wait{});
     reached.after = {ListedBy{target, source}};
     reached.patience_ms = reached_in_ms;
-    add_persist(plan, facts, {target});
+    led.let_in(plan);
+    add_persist(plan, facts, side_of(facts, target));
+    // The first step is undone last: no file keeps what was borrowed.
+    if (plan.steps.back().id == "persist") plan.steps.front().undo.push_back(plan.steps.back().action);
     return plan;
 }
 
-std::string engine_beside_sentinels(const Facts& facts, const std::string& target, const SwitchOptions& options) {
-    // Each is told in the name of another one.
-    const bool all_can_be_told =
-        facts.sentinels.size() > 1 && std::ranges::all_of(facts.sentinels, [](const auto& one) {
-            return one.word && one.word->memory && !one.word->memory->sentinels.empty();
-        });
-    const bool by_servers =
-        options.engine != "fenced" && why_no_failover_command(facts, target, options.overrides).empty();
-    return all_can_be_told && by_servers ? "sentinel-ahead" : "sentinel";
-}
-
-Plan plan_move(const Facts& facts, const MoveInput& input, const SwitchOptions& options) {
-    SwitchInput cast = switch_input_for(facts, input.target);
-    cast.command = input.command;
-    cast.operation = input.operation;
-    // Each system keeps its own replicas, which follow their old master, whomever that follows. Those that follow this
-    // one instead, as an operator or Sentinels had it, belong to the new master; of plain hosts only Sentinels can
-    // tell. An operator may have it so at any moment.
-    const auto is_other = [&](const std::string& node) {
-        return facts.instance.nodes[*facts.index_of(node)].of_other_system;
-    };
-    std::erase_if(cast.others, [&](const SwitchNode& other) {
-        const bool belongs = facts.instance.other_system.empty() ? cast.watch.has_value()
-                                                                 : is_other(other.name) == is_other(input.target);
-        const bool astray =
-            facts.picture.nodes[*facts.index_of(other.name)].master_node == facts.master || is_led(facts, other.name);
-        return !belongs || !astray;
-    });
-    for (SwitchNode& other : cast.others) other.has_config_file = other.has_config_file && other.pod.empty();
-    for (SwitchNode* node : {&cast.old, &cast.target})
-        if (!node->pod.empty()) {
-            node->has_config_file = false;
-            // Sentinels send all to the address that they know, and who is sent to two loses what a partial resync
-            // needs.
-            if (cast.watch) continue;
-            const net::HostPort address = address_to_follow(facts, node->name);
-            node->host = address.host, node->port = address.port;
-        }
-    if (input.door) {
-        cast.target.host = input.door->host, cast.target.port = input.door->port;
-        cast.target.addresses.push_back(net::to_string(*input.door));
-    }
-    const std::string why_not = input.door ? "the servers do not reach each other"
-                                           : why_no_failover_command(facts, input.target, options.overrides);
-    const bool fenced = options.engine == "fenced" || !why_not.empty();
-    if (!why_not.empty()) cast.notes.push_back("FAILOVER is not used: " + why_not);
-    cast.notes.push_back(fmt::format("clients have to connect to {} from then on{}: redisctl uri {}", input.target,
-                                     input.other_password ? ", with its password" : "", flags_to(facts, input.target)));
-    Plan plan = cast.watch && options.engine == "sentinel-ahead" ? plan_sentinel_ahead(cast, options)
-                : cast.watch                                     ? plan_sentinel(cast, options)
-                : fenced                                         ? plan_fenced(cast, options)
-                                                                 : plan_failover_command(cast, options);
-
-    Plan first;
-    add_unwatching(first, input.forgetting);
-    add_lending(first, input.lending, facts.master, input.target);
-    if (counts_anew(facts, facts.master))
-        add_step(first, "count-anew",
-                 fmt::format("Reset the statistics of {}, to count what it refuses later.", facts.master), facts.master,
-                 send_to(facts.master, {{"CONFIG", "RESETSTAT"}}));
-    plan.steps.insert(plan.steps.begin(), std::make_move_iterator(first.steps.begin()),
-                      std::make_move_iterator(first.steps.end()));
-    for (const Monitor& one : input.forgetting) plan.sentinels.push_back(one.node);
-    add_watching(plan, input.watching_again);
-    tell_operators(plan, facts, facts.master, input.target);
-    const auto follows = std::ranges::find(plan.steps, "old-follows", &Step::id);
-    for (const std::string& sentence : input.next)
-        if (follows != plan.steps.end()) follows->achieved += (follows->achieved.empty() ? "" : "\n") + sentence;
-    return plan;
-}
-
-Plan plan_cancel(const Facts& facts, const Sides& sides, const std::vector<Monitor>& own_watchers,
-                 std::vector<Action> back, bool lent_password) {
-    Plan plan = begin_parting(facts, "migrate cancel", sides.source);
-    add_own_replicas(plan, facts, sides.source, sides.target, true);
+Plan plan_cancel(const Facts& facts, const Sides& sides, const History& history,
+                 const std::vector<LogInAs>& own_logins) {
+    const std::string &source = sides.source, &target = sides.target;
+    Plan plan = begin_parting(facts, cancel_command, source);
+    const Councils councils = councils_of(facts, history);
+    const OperatorSteps led(facts, target);
+    add_own_replicas(plan, facts, source, target, true);
+    led.hold_off_master(plan);
     Step& detach = add_step(
-        plan, "detach",
-        fmt::format("Make {} a master again, and delete its copy of the data of {}.", sides.target, sides.source),
-        sides.target, send_to(sides.target, leave_and_empty("no history")));
-    detach.before = {Follows{sides.target, sides.source, false}};
-    detach.already = detach.after = {RoleIs{sides.target, "master"}};
-    detach.achieved =
-        fmt::format("{} is a master of its own again; {} was the master all the time", sides.target, sides.source);
-    add_freeing(plan, facts, sides.target);
-    add_own_replicas(plan, facts, sides.target, sides.source, false);
-    const std::vector<Monitor> watchers = watchers_of(facts, sides.source);
-    if (auto forget = forget_replicas(watchers)) {
-        Step& step =
-            add_step(plan, "forget",
-                     fmt::format("Let the Sentinels forget {}, which they would make a replica again.", sides.target),
-                     "", std::move(*forget));
-        for (const Monitor& one : watchers)
-            step.after.push_back(SentinelForgot{one.node, one.master, plan.addresses[sides.target]});
-        step.essential = false;
-    }
-    if (lent_password) add_one_password(plan, system_of_target(facts, sides.target), sides.source);
-    add_watching(plan, own_watchers);
-    add_giving_back(plan, std::move(back));
-    add_persist(plan, facts, {sides.target});
+        plan, "detach", fmt::format("Make {} a master again, and delete its copy of the data of {}.", target, source),
+        target, send_to(target, leave_and_empty("no history")));
+    detach.before = {Follows{target, source, false}};
+    detach.already = detach.after = {RoleIs{target, "master"}};
+    detach.achieved = fmt::format("{} is a master of its own again; {} stays the master", target, source);
+    add_own_replicas(plan, facts, target, source, false);
+    add_forgetting(plan, councils.old_ones, target + ", which they would make a replica again", plan.addresses[target]);
+    add_watching(plan, councils.new_ones);
+    add_giving_back(plan, facts, sides, history, own_logins);
+    add_disinheriting(plan, history);
+    led.set_free(plan);
+    led.let_in(plan);
+    // The old system's files were written by a switch only.
+    add_persist(plan, facts, history.steps("", switch_command).empty() ? side_of(facts, target) : facts.names());
     return plan;
 }
 
-Plan plan_finish(const Facts& facts, const Sides& sides, const std::vector<Monitor>& own_watchers,
-                 std::vector<Action> back, bool lent_password) {
-    Plan plan = begin_parting(facts, "migrate finish", sides.target);
-    const net::HostPort address = sides.door.value_or(address_to_follow(facts, sides.target));
-    const std::vector<Monitor> watchers = watchers_of(facts, sides.target);
-    add_unwatching(plan, watchers);
-    if (!watchers.empty() && own_watchers.empty())
+Plan plan_finish(const Facts& facts, const Sides& sides, const History& history,
+                 const std::vector<LogInAs>& own_logins) {
+    const std::string &source = sides.source, &target = sides.target;
+    Plan plan = begin_parting(facts, finish_command, target);
+    const net::HostPort address = sides.door.value_or(address_to_follow(facts, target));
+    Councils councils = councils_of(facts, history);
+    // Those that a restart has led back to the old master would replace it.
+    std::ranges::move(watchers_of(facts, source), std::back_inserter(councils.old_ones));
+    if (!councils.old_ones.empty() && councils.new_ones.empty())
         plan.notes.push_back(
             fmt::format("no Sentinel watches {0} then; on each new one run: SENTINEL MONITOR {1} {2} {3} QUORUM",
-                        sides.target, watchers.front().master, address.host, address.port));
-    add_lead(plan, facts, sides.source, {redis::parking_host, redis::parking_port}, "nobody");
-    add_own_replicas(plan, facts, sides.target, sides.source, true);
-    Step& release =
-        add_step(plan, "let-go",
-                 fmt::format("Part {} from {}: it follows an address that does not exist, and refuses writes.",
-                             sides.source, sides.target),
-                 sides.source, send_to(sides.source, {replicaof(redis::parking_host, redis::parking_port)}));
-    release.before = {Follows{sides.source, sides.target, false}, RoleIs{sides.target, "master"}};
-    release.already = release.after = {FollowsAddress{sides.source, redis::parking_host, redis::parking_port}};
-    release.undo = {send_to(sides.source, {replicaof(address.host, address.port)})};
-    release.undone = {Follows{sides.source, sides.target, false}};
-    release.achieved =
-        fmt::format("{} is on its own; {} is read-only, and can be shut down", sides.target, sides.source);
-    add_own_replicas(plan, facts, sides.source, sides.target, false);
-    plan.notes.push_back(
-        fmt::format("there is no way back then: {} gets no more writes from {}", sides.source, sides.target));
-    if (lent_password) add_one_password(plan, system_of_target(facts, sides.target), sides.source);
-    add_watching(plan, own_watchers);
-    add_giving_back(plan, std::move(back));
-    add_persist(plan, facts, {sides.source, sides.target});
+                        target, councils.old_ones.front().master, address.host, address.port));
+    plan.notes.push_back(fmt::format("there is no way back then: {} gets no more writes from {}", source, target));
+    add_own_replicas(plan, facts, target, source, true);
+    const net::HostPort parking = parking_of(facts, source);
+    OperatorSteps(facts, source).park(plan, parking);
+    add_unwatching(plan, councils.old_ones);
+    Step& release = add_step(
+        plan, "let-go",
+        fmt::format("Part {} from {}: it follows an address that does not exist, and refuses writes.", source, target),
+        source, send_to(source, {replicaof(parking.host, parking.port)}));
+    release.before = {RoleIs{target, "master"}};
+    release.after = {FollowsAddress{source, parking.host, parking.port}};
+    if (sides.stage == Stage::moved) {
+        release.before.emplace_back(RoleIs{source, "replica"});
+        release.undo = {send_to(source, {replicaof(address.host, address.port)})};
+        release.undone = {Follows{source, target, false}};
+    }
+    release.achieved = fmt::format("{} is on its own; {} is read-only, and can be shut down", target, source);
+    if (!is_led(facts, source)) add_own_replicas(plan, facts, source, target, false);
+    add_watching(plan, councils.new_ones);
+    add_forgetting(plan, councils.new_ones, "the old system", plan.addresses[source]);
+    add_giving_back(plan, facts, sides, history, own_logins);
+    add_persist(plan, facts, facts.names());
     return plan;
 }
 

@@ -2,9 +2,12 @@
 
 #include "base/text.h"
 #include "migrate/checks.h"
+#include "migrate/history.h"
+#include "migrate/led_systems.h"
 #include "migrate/places.h"
 #include "redis/client_list.h"
 #include "redis/info_fields.h"
+#include "redis/rdb_version.h"
 
 #include <fmt/format.h>
 
@@ -30,6 +33,10 @@ class Progressing {
   private:
     const topology::NodePicture& picture(const std::string& node) const {
         return facts_.picture.nodes[*facts_.index_of(node)];
+    }
+
+    std::string flags_for(const std::string& node) const {
+        return flags_to(context_, facts_.instance, node_named(facts_, node));
     }
 
     void ask() {
@@ -78,7 +85,8 @@ class Progressing {
     void judge() {
         const Stage stage = progress_.sides.stage;
         if (stage == Stage::apart) {
-            progress_.let_go = redis::is_parked(*picture(progress_.sides.source).view);
+            if (find_old_master()) return go_on_by("finish", "makes the old system read-only");
+            progress_.let_go = is_let_go(facts_, progress_.sides.source);
             if (picture(progress_.sides.target).view->role != redis::Role::master)
                 go_on_by("cancel", "undoes a start that was interrupted");
             else if (!progress_.let_go)
@@ -87,7 +95,11 @@ class Progressing {
         }
         const bool diverged = find_divergence(), linked = find_link();
         if (stage == Stage::moved) {
-            if (!diverged && linked) go_on_by("back", "returns to the old system");
+            if (!diverged && linked)
+                go_on_by("back",
+                         old_one_loads_a_copy()
+                             ? "returns to the old system"
+                             : "returns to the old system, unless that is restarted: it cannot load a full copy");
             if (!find_clients_left()) go_on_by("finish", "closes the way back");
         } else if (diverged) {
             go_on_by("cancel", "then start again");
@@ -102,7 +114,21 @@ class Progressing {
         return progress_.sides.stage == Stage::moved ? progress_.sides.target : progress_.sides.source;
     }
 
+    bool old_one_loads_a_copy() const {
+        const SideState &old = progress_.source, &master = progress_.target;
+        return redis::can_load({old.server, old.version}, {master.server, master.version}) != false;
+    }
+
     // Each is told as a finding, and says whether it is so.
+    bool find_old_master() {
+        const Sides& sides = progress_.sides;
+        if (!history_of(context_.environment(), facts_, sides).old_one_returned(facts_, sides)) return false;
+        find("SPLIT_BRAIN", Severity::critical, sides.source,
+             fmt::format("{} is a master again, although {} has taken over", sides.source, sides.target),
+             sides.line("finish"));
+        return true;
+    }
+
     bool find_divergence() {
         if (progress_.refused_commands.value_or(0) == 0) return false;
         find("MIGRATION_DIVERGED", Severity::critical, progress_.follower,
@@ -116,7 +142,8 @@ class Progressing {
         if (!progress_.link_up && !progress_.copying)
             find("MIGRATION_LINK_DOWN", Severity::critical, progress_.follower,
                  fmt::format("{} has no link to {}", progress_.follower, master()),
-                 "redisctl replication-info " + flags_to(facts_, progress_.follower));
+                 progress_.sides.door ? progress_.sides.line("relay")
+                                      : "redisctl replication-info " + flags_for(progress_.follower));
         return progress_.link_up && !progress_.copying;
     }
 
@@ -126,7 +153,7 @@ class Progressing {
         if (left == 0) return false;
         find("MIGRATION_CLIENTS_LEFT", Severity::warning, old,
              fmt::format("{} clients are still connected to {}, which refuses their writes", left, old),
-             "redisctl clients " + flags_to(facts_, old));
+             "redisctl clients " + flags_for(old));
         return true;
     }
 

@@ -23,12 +23,6 @@ Result<std::string> named_node(const Facts& facts, const net::HostPort& address)
         if (!facts.nodes[i].view) return fail(facts.nodes[i].view.error());
         return facts.instance.nodes[i].name;
     }
-    for (const fleet::Stranger& stranger : facts.instance.strangers)
-        if (known_as(stranger.node, address))
-            return fail(
-                Error{ErrorCode::refused, fmt::format("{} cannot take part yet", stranger.node.name), stranger.why,
-                      "remove it from its Sentinels until the migration is finished: SENTINEL REMOVE NAME on each",
-                      "OTHER_SENTINELS"});
     return fail(ErrorCode::not_found, fmt::format("{} was not found", net::to_string(address)));
 }
 
@@ -94,11 +88,36 @@ std::string Sides::line(std::string_view verb) const {
                        to_instance.empty() ? "--to-host " + target : to_instance);
 }
 
-std::string flags_to(const Facts& facts, const std::string& name) {
-    const fleet::Node& node = facts.instance.nodes[*facts.index_of(name)];
-    if (node.pod.empty()) return "--host " + name;
-    return fmt::format("-n {} --instance {}", node.ns,
-                       node.of_other_system ? facts.instance.other_system : facts.instance.name);
+const fleet::Node& node_named(const Facts& facts, const std::string& name) {
+    return facts.instance.nodes[*facts.index_of(name)];
+}
+
+bool is_among(const std::vector<std::string>& names, const std::string& name) {
+    return std::ranges::find(names, name) != names.end();
+}
+
+void mark_new_hosts(Facts& facts, const Sides& sides, const std::vector<std::string>& known) {
+    if (!facts.instance.other_system.empty()) return;
+    for (fleet::Node& node : facts.instance.nodes) {
+        const std::vector<std::string> chain = chain_from(facts, node.name);
+        node.of_other_system = is_among(known, sides.target)
+                                   ? is_among(known, node.name)
+                                   : std::ranges::find(chain, sides.target) < std::ranges::find(chain, sides.source);
+    }
+}
+
+std::vector<std::string> side_of(const Facts& facts, const std::string& node) {
+    const bool is_new = node_named(facts, node).of_other_system;
+    std::vector<std::string> side{node};
+    for (const fleet::Node& other : facts.instance.nodes)
+        if (other.of_other_system == is_new && other.name != node && facts.view_of(other.name) != nullptr)
+            side.push_back(other.name);
+    return side;
+}
+
+std::vector<std::string> replicas_of(const Facts& facts, const std::string& node) {
+    const std::vector<std::string> side = side_of(facts, node);
+    return {side.begin() + 1, side.end()};
 }
 
 Result<Sides> sides_of(const Facts& facts, const Places& places) {

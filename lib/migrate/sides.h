@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace redisctl::migrate {
 
@@ -31,11 +32,19 @@ struct Sides {
     std::string line(std::string_view verb) const;
 };
 
-// The flags that lead any command to the system of this node: "--host db1:6379", "-n shop --instance redis".
-std::string flags_to(const failover::Facts& facts, const std::string& node);
+const fleet::Node& node_named(const failover::Facts& facts, const std::string& name);
+bool is_among(const std::vector<std::string>& names, const std::string& name);
+
+// Plain hosts do not say whose they are: those of `known` are the new system's, or without any the target and all
+// behind it. Sentinels mix the two later.
+void mark_new_hosts(failover::Facts& facts, const Sides& sides, const std::vector<std::string>& known);
+// This node, and behind it all others of its system that answer.
+std::vector<std::string> side_of(const failover::Facts& facts, const std::string& node);
+// Only those others.
+std::vector<std::string> replicas_of(const failover::Facts& facts, const std::string& node);
 
 // A host that the user named may be any node of its system while the two are apart, and has to be its top later.
-// Errors: refused, when one does not answer, belongs to Sentinels that are not named, or both are one node.
+// Errors: refused, when one does not answer, or both are one node.
 Result<Sides> sides_of(const failover::Facts& facts, const Places& places);
 
 }  // namespace redisctl::migrate

@@ -14,21 +14,16 @@ namespace {
 
 constexpr Millis errors_every{200}, told_every{5'000}, connect_in{5'000};
 
-Error cannot(std::string cause, std::string hint) {
-    return {ErrorCode::refused, "the copy cannot be translated on its way", std::move(cause), std::move(hint),
-            "TRANSLATION"};
+Error cannot(std::string cause) {
+    return {ErrorCode::refused, "the copy cannot be translated on its way", std::move(cause), {}, "TRANSLATION"};
 }
 
 }  // namespace
 
 Result<std::unique_ptr<Translation>> Translation::start(Context& context, const fleet::Node& source,
                                                         const fleet::Node& target) {
-    if (!target.pod.empty() && context.route() != "direct")
-        return fail(cannot("a pod cannot reach this machine",
-                           "run this command in the cluster, in a pod or a Job; the rest of the migration works from "
-                           "anywhere"));
-    if (source.tls.enabled || context.globals().tls)
-        return fail(cannot("the old system uses TLS", "let it also listen without TLS (CONFIG SET port) for the copy"));
+    if (!target.pod.empty() && context.route() != "direct") return fail(cannot("a pod cannot reach this machine"));
+    if (context.tls(source)) return fail(cannot("the old system uses TLS"));
     TRY_ASSIGN(const net::Route route, net::route_to(target.address));
     std::unique_ptr<Translation> made(new Translation(context, {route.own, 0}));
     const auto passage = [passed = &made->passed_] { return carried(true, passed); };

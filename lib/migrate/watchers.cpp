@@ -3,11 +3,14 @@
 #include "failover/switch_input.h"
 #include "operations/sentinel_conditions.h"
 #include "operations/steps.h"
-#include "session/reported_nodes.h"
+#include "topology/addresses.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstddef>
+#include <set>
+#include <utility>
 
 namespace redisctl::migrate {
 
@@ -21,15 +24,19 @@ constexpr std::string_view unwatch = "unwatch-";
 
 }  // namespace
 
+bool has_sentinel(const std::vector<Monitor>& watchers, const std::string& name) {
+    return std::ranges::find(watchers, name, &Monitor::node) != watchers.end();
+}
+
 std::vector<Monitor> watchers_of(const failover::Facts& facts, const std::string& node) {
     std::vector<Monitor> watchers;
-    const fleet::Node& watched = facts.instance.nodes[*facts.index_of(node)];
+    const topology::AddressBook book(facts.instance, failover::answers_of(facts));
     for (size_t i = 0; i < facts.sentinels.size(); i++) {
         const failover::SentinelFacts& sentinel = facts.sentinels[i];
         if (!sentinel.word || !sentinel.word->master.port) continue;
         const redis::SentinelMaster& master = sentinel.word->master;
         const net::HostPort told{master.host, static_cast<uint16_t>(*master.port)};
-        if (!known_as(watched, as_we_see(told, facts.instance.sentinels[i])) && !known_as(watched, told)) continue;
+        if (book.find(told.host, told.port, facts.instance.sentinels[i]) != facts.index_of(node)) continue;
         watchers.push_back({sentinel.name, {}, master.name, told.host, told.port, failover::settings_of(master), node});
     }
     return watchers;
@@ -49,21 +56,74 @@ void add_unwatching(failover::Plan& plan, const std::vector<Monitor>& watchers) 
 
 void add_watching(failover::Plan& plan, const std::vector<Monitor>& watchers) {
     for (const Monitor& one : watchers) {
-        Step& step =
-            failover::add_step(plan, "watch-" + one.node,
-                               fmt::format("Let Sentinel {} watch {} again.", one.node, one.master), one.node, one);
+        Step& step = failover::add_step(plan, "watch-" + one.node,
+                                        fmt::format("Let Sentinel {} watch {}.", one.node, one.auth_of), one.node, one);
         step.already = step.after = {SentinelWatches{one.node, one.master, one.host, one.port}};
         step.essential = false;
         plan.sentinels.push_back(one.node);
     }
 }
 
-std::vector<Monitor> told_to_forget(const failover::Recorded& start) {
+std::vector<Monitor> told_to_forget(const failover::Facts& facts, const History& history, std::string_view command) {
     std::vector<Monitor> watchers;
-    for (const Step& step : start.plan.steps)
-        if (step.id.starts_with(unwatch) && start.intended.contains(step.id))
-            if (const auto* monitor = std::get_if<Monitor>(&step.undo.front())) watchers.push_back(*monitor);
+    for (const Step* step : history.steps(unwatch, command)) {
+        const auto* monitor = step->undo.empty() ? nullptr : std::get_if<Monitor>(&step->undo.front());
+        if (monitor == nullptr || has_sentinel(watchers, monitor->node)) continue;
+        // A plain host is asked by its name; a pod that is not listed is gone.
+        const std::vector<fleet::Node>& listed = facts.instance.sentinels;
+        const bool plain = facts.index_of(monitor->auth_of) && node_named(facts, monitor->auth_of).pod.empty();
+        if (plain || std::ranges::find(listed, monitor->node, &fleet::Node::name) != listed.end())
+            watchers.push_back(*monitor);
+    }
     return watchers;
+}
+
+Councils councils_of(const failover::Facts& facts, const History& history) {
+    const std::vector<Monitor> forgetful = told_to_forget(facts, history, start_command);
+    Councils councils;
+    for (Monitor& one : watchers_of(facts, facts.master)) {
+        const bool is_new = has_sentinel(forgetful, one.node) ||
+                            std::ranges::find(facts.instance.sentinels, one.node, &fleet::Node::name)->of_other_system;
+        (is_new ? councils.new_ones : councils.old_ones).push_back(std::move(one));
+    }
+    for (const Monitor& one : forgetful)
+        if (!has_sentinel(councils.new_ones, one.node)) councils.new_ones.push_back(one);
+    return councils;
+}
+
+void leave_out_sentinels(failover::Facts& facts, const std::function<bool(const fleet::Node&)>& is_left_out) {
+    std::set<std::string> ids;
+    for (size_t i = facts.sentinels.size(); i-- > 0;) {
+        if (!is_left_out(facts.instance.sentinels[i])) continue;
+        if (const auto& word = facts.sentinels[i].word; word && word->memory) ids.insert(word->memory->my_id);
+        const auto at = static_cast<std::ptrdiff_t>(i);
+        facts.instance.sentinels.erase(facts.instance.sentinels.begin() + at);
+        facts.sentinels.erase(facts.sentinels.begin() + at);
+        facts.picture.sentinels.erase(facts.picture.sentinels.begin() + at);
+    }
+    // Under one master's name the two systems' Sentinels have met, and count each other.
+    for (failover::SentinelFacts& sentinel : facts.sentinels) {
+        if (!sentinel.word || !sentinel.word->memory) continue;
+        std::vector<redis::Remembered>& others = sentinel.word->memory->sentinels;
+        if (std::erase_if(others, [&](const redis::Remembered& one) { return ids.contains(one.id); }) == 0) continue;
+        sentinel.word->master.known_sentinels = std::ssize(others);
+        sentinel.word->quorum = {};
+    }
+}
+
+void add_forgetting(failover::Plan& plan, const std::vector<Monitor>& watchers, const std::string& whom,
+                    const std::vector<std::string>& addresses) {
+    std::optional<failover::Send> reset = forget_replicas(watchers);
+    if (!reset) return;
+    Step& step =
+        failover::add_step(plan, "forget", fmt::format("Let the Sentinels forget {}.", whom), "", std::move(*reset));
+    for (const Monitor& one : watchers) {
+        step.after.emplace_back(failover::SentinelForgot{one.node, one.master, addresses});
+        step.after.emplace_back(failover::SentinelKnows{one.node, one.master, {}, {}});
+        plan.sentinels.push_back(one.node);
+    }
+    step.patience_ms = 10'000;
+    step.essential = false;
 }
 
 std::optional<failover::Send> forget_replicas(const std::vector<Monitor>& watchers) {

@@ -124,6 +124,8 @@ class Performer {
                     return {};
                 }
                 before = *gap == 0 ? master->master_offset : std::nullopt;
+                // Parked, it writes nothing that a pause could bring to light; and writers wait.
+                if (before && redis::is_parked(*master) && !deadline.passed()) continue;
             } else {
                 before.reset();
             }
@@ -316,6 +318,11 @@ class Performer {
 
     Result<void> operator()(const SendPassword& send) {
         TRY_ASSIGN(const Send filled, with_password(world_, send));
+        return (*this)(filled);
+    }
+
+    Result<void> operator()(const CopyUsers& copy) {
+        TRY_ASSIGN(const Send filled, with_rules(world_, copy, Deadline::after(action_answered_in)));
         return (*this)(filled);
     }
 

@@ -36,7 +36,31 @@ std::optional<std::string> on_master(InstanceClient& world, const Plan& plan, co
     return said ? said : on_master_of(world, plan.others, command);
 }
 
+class BothLocks final : public Lock {
+  public:
+    BothLocks(std::unique_ptr<Lock> first, std::unique_ptr<Lock> second)
+        : first_(std::move(first)), second_(std::move(second)) {}
+
+    Result<void> keep(Millis at_least) override {
+        TRY(first_->keep(at_least));
+        return second_->keep(at_least);
+    }
+    // The operation is the first system's: there it is resumed.
+    void note(const std::string& essence) override { first_->note(essence); }
+    void release() override {
+        second_->release();
+        first_->release();
+    }
+
+  private:
+    std::unique_ptr<Lock> first_, second_;
+};
+
 }  // namespace
+
+std::unique_ptr<Lock> both_locks(std::unique_ptr<Lock> first, std::unique_ptr<Lock> second) {
+    return std::make_unique<BothLocks>(std::move(first), std::move(second));
+}
 
 std::string essence_of(const Plan& plan, const std::string& operation) {
     nlohmann::ordered_json whole = to_json(plan);

@@ -18,6 +18,9 @@ namespace redisctl::failover {
 Result<std::unique_ptr<Lock>> lock_instance(InstanceClient& world, const Environment& environment, kube::Client* client,
                                             const Plan& plan, const std::string& operation, const Takeover& takeover);
 
+// Those of the old and the new system of a migration, as one.
+std::unique_ptr<Lock> both_locks(std::unique_ptr<Lock> first, std::unique_ptr<Lock> second);
+
 // What is noted on a lock for a colleague who has to go on with the plan.
 std::string essence_of(const Plan& plan, const std::string& operation);
 

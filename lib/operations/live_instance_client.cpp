@@ -156,11 +156,13 @@ Result<void> LiveInstanceClient::delete_pod(const std::string& name, const std::
 }
 
 Result<void> LiveInstanceClient::lead_operator(const LeadOperator& lead) {
-    if (!client_) return no_kubernetes();
+    const fleet::Node* node = find(lead.node);
+    kube::Client* client = node ? fleet_.client_of(*node) : client_;
+    if (!client) return no_kubernetes();
     const std::string path = kube::json_pointer({"spec", "bootstrapNode"});
     const kube::PatchOp op =
         lead.host.empty() ? kube::PatchOp{"remove", path, ""} : kube::PatchOp{"add", path, bootstrap_node(lead)};
-    const auto patched = kube::guarded_patch(*client_, kube::resource::redis_failovers, lead.ns, lead.failover, {op},
+    const auto patched = kube::guarded_patch(*client, kube::resource::redis_failovers, lead.ns, lead.failover, {op},
                                              Deadline::after(api_request));
     // There was none to remove.
     if (patched || (lead.host.empty() && patched.error().code == ErrorCode::conflict)) return {};

@@ -1,9 +1,11 @@
 #include "operations/passwords.h"
 
+#include "base/text.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <string>
 
 namespace redisctl::failover {
@@ -41,6 +43,28 @@ Result<Send> with_password(InstanceClient& world, const SendPassword& send) {
                 if (const size_t at = word.find(SendPassword::blank); at != word.npos)
                     word.replace(at, SendPassword::blank.size(), password.reveal());
     return filled;
+}
+
+// A line of ACL LIST is "user NAME RULE…", and ACL SETUSER takes these rules as they are (redis src/acl.c
+// ACLDescribeUser).
+Result<Send> with_rules(InstanceClient& world, const CopyUsers& copy, Deadline deadline) {
+    const Ask ask{copy.from, {{"ACL", "LIST"}}};
+    const std::vector<Answer> answers = world.ask(std::span(&ask, 1), deadline);
+    TRY(answers[0]);
+    const redis::Value& list = answers[0]->front();
+    if (list.is_error()) return fail(redis::reply_error(list, "ACL LIST"));
+    std::vector<Words> commands;
+    for (const redis::Value& line : list.elements) {
+        const std::vector<std::string_view> words = split(line.text, ' ');
+        if (words.size() < 2 || std::ranges::find(copy.users, words[1]) == copy.users.end()) continue;
+        Words& command = commands.emplace_back(Words{"ACL", "SETUSER", std::string(words[1]), "reset"});
+        for (const std::string_view rule : std::span(words).subspan(2)) command.emplace_back(rule);
+        command.insert(command.end(), copy.more_rules.begin(), copy.more_rules.end());
+    }
+    Send send;
+    if (!commands.empty())
+        for (const std::string& node : copy.to) send.to.push_back({node, commands});
+    return send;
 }
 
 Holds holds(InstanceClient& world, const PasswordKept& condition) {

@@ -12,6 +12,8 @@ namespace redisctl::failover {
 
 // What is sent. Errors: those of the password; refused, where it is the one to be spared.
 Result<Send> with_password(InstanceClient& world, const SendPassword& send);
+// Errors: those of the node that has the users.
+Result<Send> with_rules(InstanceClient& world, const CopyUsers& copy, Deadline deadline);
 
 Holds holds(InstanceClient& world, const PasswordKept& condition);
 Holds holds(InstanceClient& world, const SamePassword& condition);

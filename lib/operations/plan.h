@@ -280,6 +280,7 @@ struct LeadOperator {
     std::string ns, failover, host;
     int64_t port = 0;
     bool sentinels = false;  // these watch the one outside too
+    std::string node = {};   // one of its own: it tells the cluster
 };
 // Delete the pod of this uid, so that its process is gone for certain.
 struct DeletePod {
@@ -324,6 +325,12 @@ struct SendPassword {
     PasswordAt password;
     PasswordAt spared = {};  // refused where it is this one: it is still needed to log in
 };
+// These ACL users are made on other nodes as `from` has them. Their hashes are read then, and stand in no plan.
+struct CopyUsers {
+    std::string from;
+    std::vector<std::string> users, to;
+    Words more_rules = {};
+};
 // Keys of a Secret get the value of other ones; from an empty one: the key is removed.
 struct CopyKeys {
     std::string secret;
@@ -332,7 +339,7 @@ struct CopyKeys {
 using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, TellSentinels, Promote,
                             CatchUp, PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe,
                             DeletePod, SaveUnshared, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys,
-                            AwaitCopy, LeadOperator>;
+                            AwaitCopy, LeadOperator, CopyUsers>;
 
 // Does it change anything? What only waits needs no journal and no lock.
 bool changes(const Action& action);
@@ -387,6 +394,7 @@ struct Plan {
     std::string full_name() const { return ns.empty() ? instance : ns + "/" + instance; }
     std::string context;  // of the kubeconfig; empty without Kubernetes
     fleet::OtherSystem other;  // where two systems are one for this plan, and one of them is in Kubernetes
+    std::vector<std::string> new_nodes;  // of a migration: those of the new system
     Mode mode = Mode::planned;
     std::string engine;    // failover-command | fenced | sentinel | sentinel-coordinated | sentinel-ahead | emergency;
                            // empty when only repairing

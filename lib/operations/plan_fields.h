@@ -64,6 +64,7 @@ REDISCTL_NAMED(SendPassword, "sendPassword")
 REDISCTL_NAMED(CopyKeys, "copyKeys")
 REDISCTL_NAMED(AwaitCopy, "awaitCopy")
 REDISCTL_NAMED(LeadOperator, "leadOperator")
+REDISCTL_NAMED(CopyUsers, "copyUsers")
 #undef REDISCTL_NAMED
 
 template <class F>
@@ -289,7 +290,12 @@ void fields(F& f, AwaitCopy& x) {
 }
 template <class F>
 void fields(F& f, LeadOperator& x) {
-    f("namespace", x.ns), f("failover", x.failover), f("host", x.host), f("port", x.port), f("sentinels", x.sentinels);
+    f("namespace", x.ns), f("failover", x.failover), f("host", x.host), f("port", x.port), f("sentinels", x.sentinels),
+        f("node", x.node);
+}
+template <class F>
+void fields(F& f, CopyUsers& x) {
+    f("from", x.from), f("users", x.users), f("to", x.to), f("moreRules", x.more_rules);
 }
 template <class F>
 void fields(F& f, DivergentWrites& x) {
@@ -320,7 +326,7 @@ void fields(F& f, Step& x) {
 template <class F>
 void fields(F& f, fleet::OtherSystem& x) {
     f("context", x.context), f("kubeconfig", x.kubeconfig), f("namespace", x.ns), f("instance", x.instance),
-        f("hosts", x.hosts);
+        f("hosts", x.hosts), f("sentinels", x.sentinels);
 }
 template <class F>
 void fields(F& f, Plan& x) {
@@ -330,7 +336,8 @@ void fields(F& f, Plan& x) {
         f("sentinels", x.sentinels), f("addresses", x.addresses), f("probeKey", x.probe_key), f("checks", x.checks),
         f("candidates", x.candidates), f("notes", x.notes), f("expectedOutage", x.expected_outage),
         f("lossBoundBytes", x.loss_bound), f("lossReason", x.loss_reason), f("baseline", x.baseline),
-        f("unshared", x.unshared), f("steps", x.steps), f("instead", x.instead), f("wanted", x.wanted);
+        f("unshared", x.unshared), f("steps", x.steps), f("instead", x.instead), f("wanted", x.wanted),
+        f("newNodes", x.new_nodes);
 }
 
 }  // namespace redisctl::failover

@@ -231,6 +231,13 @@ std::vector<std::string> lines_of(const Action& action) {
                                                  : fmt::format("Secret {}: key {} = key {}", copy.secret, to, from));
                 return lines;
             },
+            [](const CopyUsers& copy) {
+                Lines lines;
+                for (const std::string& node : copy.to)
+                    for (const std::string& user : copy.users)
+                        lines.push_back(command_line(node, {"ACL", "SETUSER", user}) + " …: its rules on " + copy.from);
+                return lines;
+            },
             [](const LeadOperator& lead) {
                 return Lines{fmt::format(
                     R"(kubectl patch redisfailover {} -n {} --type=merge -p '{{"spec":{{"bootstrapNode":{}}}}}')",

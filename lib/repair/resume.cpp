@@ -128,7 +128,7 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
 
 // Where the operation was, unless the user says where it is.
 void aim(Context& context, const Plan& plan) {
-    context.add_system(plan.other);
+    if (!plan.new_nodes.empty()) context.add_system(plan.other);
     if (!plan.ns.empty()) return context.aim_at_instance(plan.context, plan.ns, plan.instance);
     std::vector<net::HostPort> hosts;
     std::vector<std::string> names{plan.from, plan.to};
@@ -228,6 +228,10 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
             return fail(ErrorCode::not_found, "no unfinished operation found", others_are_left(context),
                         "redisctl history");
         TRY_ASSIGN(recorded, recorded_on_lease(context, one.facts.instance, wanted));
+        if (recorded->plan.other.given()) {
+            context.add_system(recorded->plan.other);
+            TRY_ASSIGN(one, one_instance(context));
+        }
     }
     if (!failover::same_system(failover::system_of(recorded->plan),
                                failover::system_of(one.facts.instance, one.facts.picture)))

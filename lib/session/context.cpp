@@ -140,9 +140,10 @@ Result<void> Context::wire() {
     wiring->others = client;
     if (other_.in_kubernetes() && (!client || !other_.context.empty() || !other_.kubeconfig.empty())) {
         kube::ConfigFlags flags = config_flags(globals_);
-        if (!other_.context.empty()) flags.context = other_.context;
+        // A context of one kubeconfig means nothing in another one.
+        if (!other_.context.empty() || !other_.kubeconfig.empty()) flags.context = other_.context;
         if (!other_.kubeconfig.empty()) flags.kubeconfig = other_.kubeconfig;
-        flags.ns = other_.ns;
+        flags.ns = other_.ns.empty() && client ? client->config().ns : other_.ns;
         TRY_ASSIGN(kube::ClusterConfig config, kube::load_config(flags, sources));
         wiring->others = &wiring->second_client.emplace(wiring->loop, std::move(config), globals_.request_timeout);
         TRY(wiring->others->authenticate());
@@ -195,7 +196,8 @@ Result<void> Context::find_other(fleet::Found& found) {
     std::vector<fleet::Instance>& instances = found.inventory.instances;
     if (!other_.in_kubernetes()) {
         TRY_ASSIGN(const std::vector<net::HostPort> hosts, other_.addresses());
-        instances.push_back(std::move(fleet::take_hosts(hosts, {}, "").inventory.instances.front()));
+        TRY_ASSIGN(const std::vector<net::HostPort> sentinels, other_.sentinel_addresses());
+        instances.push_back(std::move(fleet::take_hosts(hosts, sentinels, "").inventory.instances.front()));
         mark_as_other(instances.back(), "");
         return {};
     }
@@ -266,13 +268,18 @@ Result<std::optional<redis::Login>> Context::login(const fleet::Node& node) {
     return std::move(*answer);
 }
 
-std::string Context::server_certificate(const fleet::Node& node) {
-    // Given by a flag it is the client's.
-    if (node.tls.cert_key.empty() || !globals_.cert.empty()) return {};
+std::optional<net::TlsOptions> Context::tls(const fleet::Node& node) {
     Nobody nobody;
     const auto answer = wiring_->keyring->tls(node, nobody);
     wiring_->keyring->forget(nobody);
-    return answer && *answer && **answer ? (**answer)->cert_pem : std::string();
+    return answer && *answer ? **answer : std::nullopt;
+}
+
+std::string Context::server_certificate(const fleet::Node& node) {
+    // Given by a flag it is the client's.
+    if (node.tls.cert_key.empty() || !globals_.cert.empty()) return {};
+    const std::optional<net::TlsOptions> options = tls(node);
+    return options ? options->cert_pem : std::string();
 }
 
 void Context::aim_at_instance(const std::string& kube_context, const std::string& ns, const std::string& instance) {
@@ -302,7 +309,17 @@ void Context::aim_at_hosts(const std::vector<net::HostPort>& hosts, const std::v
     if (globals_.instance.empty()) globals_.instance = instance;
 }
 
-void Context::add_hosts(const std::vector<net::HostPort>& hosts) {
+void Context::add_system(fleet::OtherSystem other) {
+    // Learnt of after a look, from a Lease: its cluster has no client yet.
+    if (!two_systems_ && other.in_kubernetes() && !other.in_same_cluster()) wiring_.reset();
+    other_ = std::move(other);
+    two_systems_ = true;
+}
+
+void Context::add_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels) {
+    for (const net::HostPort& sentinel : sentinels)
+        if (std::ranges::find(globals_.sentinels, sentinel) == globals_.sentinels.end())
+            globals_.sentinels.push_back(sentinel);
     for (const net::HostPort& host : hosts) {
         if (std::ranges::find(globals_.hosts, host) != globals_.hosts.end()) continue;
         globals_.hosts.push_back(host);

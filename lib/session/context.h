@@ -51,13 +51,15 @@ class Context {
                       const std::string& instance);
 
     // Before find(): these are a part of the target too, also for whoever goes on with the operation.
-    void add_hosts(const std::vector<net::HostPort>& hosts);
+    void add_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels);
 
     // Before find(): how long silent nodes are waited for, unless --timeout says it.
     void answer_within(Millis timeout) { globals_.timeout = globals_.timeout.value_or(timeout); }
 
     // Before find(): the second system of a migration, which look() makes one with the target.
-    void add_system(fleet::OtherSystem other) { other_ = std::move(other); }
+    // Nothing is given in it where both are plain hosts (add_hosts).
+    void add_system(fleet::OtherSystem other);
+    bool has_two_systems() const { return two_systems_; }
     const fleet::OtherSystem& other_system() const { return other_; }
 
     // For the next find(): this one of several, whatever was typed.
@@ -92,6 +94,9 @@ class Context {
     // With what the look logged in to the node, nullopt for nothing. Errors: its Secret was not read.
     Result<std::optional<redis::Login>> login(const fleet::Node& node);
 
+    // How the look spoke TLS to it; nullopt: not at all.
+    std::optional<net::TlsOptions> tls(const fleet::Node& node);
+
     // The certificate that its pod shows, in PEM form; empty where it was not read.
     std::string server_certificate(const fleet::Node& node);
 
@@ -122,6 +127,7 @@ class Context {
     bool asked_ = false;  // since find()
     std::string kube_context_;
     fleet::OtherSystem other_;
+    bool two_systems_ = false;
     Secret from_stdin_;
     std::unique_ptr<Wiring> wiring_;
     std::optional<Deadline> end_;

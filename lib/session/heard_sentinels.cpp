@@ -38,12 +38,17 @@ Result<void> hear_hellos(Context& context, const std::vector<const fleet::Node*>
     return {};
 }
 
-Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Node*>& nodes) {
+Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Node*>& nodes,
+                            const std::vector<fleet::Node>& known) {
     std::vector<net::HostPort> heard;
     std::string master_name;
     TRY(hear_hellos(context, nodes, [&](size_t i, const redis::SentinelHello& hello) {
         const net::HostPort at =
             as_we_see({hello.sentinel.host, static_cast<uint16_t>(hello.sentinel.port)}, *nodes[i]);
+        const auto is_it = [&](const fleet::Node& one) {
+            return known_as(one, at) || (!one.pod.empty() && at.host.starts_with(one.pod + "."));
+        };
+        if (std::ranges::any_of(known, is_it)) return true;
         if (std::ranges::find(heard, at) == heard.end()) heard.push_back(at);
         master_name = hello.master_name;
         return true;

@@ -18,6 +18,8 @@ Result<void> hear_hellos(Context& context, const std::vector<const fleet::Node*>
 
 // True when some were heard on these nodes: the context names them from here on, and has to look again. Errors:
 // interrupted.
-Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Node*>& nodes);
+// `known` are passed over: the pods of a system to which these hosts move.
+Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Node*>& nodes,
+                            const std::vector<fleet::Node>& known = {});
 
 }  // namespace redisctl

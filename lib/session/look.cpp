@@ -10,6 +10,7 @@
 #include "topology/addresses.h"
 #include "topology/findings.h"
 #include "topology/join.h"
+#include "topology/services.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -97,6 +98,21 @@ void call_by_doors(fleet::Instance& instance, const Views& views) {
     }
 }
 
+std::vector<kube::Service> movable_services(const fleet::Instance& old, const topology::Picture& picture,
+                                            const fleet::Instance& other) {
+    std::vector<kube::Service> movable;
+    for (const topology::ServicePicture& seen : picture.services) {
+        const kube::Service& service =
+            *std::ranges::find(old.services, seen.name, [](const kube::Service& one) { return one.meta.name; });
+        const bool to_master = seen.type == "master" || (seen.type == "all" && old.nodes.size() == 1);
+        // Pods have their names by a headless one.
+        if (to_master && service.cluster_ip != "None" && !topology::sentinel_port(service)) movable.push_back(service);
+    }
+    for (const kube::Service& service : other.services)
+        if (service.meta.annotations.contains(fleet::migrated_annotation)) movable.push_back(service);
+    return movable;
+}
+
 // Makes the two systems of a migration one.
 Result<void> join_other(const Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
     const auto first_other = std::ranges::find_if(instances, fleet::is_other);
@@ -110,6 +126,9 @@ Result<void> join_other(const Context& context, std::vector<fleet::Instance>& in
     }
     if (own == 1) {
         const bool in_one_cluster = !instances[0].ns.empty() && context.other_system().in_same_cluster();
+        if (in_one_cluster && instances[0].ns == instances[1].ns)
+            instances[0].movable_services =
+                movable_services(instances[0], picture_of(context, instances[0], views[0]), instances[1]);
         fleet::join_systems(instances[0], std::move(instances[1]), in_one_cluster);
         std::ranges::move(views[1].nodes, std::back_inserter(views[0].nodes));
         std::ranges::move(views[1].sentinels, std::back_inserter(views[0].sentinels));

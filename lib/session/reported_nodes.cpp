@@ -165,8 +165,11 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
     const size_t named = instance.nodes.size();
     RememberedNodes remembered(context, context.globals().master_name);
     for (int round = 0; round < max_rounds; round++) {
-        TRY_ASSIGN(std::vector<net::HostPort> addresses,
-                   named_by_sentinels(instance, views.front(), context.globals().master_name));
+        std::vector<net::HostPort> addresses;
+        // A migration names both masters, whatever Sentinels call them.
+        if (!context.has_two_systems()) {
+            TRY_ASSIGN(addresses, named_by_sentinels(instance, views.front(), context.globals().master_name));
+        }
         for (size_t i = 0; i < instance.nodes.size(); i++) {
             if (!views.front().nodes[i]) continue;
             for (net::HostPort& address : reported_by(*views.front().nodes[i], instance.nodes[i]))

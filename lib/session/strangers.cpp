@@ -37,6 +37,12 @@ class Borders {
 
     void draw() {
         ask();
+        // Each system of a migration may have Sentinels of its own.
+        if (context_.has_two_systems())
+            for (Ties& ties : ties_) {
+                ties.watchers.clear();
+                if (ties.named) ties.other_name.clear();
+            }
         const std::vector<std::optional<Strange>> strange = topology::find_strangers(views_, ties_, sentinels_);
         for (size_t i = strange.size(); i-- > 0;)
             if (strange[i]) set_apart(i, *strange[i]);

@@ -1,7 +1,11 @@
 """A living system moves to another one, on plain hosts: there, back, and let go, while clients write; what refuses it; and redisctl killed in the middle."""
+import fcntl
+import hashlib
 import json
 import signal
+import subprocess
 import time
+from pathlib import Path
 
 import dying
 from changing import Changing, is_master
@@ -10,6 +14,7 @@ from servers import Authority, Sentinel, Server, eventually
 from versions import INSTALLED
 
 AT_ONCE = 2
+BEFORE = {"start": (), "switch": ("start",), "cancel": ("start",), "back": ("start", "switch"), "finish": ("start", "switch")}
 BACKLOG = "repl-backlog-size 64mb"
 
 
@@ -128,6 +133,7 @@ class There(Migrating):
     def test_carried_by_redisctl(self):
         """As where no network leads from one to the other: each follows a port of the relay, which also translates, and is killed in the middle.
         Sentinels that cannot reach the new master forget the old one until it is back."""
+        self.take_the_relays_ports()
         source, target = pair = self.pair("8.0", "valkey-8.1", keys=2000)
         sentinel = self.enterContext(Sentinel(monitors={"sessions": source}, quorum=1))
         self.assertIn("migrate relay", self.migrate("start", pair, "--link", "relay", code=8, outcome="rolled-back").answer.err)
@@ -149,8 +155,12 @@ class There(Migrating):
         self.migrate("cancel", pair)
         self.assertEqual((target.command("DBSIZE"), is_master(target)), (0, True))
 
-    def relay(self, pair: tuple):
-        relay = self.enterContext(self.start("migrate relay", *self.places(pair)))
+    def take_the_relays_ports(self) -> None:
+        """They are always the same: one test at a time."""
+        fcntl.flock(self.enterContext(Path(__file__).open()), fcntl.LOCK_EX)
+
+    def relay(self, pair: tuple, *flags):
+        relay = self.enterContext(self.start("migrate relay", *self.places(pair), *flags))
         eventually("both ports are open", lambda: len(relay.events()) == 2, 10)
         self.assertEqual({event["node"] for event in relay.events()}, {server.address for server in pair})
         return relay
@@ -195,6 +205,54 @@ class There(Migrating):
             self.assertEqual(other.info()["master_link_status"], "up")
         self.migrate("cancel", pair, *flags)
         self.assertEqual(target.command("CONFIG", "GET", "tls-replication")[1], b"no")
+        self.assertEqual(source.command("CONFIG", "GET", "tls-replication")[1], b"no")
+
+    def test_over_tls_carried_by_redisctl(self):
+        """The relay speaks TLS to each of them, and they speak none to the relay."""
+        self.take_the_relays_ports()
+        authority = self.enterContext(Authority())
+        source, target = pair = tuple(self.enterContext(Server(BACKLOG, "tls-replication yes", tls=authority)) for _ in range(2))
+        source.command("SET", "one", "1")
+        flags = ["--tls", "--cacert", authority["ca.crt"], "--cert", authority["client.crt"], "--key", authority["client.key"]]
+        self.relay(pair, *flags)
+        self.migrate("start", pair, "--link", "relay", *flags)
+        moved = self.migrate("switch", pair, *flags)
+        self.assertEqual((moved.result["lostBytes"], moved.result["proof"]["resyncs"]), (0, {source.address: "partial"}), moved)
+        self.migrate("finish", pair, *flags)
+        self.assertEqual([target.command("GET", "one"), *(node.command("CONFIG", "GET", "tls-replication")[1] for node in pair)], [b"1", b"yes", b"yes"])
+
+    def test_users_and_settings_go_along(self):
+        """To the new system's replicas too; no hash stands in a journal; a cancel takes them back."""
+        for old, rules in (("6.0", ()), (INSTALLED, ("&*", "(~logs:* +get)"))):
+            with self.subTest(old=old):
+                source, target = pair = self.pair(old, "valkey-8.1", options=("maxmemory-policy allkeys-lru", "timeout 300"))
+                replica = self.enterContext(Server(version="valkey-8.1", replica_of=target)).wait_linked()
+                source.command("ACL", "SETUSER", "orders", "on", ">pa55-orders", "~key:*", "+@all", *rules)
+                self.migrate("start", pair, "--copy-users", "--copy-settings")
+                for node in (target, replica):
+                    with node.client() as client:
+                        client.command("AUTH", "orders", "pa55-orders")
+                        self.assertEqual((client.command("PUBLISH", "news", "1"), client.command("CONFIG", "GET", "timeout")[1]), (0, b"300"))
+                        with self.assertRaisesRegex(Exception, "NOPERM"):
+                            client.command("GET", "other")
+                self.assertNotIn(hashlib.sha256(b"pa55-orders").hexdigest(), json.dumps(self.journals()))
+                self.migrate("cancel", pair)
+                for node in (target, replica):
+                    self.assertEqual((node.command("ACL", "USERS"), node.command("CONFIG", "GET", "maxmemory-policy")[1]), ([b"default"], b"noeviction"))
+
+    def test_the_old_one_is_a_master_again(self):
+        """As after a restart by its chart. A new start would overwrite what was written since the switch."""
+        source, target = pair = self.pair()
+        self.migrate("start", pair)
+        self.migrate("switch", pair)
+        source.command("REPLICAOF", "NO", "ONE")
+        target.command("SET", "since", "1")
+        seen = self.status(pair, code=1)
+        self.assertEqual((seen["findings"], seen["hints"]), (["SPLIT_BRAIN"], [f"redisctl migrate finish --host {source.address} --to-host {target.address}"]))
+        refused = self.migrate("start", pair, "--replace-all", "--confirm", source.address, code=6, outcome="refused")
+        self.assert_says(refused, "MIGRATION_STAGE", "is a master again that lacks the writes since", hint="migrate finish")
+        self.migrate("finish", pair, "--confirm", source.address)
+        self.assertEqual((is_master(source), target.command("GET", "since")), (False, b"1"))
 
 
 class TwoMachines(Migrating):
@@ -243,13 +301,15 @@ class Watched(Migrating):
                        lambda: not any("disconnected" in str(one.command("SENTINEL", "REPLICAS", "orders")) for one in sentinels), 15)
             moved = self.migrate(verb, pair, *named, "--handover-timeout", "10s")
             self.assertEqual((moved.result["engine"], moved.result["lostBytes"]), ("sentinel-ahead", 0), moved)
+            for node in (source, target, replica):
+                self.before[node]["replica-priority"] = "100" if (node is target) == (master is target) else "0"
             self.assert_one_master([source, target, replica], master, seconds=10)
             eventually("all name it", lambda master=master: {self.told(one)["port"] for one in sentinels} == {str(master.port)})
         self.assert_nothing_lost(writer, source)
         self.migrate("cancel", pair, *named)
         # After eight seconds as a master one that they remember is made a replica again.
         time.sleep(12)
-        self.assertTrue(is_master(target))
+        self.assertEqual((is_master(target), self.priorities(target)), (True, ["100"]))
         self.assertEqual({(self.told(one)["num-slaves"], self.told(one)["num-other-sentinels"]) for one in sentinels}, {("1", "2")})
 
     def test_a_target_with_sentinels(self):
@@ -270,14 +330,49 @@ class Watched(Migrating):
                 self.assertTrue(is_master(target))
 
     def test_both_watched(self):
-        """Not yet: it says so, and nothing is changed."""
-        (source, target), _, sentinels = self.watched()
-        other = self.enterContext(Sentinel(monitors={"orders": target}))
-        eventually("it is connected", lambda: b"name=sentinel-" in target.command("CLIENT", "LIST"))
-        change = self.migrate("start", (source, target), code=6, outcome="refused")
-        self.assert_says(change, "OTHER_SENTINELS", f"{target.address} cannot take part yet", hint="SENTINEL REMOVE NAME on each")
-        self.assertTrue(is_master(target))
-        self.assertEqual(len(other.command("SENTINEL", "MASTERS")), 1)
+        """Under one name, by which they meet, and under two. In the end each system has its own nodes, Sentinels and priorities."""
+        for name, last in (("orders", ("switch", "finish")), ("other", ("cancel",))):
+            with self.subTest(name=name):
+                (source, target), replica, old = self.watched()
+                pair, own = (source, target), self.enterContext(Server(BACKLOG, "replica-priority 70", replica_of=target)).wait_linked()
+                self.remember(own)
+                new = [self.enterContext(Sentinel(monitors={name: target}, quorum=2)).wait_found(name, 1) for _ in range(3)]
+                refused = self.migrate("start", pair, "--sentinel", old[0].address, code=6, outcome="refused")
+                self.assert_says(refused, "CHECK_FAILED", "refused by: target-sentinels", "0 of 3", "--to-sentinel HOST:PORT")
+                self.migrate("start", pair, *(word for one in new if name == "other" for word in ("--to-sentinel", one.address)))
+                self.assertEqual(self.priorities(source, replica, target, own), ["100", "100", "0", "0"])
+                for sentinel in old:
+                    sentinel.wait_found("orders", 2)
+                self.migrate("switch", pair)
+                self.assertEqual((self.watching(old + new), self.priorities(source, replica, target, own)), ([target.port] * 6, ["0", "0", "100", "70"]))
+                if name == "orders":
+                    eventually("they have met", lambda old=old: all(self.told(one)["num-other-sentinels"] == "5" for one in old))
+                self.migrate("back", pair)
+                self.assertEqual((self.watching(old + new), self.priorities(source, replica, target, own)), ([source.port] * 3, ["100", "100", "0", "0"]))
+                for verb in last:
+                    self.assertEqual(self.migrate(verb, pair).result["warnings"], [])
+                self.assert_one_master([target, own], target, seconds=20)
+                self.assertEqual((self.watching(new), replica.info()["master_port"]), ([target.port] * 3, str(source.port)))
+                self.assertEqual(self.watching(old), [source.port] * 3 if "cancel" in last else [])
+                for one in new if "finish" in last else old:
+                    eventually("it counts right", lambda one=one: (self.told(one)["num-slaves"], self.told(one)["num-other-sentinels"]) == ("1", "2"))
+
+    def priorities(self, *nodes: Server) -> list:
+        return [self.settings(node)["replica-priority"] for node in nodes]
+
+    def watching(self, sentinels: list) -> list:
+        return [int(flat[flat.index(b"port") + 1]) for one in sentinels for flat in one.command("SENTINEL", "MASTERS")]
+
+    def test_a_single_sentinel(self):
+        """No other one can tell it, so it promotes by itself: the node that was barred until then."""
+        source, target = pair = self.pair()
+        sentinel = self.enterContext(Sentinel(monitors={"orders": source}, quorum=1))
+        named = ["--sentinel", sentinel.address]
+        self.migrate("start", pair, *named)
+        sentinel.wait_found("orders", 1)
+        moved = self.migrate("switch", pair, *named)
+        self.assertEqual((moved.result["engine"], moved.result["lostBytes"], self.watching([sentinel])), ("sentinel", 0, [target.port]), moved)
+        self.assertEqual(self.priorities(source, target), ["0", "100"])
 
     def test_finished(self):
         (source, target), replica, sentinels = self.watched()
@@ -388,6 +483,34 @@ class Refused(Migrating):
         self.assertEqual((users["verdict"], users["value"]), ("warn", "missing: orders"), answer)
         self.assert_apart(*pair)
 
+    def warnings(self, pair: tuple) -> dict:
+        plan = self.plan("migrate start", *self.places(pair))
+        self.assert_apart(*pair)
+        return {check["name"]: check["value"] for check in plan["checks"] if check["verdict"] == "warn"}
+
+    def test_what_it_warns_of(self):
+        pair = self.pair("8.0", "valkey-8.1")
+        pair[0].command("HEXPIRE", "none", 900, "FIELDS", 1, "token")
+        self.assertEqual(self.warnings(pair)["commands"], "unknown: hexpire")
+        pair = self.pair("6.0", options=("client-output-buffer-limit replica 100 0 0",))
+        self.writing([pair[0]])
+        found = self.warnings(pair)
+        self.assertRegex(found["fence"], "Redis 6.0.* does not stop them")
+        self.assertRegex(found["output-buffer"], "100B, about .* needed")
+
+    def test_a_module_that_the_target_lacks(self):
+        pair = self.pair(options=(f"loadmodule {self.module()}",))
+        self.refuses(pair, "modules", "missing: tiny")
+
+    def module(self) -> Path:
+        """The least that Redis loads: it tells its name (redis src/redismodule.h RedisModule_Init)."""
+        code = """int RedisModule_OnLoad(void** context) {
+            void (*name)(void*, const char*, int, int);
+            ((int (*)(const char*, void*))context[0])("RedisModule_SetModuleAttribs", &name);
+            return name(context, "tiny", 1, 1), 0; }"""
+        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", self.state / "tiny.so"], input=code, text=True, check=True)
+        return self.state / "tiny.so"
+
     def test_a_copy_that_fails_again_and_again(self):
         """The target cannot keep what it gets: a folder is in the way of its file."""
         source, target = pair = self.pair(to_options=("repl-diskless-load disabled",))
@@ -418,16 +541,17 @@ class Refused(Migrating):
 
 
 class Killed(Migrating):
-    def each_death(self, verb: str, then, *versions) -> None:
+    def each_death(self, verb: str, then, *versions, flags: tuple = ()) -> None:
         """After each record of the journal; then(pair) brings it to an end."""
         for moment in dying.each_fsync(die_whole=1):
             pair = self.pair(*versions, keys=10)
             with self.subTest(verb=verb, moment=str(moment)):
                 for path in (self.state / "redisctl" / "ops").glob("*.jsonl"):
                     path.unlink()
-                if verb == "switch":
-                    self.migrate("start", pair)
-                change = self.migrate(verb, pair, env=moment.env, code=None)
+                for before in BEFORE[verb]:
+                    self.migrate(before, pair)
+                self.writer = self.writing(list(pair), writers=1) if verb in ("switch", "back") else None
+                change = self.migrate(verb, pair, *flags, env=moment.env, code=None)
                 if moment.survived(change.code):
                     self.assertEqual(change.code, 0, change)
                     self.assertGreater(moment.number, 3)
@@ -438,9 +562,7 @@ class Killed(Migrating):
 
     def test_a_start_and_resumed(self):
         def end(pair):
-            answer = self.start("resume", "--yes", *self.places(pair)[:2]).finish()
-            self.assertIn(answer.code, (0, 3), answer)
-            self.migrate("start", pair, code=None)
+            self.resumed("start", pair)
             self.assert_one_master(list(pair), pair[0])
 
         self.each_death("start", end)
@@ -500,12 +622,40 @@ class Killed(Migrating):
 
     def test_a_switch_and_resumed(self):
         def end(pair):
-            answer = self.start("resume", "--yes", *self.places(pair)[:2]).finish()
-            self.assertIn(answer.code, (0, 3), answer)
-            self.migrate("switch", pair, code=None)
+            self.resumed("switch", pair)
             self.assert_one_master([pair[1], pair[0]], pair[1])
+            self.assert_nothing_lost(self.writer, pair[1])
 
         self.each_death("switch", end)
+
+    def resumed(self, verb: str, pair: tuple) -> None:
+        """Killed before its plan was written, it is typed again."""
+        answer = self.start("resume", "--yes", *self.places(pair)[:2]).finish()
+        self.assertIn(answer.code, (0, 3), answer)
+        self.assertEqual(self.migrate(verb, pair, code=None).code, 0)
+
+    def test_a_fenced_way_back_and_resumed(self):
+        def end(pair):
+            self.resumed("back", pair)
+            self.assert_one_master(list(pair), pair[0])
+            self.assert_nothing_lost(self.writer, pair[0])
+
+        self.each_death("back", end, flags=("--engine", "fenced"))
+
+    def test_a_cancel_and_resumed(self):
+        def end(pair):
+            self.resumed("cancel", pair)
+            self.assert_apart(*pair)
+
+        self.each_death("cancel", end)
+
+    def test_a_finish_and_resumed(self):
+        def end(pair):
+            self.resumed("finish", pair)
+            self.assert_one_master([pair[1]], pair[1])
+            self.assertEqual((pair[0].info()["master_port"], pair[1].command("GET", "key:9")), ("1", b"9"))
+
+        self.each_death("finish", end)
 
     def test_a_switch_that_its_guardian_ends(self):
         """It logs in to both systems as the killed one did. What was not begun for good is undone, and what was is finished."""

@@ -62,6 +62,8 @@ def program(version: str = INSTALLED) -> list:
         if not (path := shutil.which("redis-server")):
             raise unittest.SkipTest("redis-server is not installed")
         return [path]
+    if "/" in version:  # a program that the user has
+        return [version]
     suite, name = VERSIONS[version]
     try:
         root = suite_root(suite)

@@ -91,7 +91,8 @@ VALKEY = System("valkey", 3, own_only=True, parts=[("valkey-replica.yaml", {"REL
 LEFT = System("left", 3, own_only=True, parts=[("bitnami-sentinel.yaml", bitnami_sentinel("elm"))])
 ENTERED = System("entered", 3, own_only=True, parts=[("valkey-replica.yaml", {"RELEASE": "oak", "FULLNAME": "oak-valkey", "PASSWORD": OTHER_PASSWORD, **image("valkey:8.1")})])
 LED = System("led", 6, own_only=True, parts=[("spotahome.yaml", {"NAME": "ash", "PASSWORD": PASSWORD, **image("redis:7.0")})])
-UNLED = System("unled", 2, own_only=True, parts=[sb("fir", "fir-redis", 2, PASSWORD)])
+UNLED = System("unled", 2, own_only=True, parts=[sb("fir", "fir-redis", 2, OTHER_PASSWORD)])
+GROWN = System("grown", 4, own_only=True, parts=[alone("cart", "redis-17.15.2"), ("bitnami-sentinel.yaml", bitnami_sentinel("big"))])
 NEIGHBOURS = System("neighbours", 2, own_only=True, parts=[plain("old", "redis:8.0", 1), plain("new", "valkey:8.1", 1)])
 SECLUDED = System("secluded", 2, own_only=True, parts=[sb("yew", "yew-redis", 2, PASSWORD), ("secluded.yaml", {})])
 ENCLOSED = System("enclosed", 3, own_only=True, parts=[

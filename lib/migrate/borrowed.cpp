@@ -1,0 +1,86 @@
+#include "migrate/borrowed.h"
+
+#include "migrate/led_systems.h"
+#include "operations/steps.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+namespace redisctl::migrate {
+
+using namespace failover;
+
+namespace {
+
+// The first is also a step of each switch.
+constexpr const char *over_tls_step = "replicate-over-tls", *in_clear_step = "replicate-in-clear", *bar_step = "bar";
+constexpr const char* priority_setting = "replica-priority";
+
+Send setting_all(const std::vector<Condition>& settings) {
+    Send send;
+    for (const Condition& condition : settings) {
+        const auto& one = std::get<SettingIs>(condition);
+        send.to.push_back({one.node, {config_set(one.name, one.value)}});
+    }
+    return send;
+}
+
+void add_borrowing(Plan& plan, const Facts& facts, const char* id, std::string why,
+                   const std::vector<std::string>& nodes, const char* name, const std::string& value) {
+    std::vector<Condition> borrowed, own;
+    for (const std::string& node : nodes)
+        if (const std::string* now = setting(*facts.find(node), name); now != nullptr && *now != value) {
+            borrowed.emplace_back(SettingIs{node, name, value});
+            own.emplace_back(SettingIs{node, name, *now});
+        }
+    if (borrowed.empty()) return;
+    Step& step = add_step(plan, id, std::move(why), nodes.size() == 1 ? nodes.front() : "", setting_all(borrowed));
+    step.already = step.after = std::move(borrowed);
+    step.undo = {setting_all(own)};
+    step.undone = std::move(own);
+}
+
+}  // namespace
+
+void add_replication_tls(Plan& plan, const Facts& facts, const std::string& node, bool tls) {
+    add_borrowing(plan, facts, tls ? over_tls_step : in_clear_step,
+                  fmt::format("Let {} replicate {} TLS.", node, tls ? "over" : "without"), {node}, replicate_over_tls,
+                  tls ? "yes" : "no");
+}
+
+void add_barring(Plan& plan, const Facts& facts, const std::string& node) {
+    if (is_led(facts, node)) return;  // its operator does it
+    add_borrowing(plan, facts, bar_step, fmt::format("Keep Sentinels from promoting {} or its replicas.", node),
+                  side_of(facts, node), priority_setting, "0");
+}
+
+void add_own_settings(Plan& plan, const Facts& facts, const History& history, const std::string& node) {
+    const std::vector<std::string> side = side_of(facts, node);
+    std::map<std::pair<std::string, std::string>, std::string> own;  // by node and setting
+    // Nobody else bars a whole system. Where the journal is on another machine, Redis' default has to do.
+    const auto barred = [&](const std::string& one) { return setting_count(*facts.find(one), priority_setting) == 0; };
+    if (!is_led(facts, node) && std::ranges::all_of(side, barred))
+        for (const std::string& one : side) own[{one, priority_setting}] = "100";
+    for (const char* id : {over_tls_step, in_clear_step, bar_step})
+        for (const Step* step : history.steps(id))
+            for (const Condition& condition : step->undone)
+                if (const auto* was = std::get_if<SettingIs>(&condition); was && is_among(side, was->node))
+                    own[{was->node, was->name}] = was->value;
+
+    std::vector<Condition> back;
+    for (const auto& [place, value] : own)
+        if (const std::string* now = setting(*facts.find(place.first), place.second); now != nullptr && *now != value)
+            back.emplace_back(SettingIs{place.first, place.second, value});
+    if (back.empty()) return;
+    Step& step =
+        add_step(plan, "own-settings-" + node, fmt::format("Give {} and its replicas their own settings back.", node),
+                 "", setting_all(back));
+    step.already = step.after = std::move(back);
+    step.essential = false;
+}
+
+}  // namespace redisctl::migrate

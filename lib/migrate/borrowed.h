@@ -1,0 +1,23 @@
+// Settings that a system has only while it follows the other one. It gets its own back when it takes the writes, and
+// when the migration ends. Pure.
+#pragma once
+
+#include "health/facts.h"
+#include "migrate/history.h"
+#include "operations/plan.h"
+
+#include <string>
+
+namespace redisctl::migrate {
+
+// Each adds steps at the end of the plan, and none where all is as it has to be.
+
+// The node speaks TLS to its master, or not.
+void add_replication_tls(failover::Plan& plan, const failover::Facts& facts, const std::string& node, bool tls);
+// No Sentinel of the other system promotes a node of this one's system: that would be a move without any check.
+void add_barring(failover::Plan& plan, const failover::Facts& facts, const std::string& node);
+// For all of this node's system.
+void add_own_settings(failover::Plan& plan, const failover::Facts& facts, const History& history,
+                      const std::string& node);
+
+}  // namespace redisctl::migrate

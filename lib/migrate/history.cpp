@@ -1,0 +1,45 @@
+#include "migrate/history.h"
+
+#include "operations/executor.h"
+#include "operations/same_system.h"
+
+#include <utility>
+
+namespace redisctl::migrate {
+
+using namespace failover;
+
+std::vector<const Step*> History::steps(std::string_view id, std::string_view command) const {
+    std::vector<const Step*> found;
+    for (const Recorded& change : changes) {
+        if (!command.empty() && change.plan.command != command) continue;
+        for (const Step& step : change.plan.steps)
+            if (step.id.starts_with(id) && change.intended.contains(step.id)) found.push_back(&step);
+    }
+    return found;
+}
+
+bool History::old_one_returned(const Facts& facts, const Sides& sides) const {
+    if (sides.stage != Stage::apart || changes.empty() || changes.front().plan.command != switch_command) return false;
+    // A journal alone would not know of a way back that was taken from another machine.
+    return facts.view_of(sides.source)->role == redis::Role::master &&
+           facts.view_of(sides.target)->replid2 == changes.front().plan.baseline.replid;
+}
+
+History history_of(const Environment& environment, const Facts& facts, const Sides& sides) {
+    const SystemId system = system_of(facts.instance, facts.picture);
+    History history;
+    std::vector<Error> unreadable;
+    for (Recorded& change : read_journals(environment, unreadable)) {
+        const Plan& plan = change.plan;
+        const bool of_these = plan.addresses.contains(sides.target) || is_among(plan.new_nodes, sides.target);
+        if (!plan.command.starts_with("migrate ") || !concerns(change, system) || !of_these) continue;
+        if (change.outcome == outcome_name(Outcome::rolled_back) || change.outcome == outcome_name(Outcome::refused))
+            continue;
+        if (change.ended && (plan.command == finish_command || plan.command == cancel_command)) break;
+        history.changes.push_back(std::move(change));
+    }
+    return history;
+}
+
+}  // namespace redisctl::migrate

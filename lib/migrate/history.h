@@ -1,0 +1,30 @@
+// What the earlier commands of a migration have done, by their journals on this machine: what was borrowed, and from
+// whom. How far it has come the servers tell (sides.h).
+#pragma once
+
+#include "base/environment.h"
+#include "health/facts.h"
+#include "migrate/sides.h"
+#include "operations/journal.h"
+
+#include <string_view>
+#include <vector>
+
+namespace redisctl::migrate {
+
+inline constexpr const char *start_command = "migrate start", *switch_command = "migrate switch",
+                            *back_command = "migrate back", *finish_command = "migrate finish",
+                            *cancel_command = "migrate cancel";
+
+struct History {
+    std::vector<failover::Recorded> changes;  // newest first, since the last finish or cancel; none that was undone
+
+    // The steps that were begun and whose id starts like this, newest first. `command`: of that one only.
+    std::vector<const failover::Step*> steps(std::string_view id, std::string_view command = {}) const;
+    // The new system took over, and the old one is a master again: a restart gave it its old role.
+    bool old_one_returned(const failover::Facts& facts, const Sides& sides) const;
+};
+
+History history_of(const Environment& environment, const failover::Facts& facts, const Sides& sides);
+
+}  // namespace redisctl::migrate

@@ -1,0 +1,74 @@
+#include "migrate/inherited.h"
+
+#include "operations/steps.h"
+
+#include <fmt/core.h>
+
+#include <array>
+#include <utility>
+
+namespace redisctl::migrate {
+
+using namespace failover;
+
+namespace {
+
+constexpr std::array client_settings{"notify-keyspace-events", "maxmemory-policy", "timeout", "lua-time-limit"};
+
+}  // namespace
+
+void add_users(Plan& plan, const Facts& facts, const Sides& sides, const std::vector<std::string>& users) {
+    if (users.empty()) return;
+    CopyUsers copy{sides.source, users, side_of(facts, sides.target)};
+    // Before 6.2 every user has all channels; from 7.0 on a new one has none (acl-pubsub-default in redis.conf).
+    const auto has_channel_rules = [&](const std::string& node) {
+        return at_least(facts.view_of(node)->version, "6.2") == true;
+    };
+    if (!has_channel_rules(sides.source) && has_channel_rules(sides.target)) copy.more_rules = {"allchannels"};
+    Words remove{"ACL", "DELUSER"};
+    remove.insert(remove.end(), users.begin(), users.end());
+    Send undo;
+    for (const std::string& node : copy.to) undo.to.push_back({node, {remove}});
+    add_step(plan, "copy-users", "Make the users that the new system lacks, with their passwords and rights.", "",
+             std::move(copy))
+        .undo = {std::move(undo)};
+    plan.notes.emplace_back(node_named(facts, sides.target).pod.empty()
+                                ? "a server with an aclfile keeps the users only after ACL SAVE"
+                                : "a new pod forgets the users: put them into the chart's values too");
+}
+
+void add_client_settings(Plan& plan, const Facts& facts, const Sides& sides) {
+    Send send, undo;
+    for (const std::string& node : side_of(facts, sides.target))
+        for (const char* name : client_settings) {
+            const std::string *wanted = setting(*facts.find(sides.source), name),
+                              *own = setting(*facts.find(node), name);
+            if (wanted == nullptr || own == nullptr || *wanted == *own) continue;
+            send.to.push_back({node, {config_set(name, *wanted)}});
+            undo.to.push_back({node, {config_set(name, *own)}});
+        }
+    if (send.to.empty()) return;
+    add_step(plan, "copy-settings", "Set what clients notice as the old system has it.", "", std::move(send)).undo = {
+        std::move(undo)};
+    if (!node_named(facts, sides.target).pod.empty())
+        plan.notes.emplace_back("a new pod forgets the settings: put them into the chart's values too");
+}
+
+void add_disinheriting(Plan& plan, const History& history) {
+    for (const std::string what : {"users", "settings"})
+        if (const std::vector<const Step*> copied = history.steps("copy-" + what);
+            !copied.empty() && !copied.front()->undo.empty())
+            add_step(plan, "uncopy-" + what, fmt::format("Take back the {} that were copied.", what), "",
+                     copied.front()->undo.front())
+                .essential = false;
+}
+
+Facts with_client_settings(Facts facts, const Sides& sides) {
+    Result<Settings>& settings = facts.nodes[*facts.index_of(sides.target)].settings;
+    for (const char* name : client_settings)
+        if (const std::string* wanted = setting(*facts.find(sides.source), name); wanted != nullptr && settings)
+            settings->values[name] = *wanted;
+    return facts;
+}
+
+}  // namespace redisctl::migrate

@@ -1,0 +1,212 @@
+#include "migrate/move_plan.h"
+
+#include "failover/engine_choice.h"
+#include "failover/planner.h"
+#include "failover/switch_input.h"
+#include "migrate/borrowed.h"
+#include "migrate/checks.h"
+#include "migrate/led_systems.h"
+#include "operations/steps.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace redisctl::migrate {
+
+using namespace failover;
+
+namespace {
+
+class MovePlanner {
+  public:
+    MovePlanner(const Facts& facts, const History& history, const MoveInput& input, const SwitchOptions& options)
+        : facts_(facts),
+          history_(history),
+          input_(input),
+          options_(options),
+          from_(facts.master),
+          to_(input.target),
+          left_(facts, from_),
+          entered_(facts, to_) {}
+
+    Plan plan() {
+        plan_ = plain_switch();
+        insert(plan_.steps.begin(), preparing());
+        insert(std::ranges::find_if(plan_.steps, &Step::opens_window), holding_operators());
+        insert(step("move-clients"), leading_clients());
+        insert(step("persist"), settling());
+        if (const auto follows = step("old-follows"); follows != plan_.steps.end())
+            for (const std::string& sentence : input_.next)
+                follows->achieved += (follows->achieved.empty() ? "" : "\n") + sentence;
+        return std::move(plan_);
+    }
+
+  private:
+    using Place = std::vector<Step>::iterator;
+
+    Place step(const char* id) { return std::ranges::find(plan_.steps, id, &Step::id); }
+
+    void insert(Place before, Plan part) {
+        plan_.steps.insert(before, std::make_move_iterator(part.steps.begin()),
+                           std::make_move_iterator(part.steps.end()));
+        std::ranges::move(part.sentinels, std::back_inserter(plan_.sentinels));
+    }
+
+    // An operator's Sentinels resolve no names, and it knows its own master by the IP.
+    net::HostPort new_address() const {
+        if (input_.door) return *input_.door;
+        const bool by_ip = (is_led(facts_, from_) || is_led(facts_, to_)) && !node_named(facts_, to_).pod.empty();
+        return by_ip ? node_named(facts_, to_).address : address_to_follow(facts_, to_);
+    }
+
+    // Each system keeps its own replicas, which follow their old master, whomever that follows. Those of the target
+    // that follow the master itself, as Sentinels had it or an operator may at any moment, go with it. So do all plain
+    // hosts that Sentinels would send there anyway.
+    bool goes_along(const std::string& node, bool watched) const {
+        const bool belongs = node_named(facts_, node).of_other_system == node_named(facts_, to_).of_other_system ||
+                             (watched && facts_.instance.other_system.empty());
+        return belongs && (facts_.picture.nodes[*facts_.index_of(node)].master_node == from_ || is_led(facts_, node));
+    }
+
+    SwitchInput switch_input() const {
+        SwitchInput cast = switch_input_for(facts_, to_);
+        cast.command = input_.back ? back_command : switch_command;
+        cast.operation = input_.operation;
+        std::erase_if(cast.others,
+                      [&](const SwitchNode& one) { return !goes_along(one.name, cast.watch.has_value()); });
+        // A pod's file is written anew at each start.
+        for (SwitchNode& other : cast.others) other.has_config_file &= other.pod.empty();
+        for (SwitchNode* node : {&cast.old, &cast.target}) node->has_config_file &= node->pod.empty();
+        // Sentinels send all to the address that they know, and who is sent to two loses what a partial resync needs.
+        if (input_.door || ((input_.across || !cast.target.pod.empty()) && !cast.watch)) {
+            const net::HostPort address = new_address();
+            cast.target.host = address.host, cast.target.port = address.port;
+            cast.target.addresses.push_back(net::to_string(address));
+        }
+        cast.services = input_.routes.ahead;
+        cast.home.clear();
+        cast.notes.insert(cast.notes.end(), input_.routes.notes.begin(), input_.routes.notes.end());
+        cast.notes.push_back(fmt::format("{} have to connect to {} from then on{}: redisctl uri {}",
+                                         cast.services.empty() ? "clients" : "all other clients", to_,
+                                         input_.other_password ? ", with its password" : "", input_.target_flags));
+        if (!input_.back && councils_meet())
+            cast.notes.emplace_back(
+                "the Sentinels of both systems then watch one master, and may lack a majority: finish soon");
+        return cast;
+    }
+
+    bool councils_meet() const {
+        return !input_.door && !input_.councils.old_ones.empty() && !input_.councils.new_ones.empty();
+    }
+
+    std::string why_no_failover(const SwitchInput& cast) const {
+        if (input_.door) return "the servers do not reach each other";
+        // FAILOVER dials the replica as the master lists it: by what NAT made of it, or by a name of another cluster.
+        if (input_.across && cast.target.listed_host != cast.target.host)
+            return fmt::format("{} lists {} as {}, which may not lead there", from_, to_, cast.target.listed_host);
+        return why_no_failover_command(facts_, to_, options_.overrides);
+    }
+
+    Plan plain_switch() const {
+        SwitchInput cast = switch_input();
+        const std::string why_not = why_no_failover(cast);
+        if (!why_not.empty()) cast.notes.push_back("FAILOVER is not used: " + why_not);
+        if (cast.watch)
+            return options_.engine == "sentinel-ahead" ? plan_sentinel_ahead(cast, options_)
+                                                       : plan_sentinel(cast, options_);
+        const bool fenced = options_.engine == "fenced" || !why_not.empty();
+        return fenced ? plan_fenced(cast, options_) : plan_failover_command(cast, options_);
+    }
+
+    Plan preparing() const {
+        Plan part;
+        if (input_.back)
+            add_unwatching(part, input_.councils.new_ones);
+        else if (input_.door)
+            add_unwatching(part, input_.councils.old_ones);
+        add_lending(part, input_.lending, from_, to_);
+        for (const std::string& top : {from_, to_})
+            if (input_.other_password && is_led(facts_, top))
+                add_followers_login(part, replicas_of(facts_, top), to_, from_);
+        if (input_.door) add_replication_tls(part, facts_, from_, false);
+        if (refused_commands(facts_.find(from_)->info).value_or(0) != 0)
+            add_step(part, "count-anew",
+                     fmt::format("Reset the statistics of {}, to count what it refuses later.", from_), from_,
+                     send_to(from_, {{"CONFIG", "RESETSTAT"}}));
+        if (!input_.back) add_own_selectors(part, input_.routes);
+        return part;
+    }
+
+    Plan holding_operators() const {
+        Plan part;
+        left_.hold_off_all(part);
+        entered_.hold_off_master(part);
+        return part;
+    }
+
+    // Before clients lose their connections, and ask for the master.
+    Plan leading_clients() const {
+        Plan part;
+        if (input_.old_ones_left_out && !input_.door) {
+            std::vector<Monitor> moved = input_.councils.old_ones;
+            for (Monitor& one : moved) {
+                const net::HostPort address = new_address();
+                one.forget = {one.master};
+                one.host = address.host, one.port = address.port, one.auth_of = to_;
+            }
+            add_watching(part, moved);
+        }
+        if (!input_.back)
+            add_watching(part, input_.councils.new_ones);
+        else if (input_.door)
+            add_watching(part, input_.councils.old_ones);
+        for (const MovedService& service : input_.routes.behind) add_route(part, service, to_);
+        return part;
+    }
+
+    Plan settling() const {
+        Plan part;
+        entered_.set_free(part);
+        entered_.let_in(part);
+        left_.lead(part, new_address(), to_);
+        left_.let_in(part);
+        if (!input_.back) left_.lead_sentinels(part, new_address());
+        add_own_settings(part, facts_, history_, to_);
+        const bool watched = !input_.councils.old_ones.empty() || (!input_.back && !input_.councils.new_ones.empty());
+        if (watched && !input_.door) add_barring(part, facts_, from_);
+        if (!input_.back) return part;
+        if (councils_meet()) add_forgetting(part, input_.councils.old_ones, "those of the new system", {});
+        if (options_.move_services) add_no_own_selectors(part, facts_);
+        return part;
+    }
+
+    const Facts& facts_;
+    const History& history_;
+    const MoveInput& input_;
+    const SwitchOptions& options_;
+    const std::string &from_, &to_;
+    const OperatorSteps left_, entered_;
+    Plan plan_;
+};
+
+}  // namespace
+
+std::string engine_beside_sentinels(const Facts& facts, const std::string& target, const SwitchOptions& options) {
+    // Each is told in the name of another one.
+    const bool all_can_be_told =
+        facts.sentinels.size() > 1 && std::ranges::all_of(facts.sentinels, [](const auto& one) {
+            return one.word && one.word->memory && !one.word->memory->sentinels.empty();
+        });
+    const bool by_servers =
+        options.engine != "fenced" && why_no_failover_command(facts, target, options.overrides).empty();
+    return all_can_be_told && by_servers ? "sentinel-ahead" : "sentinel";
+}
+
+Plan plan_move(const Facts& facts, const History& history, const MoveInput& input, const SwitchOptions& options) {
+    return MovePlanner(facts, history, input, options).plan();
+}
+
+}  // namespace redisctl::migrate

@@ -1,0 +1,122 @@
+#include "migrate/services.h"
+
+#include "base/text.h"
+#include "kube/managed_by.h"
+#include "topology/services.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace redisctl::migrate {
+
+using namespace failover;
+using fleet::migrated_annotation;
+
+namespace {
+
+using Selector = std::map<std::string, std::string>;
+
+std::string selector_text(const Selector& selector) {
+    std::vector<std::string> pairs;
+    for (const auto& [key, value] : selector) pairs.push_back(fmt::format("{}={}", key, value));
+    return fmt::format("{}", fmt::join(pairs, ","));
+}
+
+Selector selector_in(const std::string& text) {
+    Selector selector;
+    for (const std::string_view pair : split(text, ','))
+        if (const size_t equals = pair.find('='); equals != pair.npos)
+            selector.emplace(pair.substr(0, equals), pair.substr(equals + 1));
+    return selector;
+}
+
+// A targetPort is a number, or the name of a container's port.
+bool reaches_server(const kube::ServicePort& port, const kube::Pod& pod, uint16_t server) {
+    if (port.target_port == std::to_string(server)) return true;
+    for (const kube::Container& container : pod.containers)
+        for (const kube::ContainerPort& own : container.ports)
+            if (own.name == port.target_port && own.port == server) return true;
+    return false;
+}
+
+std::string why_it_stays(const Facts& facts, const kube::Service& service, const fleet::Node& node,
+                         const kube::Pod& pod) {
+    const std::string& name = service.meta.name;
+    if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller)) return "a controller owns it";
+    if (!pod.meta.labels.contains(kube::pod_name_label)) return fmt::format("no label names pod {} alone", node.pod);
+    for (const NodeFacts& one : facts.nodes)
+        if (one.view && (one.view->master_host + ".").starts_with(name + ".")) return "replicas follow it";
+    const auto port = std::ranges::find(service.ports, topology::redis_port(service, facts.instance).value_or(0),
+                                        &kube::ServicePort::port);
+    if (port == service.ports.end()) return "it has no port of Redis";
+    if (reaches_server(*port, pod, node.address.port)) return {};
+    return fmt::format("its targetPort {} does not lead to the server in pod {}; the number {} would",
+                       port->target_port, node.pod, node.address.port);
+}
+
+}  // namespace
+
+Routes routes_there(const Facts& facts, const fleet::Node& node, const kube::Pod& pod, const std::string& obstacle) {
+    Routes routes;
+    const Selector to{{std::string(kube::pod_name_label), node.pod}};
+    for (const kube::Service& service : facts.instance.movable_services) {
+        const std::string& name = service.meta.name;
+        const Selector from(service.selector.begin(), service.selector.end());
+        if (from == to) continue;
+        if (const std::string why = obstacle.empty() ? why_it_stays(facts, service, node, pod) : obstacle;
+            !why.empty()) {
+            routes.notes.push_back(fmt::format("Service {} stays with the old system: {}", name, why));
+            continue;
+        }
+        routes.ahead.push_back({name, from, to});
+        if (const std::string manager = kube::managed_by(service.meta); !manager.empty())
+            routes.notes.push_back(kube::put_back_note("Service " + name, manager, "its selector"));
+        routes.notes.push_back(fmt::format(
+            "Service {} then selects pod {}, also if Sentinels replace that; helm upgrade of the old release "
+            "resets it, and helm uninstall deletes it",
+            name, node.pod));
+    }
+    return routes;
+}
+
+Routes routes_back(const Facts& facts, const kube::Pod& pod) {
+    Routes routes;
+    for (const kube::Service& service : facts.instance.movable_services) {
+        const auto noted = service.meta.annotations.find(migrated_annotation);
+        if (noted == service.meta.annotations.end()) continue;
+        const Selector own = selector_in(noted->second);
+        if (own.empty()) continue;
+        const kube::LabelSelector selector{true, {own.begin(), own.end()}, {}};
+        (selector.selects(pod.meta.labels) ? routes.ahead : routes.behind)
+            .push_back({service.meta.name, {service.selector.begin(), service.selector.end()}, own});
+    }
+    return routes;
+}
+
+void add_own_selectors(Plan& plan, const Routes& routes) {
+    for (const MovedService& service : routes.ahead) {
+        const std::string own = selector_text(service.from);
+        Step& step = add_step(plan, "note-" + service.name, "Annotate the Service with its selector, for the way back.",
+                              "", Annotate{service.name, {{migrated_annotation, own}}});
+        step.already = step.after = {AnnotationIs{service.name, migrated_annotation, own}};
+        step.undo = {Annotate{service.name, {{migrated_annotation, ""}}}};
+        step.undone = {AnnotationIs{service.name, migrated_annotation, ""}};
+    }
+}
+
+void add_no_own_selectors(Plan& plan, const Facts& facts) {
+    for (const kube::Service& service : facts.instance.movable_services) {
+        if (!service.meta.annotations.contains(migrated_annotation)) continue;
+        const std::string& name = service.meta.name;
+        Step& step = add_step(plan, "unnote-" + name, "Remove the Service's annotation for the way back.", "",
+                              Annotate{name, {{migrated_annotation, ""}}});
+        step.already = step.after = {AnnotationIs{name, migrated_annotation, ""}};
+        step.essential = false;
+    }
+}
+
+}  // namespace redisctl::migrate

@@ -1,0 +1,64 @@
+"""A living system moves to the Spotahome operator, and away from it, while that looks again and again."""
+import subprocess
+import threading
+import unittest
+
+from onenode.places import SOURCE
+from world import systems
+from world.kubectl import OWN, eventually, get, kubectl
+from world.migrating import Migrating, Side
+
+
+def setUpModule():
+    if not OWN:
+        raise unittest.SkipTest("the operator is started beside the tests' own cluster only")
+    subprocess.run([SOURCE / "cluster", "operator"], check=True)
+
+
+class Operator(Migrating):
+    def led(self) -> Side:
+        return Side(systems.LED, "ash", "rfr-ash-0", systems.PASSWORD, sentinels="rfs-")
+
+    def make_restless(self) -> None:
+        """Each change of its object makes it look: so one of its looks is under way when roles change."""
+        done = threading.Event()
+
+        def touch():
+            number = 0
+            while not done.wait(0.3):
+                kubectl("annotate", "--overwrite", "redisfailover", "ash", "-n", systems.LED.namespace, f"touched={(number := number + 1)}", check=False)
+
+        threading.Thread(target=touch, daemon=True).start()
+        self.addCleanup(done.set)
+        self.calm_down = done.set
+
+    def bootstrap(self) -> dict:
+        return get("redisfailover", "ash", "-n", systems.LED.namespace)["spec"].get("bootstrapNode")
+
+    def test_to_it(self):
+        """From a chart with another password; the first time it is given up."""
+        unled, _ = self.needed(systems.UNLED, systems.LED)
+        self.between(Side(unled, "fir", "fir-redis-0", systems.OTHER_PASSWORD), self.led())
+        self.migrate("start")
+        self.migrate("cancel")
+        eventually("it is on its own again", self.new.is_healthy, 90, 1)
+        self.assertEqual((self.new.own(), self.bootstrap(), self.new.ask("rfr-ash-0", "DBSIZE")), (self.before, None, 0))
+        self.make_restless()
+        self.migrate("start")
+        eventually("all of its nodes have the data", lambda: set(self.new.roles().values()) == {"fir-redis-0"})
+        self.there_back_and_there()
+        self.calm_down()
+        self.finish()
+        self.assertIsNone(self.bootstrap())
+
+    def test_away_from_it(self):
+        """To a chart with Sentinels of its own, under the same master's name."""
+        _, left = self.needed(systems.LED, systems.LEFT)
+        self.between(self.led(), Side(left, "elm", "elm-redis-node-0", systems.PASSWORD, sentinels="elm-"))
+        self.make_restless()
+        self.migrate("start")
+        self.there_back_and_there()
+        self.calm_down()
+        self.assertEqual(self.bootstrap(), {"host": self.new.ip(self.new.lead), "port": "6379", "allowSentinels": True})
+        self.finish()
+        self.assertNotIn("master", self.old.roles().values())
