@@ -187,7 +187,9 @@ Plan plan_cancel(const Facts& facts, const Sides& sides, const History& history,
     detach.already = detach.after = {RoleIs{target, "master"}};
     detach.achieved = fmt::format("{} is a master of its own again; {} stays the master", target, source);
     add_own_replicas(plan, facts, target, source, false);
-    add_forgetting(plan, councils.old_ones, target + ", which they would make a replica again", plan.addresses[target]);
+    if (!sides.door)
+        add_forgetting(plan, councils.old_ones, target + ", which they would make a replica again",
+                       plan.addresses[target]);
     add_watching(plan, councils.new_ones);
     add_giving_back(plan, facts, sides, history, own_logins);
     add_disinheriting(plan, history);
@@ -229,7 +231,7 @@ Plan plan_finish(const Facts& facts, const Sides& sides, const History& history,
     release.achieved = fmt::format("{} is on its own; {} is read-only, and can be shut down", target, source);
     if (!is_led(facts, source)) add_own_replicas(plan, facts, source, target, false);
     add_watching(plan, councils.new_ones);
-    add_forgetting(plan, councils.new_ones, "the old system", plan.addresses[source]);
+    if (!sides.door) add_forgetting(plan, councils.new_ones, "the old system", plan.addresses[source]);
     add_giving_back(plan, facts, sides, history, own_logins);
     add_persist(plan, facts, facts.names());
     return plan;

@@ -70,10 +70,13 @@ AddressBook::AddressBook(const fleet::Instance& instance, const Answers& answers
         // Behind a forwarded port the server knows its own one only; among pods the two are the same.
         if (const auto& view = answers.nodes[i]; view && view->tcp_port && !node.pod.empty())
             ports.insert(*view->tcp_port);
-        for (auto port : ports) {
-            if (!node.address.host.empty()) add(by_address_, key(node.address.host, port), i);
-            for (const auto& name : names_of(node)) add(by_address_, key(name, port), i);
-        }
+        std::vector<std::string> hosts = names_of(node);
+        if (!node.address.host.empty()) hosts.push_back(node.address.host);
+        for (auto port : ports)
+            for (const auto& host : hosts) {
+                add(by_address_, key(host, port), i);
+                if (!instance.other_system.empty()) add(by_system_[node.of_other_system], key(host, port), i);
+            }
         for (const auto& alias : node.aliases) add(by_address_, key(alias.host, alias.port), i);
         if (!node.pod.empty()) by_pod_.try_emplace(node.pod, i);
     }
@@ -105,8 +108,11 @@ std::optional<size_t> AddressBook::find(std::string_view host, int64_t port, con
     if (host.empty()) return std::nullopt;
     auto plain = plain_host(host);
     if (plain == "127.0.0.1" && !speaker.address.host.empty()) plain = plain_host(speaker.address.host);
-    if (auto it = by_address_.find(key(plain, port)); it != by_address_.end()) return it->second;
-    if (auto it = by_address_.find(key(within(speaker.ns, plain), port)); it != by_address_.end()) return it->second;
+    for (const Index* index : {&by_system_[speaker.of_other_system], &by_address_}) {
+        if (index->empty()) continue;
+        if (auto it = index->find(key(plain, port)); it != index->end()) return it->second;
+        if (auto it = index->find(key(within(speaker.ns, plain), port)); it != index->end()) return it->second;
+    }
     if (auto it = by_service_.find(plain); it != by_service_.end()) return it->second;
     return std::nullopt;
 }

@@ -5,6 +5,7 @@
 #include "fleet/node.h"
 #include "topology/join.h"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -48,6 +49,8 @@ class AddressBook {
     void add_services(const fleet::Instance& instance);
 
     Index by_address_, by_pod_, by_service_, leaving_;
+    // Two clusters may have the same IPs and names, and a speaker means those of its own. By Node::of_other_system.
+    std::array<Index, 2> by_system_;
     std::vector<size_t> first_;
 };
 

@@ -1,5 +1,6 @@
 #include "fleet/finder.h"
 #include "migrate/sides.h"
+#include "topology/addresses.h"
 
 #include <doctest/doctest.h>
 
@@ -87,4 +88,15 @@ TEST_CASE("The lines to paste name both systems") {
           "redisctl migrate start --host db:1 --to-host db:3");
     CHECK(migrate::Sides{"redis-0", "new/redis-0", Stage::apart, false, "--to-namespace new"}.line("start") ==
           "redisctl migrate start --to-namespace new");
+}
+
+TEST_CASE("An address that two clusters have means the node of the speaker's own") {
+    failover::Facts facts = facts_of({{1, ""}, {1, ""}, {2, ""}});
+    facts.instance.other_system = "new";
+    std::vector<fleet::Node>& nodes = facts.instance.nodes;
+    nodes[1].of_other_system = true;
+    const topology::AddressBook book(facts.instance, failover::answers_of(facts));
+    CHECK(book.find("db", 1, nodes[2]) == 0);
+    CHECK(book.find("db", 1, nodes[1]) == 1);
+    CHECK(book.find("db", 2, nodes[1]) == 2);
 }
