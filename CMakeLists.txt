@@ -17,7 +17,8 @@ redisctl_folder(output        FOLDERS base LIBRARIES nlohmann_json::nlohmann_jso
 redisctl_folder(kube          FOLDERS base net LIBRARIES nlohmann_json::nlohmann_json ${YAML_CPP_TARGET} OpenSSL::Crypto)
 redisctl_folder(fleet         FOLDERS base net redis kube)
 redisctl_folder(topology      FOLDERS base redis kube fleet)
-redisctl_folder(operations    FOLDERS base net redis kube fleet topology LIBRARIES nlohmann_json::nlohmann_json)
+redisctl_folder(locks         FOLDERS base kube)
+redisctl_folder(operations    FOLDERS base net redis kube fleet topology locks LIBRARIES nlohmann_json::nlohmann_json)
 redisctl_folder(session       FOLDERS base net redis output kube fleet topology operations LIBRARIES nlohmann_json::nlohmann_json)
 redisctl_folder(health        FOLDERS base redis kube fleet topology operations session)
 redisctl_folder(backup        FAST FOLDERS base redis output kube fleet topology session

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
+#include "locks/lock.h"
 #include "operations/live_instance_client.h"
-#include "operations/lock.h"
 #include "operations/plan.h"
 #include "session/context.h"
 #include "session/look.h"

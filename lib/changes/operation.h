@@ -5,8 +5,8 @@
 #include "base/result.h"
 #include "changes/documents.h"
 #include "changes/observer.h"
+#include "locks/lock.h"
 #include "operations/journal.h"
-#include "operations/lock.h"
 #include "operations/plan.h"
 #include "session/context.h"
 

@@ -1,7 +1,7 @@
 #include "changes/unfinished.h"
 
 #include "base/text.h"
-#include "operations/lease_lock.h"
+#include "locks/lease_lock.h"
 #include "operations/same_system.h"
 
 #include <fmt/core.h>

@@ -3,8 +3,8 @@
 
 #include "base/environment.h"
 #include "base/result.h"
+#include "locks/lock.h"
 #include "operations/journal.h"
-#include "operations/lock.h"
 #include "operations/plan.h"
 #include "session/context.h"
 

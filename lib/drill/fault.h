@@ -7,7 +7,7 @@
 #include "drill/isolation.h"
 #include "drill/shell_fault.h"
 #include "fleet/node.h"
-#include "operations/lock.h"
+#include "locks/lock.h"
 #include "session/context.h"
 
 #include <optional>

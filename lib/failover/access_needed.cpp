@@ -2,7 +2,7 @@
 
 #include "failover/switch_input.h"
 #include "kube/resource.h"
-#include "operations/lease_lock.h"
+#include "locks/lease_lock.h"
 
 #include <set>
 #include <string>

@@ -6,7 +6,7 @@
 #include "changes/observer.h"
 #include "changes/operation.h"
 #include "failover/switch_options.h"
-#include "operations/lock.h"
+#include "locks/lock.h"
 #include "session/context.h"
 
 #include <string>

@@ -2,7 +2,7 @@
 
 #include "kube/reads.h"
 #include "kube/resource.h"
-#include "operations/lease_lock.h"
+#include "locks/lease_lock.h"
 
 #include <algorithm>
 #include <set>

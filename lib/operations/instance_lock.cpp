@@ -1,6 +1,6 @@
 #include "operations/instance_lock.h"
 
-#include "operations/lease_lock.h"
+#include "locks/lease_lock.h"
 #include "redis/value.h"
 
 #include <nlohmann/json.hpp>

@@ -3,8 +3,8 @@
 
 #include "base/environment.h"
 #include "kube/client.h"
+#include "locks/lock.h"
 #include "operations/instance_client.h"
-#include "operations/lock.h"
 #include "operations/plan.h"
 
 #include <memory>

@@ -4,7 +4,7 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "operations/lock.h"
+#include "locks/lock.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>

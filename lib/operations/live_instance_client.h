@@ -3,9 +3,9 @@
 
 #include "fleet/fleet.h"
 #include "kube/client.h"
+#include "locks/lock.h"
 #include "net/loop.h"
 #include "operations/instance_client.h"
-#include "operations/lock.h"
 
 #include <functional>
 #include <string>

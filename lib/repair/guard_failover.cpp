@@ -4,8 +4,8 @@
 #include "failover/pre_checks_parts.h"
 #include "failover/switching.h"
 #include "kube/reads.h"
+#include "locks/lease_lock.h"
 #include "operations/journal.h"
-#include "operations/lease_lock.h"
 #include "repair/heal.h"
 #include "repair/resume.h"
 
@@ -109,7 +109,7 @@ std::optional<failover::Noted> GuardFailover::left_behind() {
     if (!lease || !*lease) return std::nullopt;
     Result<std::optional<failover::Noted>> noted = failover::read_essence((*lease)->essence);
     if (!noted || !*noted || !ours((*noted)->plan)) return std::nullopt;
-    return std::move(**noted);
+    return std::move(*noted);
 }
 
 // Errors: unknown, or not yet to be said; conflict, while the old master's pod is being deleted.
@@ -178,7 +178,7 @@ std::optional<GuardFailover::Change> GuardFailover::look(const fleet::Instance& 
     StepsOnly observer(observer_, step_);
     Change change;
     if (way == Outage::Way::heal) {
-        change = *bring_together({});
+        change = bring_together({}).value_or(Change{});
     } else {
         failover::SwitchOptions options = unasked();
         options.linked_since = SteadyClock::now() - lasted - linked_before;

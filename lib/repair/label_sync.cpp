@@ -3,7 +3,7 @@
 #include "failover/pre_checks.h"
 #include "failover/pre_checks_parts.h"
 #include "kube/changes.h"
-#include "operations/lease_lock.h"
+#include "locks/lease_lock.h"
 #include "operations/steps.h"
 
 #include <fmt/format.h>

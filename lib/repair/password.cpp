@@ -5,8 +5,8 @@
 #include "kube/reads.h"
 #include "kube/request.h"
 #include "kube/resource.h"
+#include "locks/lease_lock.h"
 #include "operations/journal.h"
-#include "operations/lease_lock.h"
 #include "operations/passwords.h"
 #include "redis/client_list.h"
 #include "redis/info_fields.h"
@@ -141,6 +141,7 @@ class PasswordChange {
     Result<void> ask_nodes(PasswordFacts& known) {
         const Facts& facts = known.facts;
         std::vector<fleet::Call> calls;
+        calls.reserve(facts.instance.nodes.size());
         for (const fleet::Node& node : facts.instance.nodes)
             calls.push_back({&node, {{"ACL", "GETUSER", "default"}, {"CONFIG", "GET", "aclfile"}, {"CLIENT", "LIST"}}});
         const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
@@ -174,6 +175,7 @@ class PasswordChange {
 
     void ask_sentinels(PasswordFacts& known) {
         std::vector<fleet::Call> calls;
+        calls.reserve(known.facts.instance.sentinels.size());
         for (const fleet::Node& node : known.facts.instance.sentinels)
             calls.push_back({&node, {{"ACL", "GETUSER", "default"}, {"SENTINEL", "CONFIG", "GET", "sentinel-pass"}}});
         const std::vector<fleet::Outcome> outcomes = context_.ask(calls);

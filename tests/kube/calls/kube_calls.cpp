@@ -8,8 +8,8 @@
 #include "kube/endpoints_watch.h"
 #include "kube/login/config.h"
 #include "kube/reads.h"
+#include "locks/lease_lock.h"
 #include "net/loop.h"
-#include "operations/lease_lock.h"
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include "base/time.h"
 #include "kube/client.h"
 #include "kube/lease.h"
-#include "operations/lock.h"
+#include "locks/lock.h"
 
 #include <memory>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "operations/lease_lock.h"
+#include "locks/lease_lock.h"
 
 #include "base/interrupt.h"
 #include "base/text.h"

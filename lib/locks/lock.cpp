@@ -1,4 +1,4 @@
-#include "operations/lock.h"
+#include "locks/lock.h"
 
 #include <fmt/core.h>
 #include <sys/file.h>
