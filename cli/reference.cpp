@@ -99,6 +99,7 @@ std::string findings_reference(const Commands&) {
         std::string severity(severity_name(one.severity));
         if (!one.except.empty()) severity += fmt::format("; {}", one.except);
         std::vector<std::string> paste;
+        paste.reserve(one.paste.size());
         for (const std::string_view line : one.paste) paste.push_back(as_code(line));
         out += table_row({as_code(one.code), severity, std::string(one.means), std::string(one.look),
                           fmt::format("{}", fmt::join(paste, ", "))});

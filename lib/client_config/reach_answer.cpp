@@ -55,6 +55,7 @@ Reached judge_role(std::string_view use, std::string_view said) {
 
 std::vector<ReachTarget> reach_targets(const Access& access) {
     std::vector<ReachTarget> targets;
+    targets.reserve(access.sentinels.size());
     for (const net::HostPort& address : access.sentinels) targets.push_back({"sentinel", address});
     if (access.way == Way::service || access.way == Way::host) targets.push_back({"writes", access.writes});
     for (const net::HostPort& address : access.replicas) targets.push_back({"reads", address});

@@ -28,6 +28,7 @@ std::vector<std::string> all_behind(const topology::ServicePicture& service) {
 std::vector<net::HostPort> ways_into(const kube::Service& service, uint16_t port, const fleet::Instance& instance,
                                      const std::vector<std::string>& behind) {
     std::vector<net::HostPort> ways;
+    ways.reserve(service.outside.size());
     for (const std::string& address : service.outside) ways.push_back({address, port});
     const auto open = std::ranges::find(service.ports, port, &kube::ServicePort::port);
     if (open == service.ports.end() || open->node_port == 0) return ways;

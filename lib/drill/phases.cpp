@@ -26,7 +26,7 @@ const std::map<std::string_view, const char*>& meanings() {
 
 }  // namespace
 
-Phases::Phases(Context& context, const Whereabouts& whereabouts) : context_(context), whereabouts_(whereabouts) {
+Phases::Phases(Context& context, const Whereabouts& whereabouts) : whereabouts_(whereabouts) {
     for (const fleet::Node& node : whereabouts.nodes())
         nodes_.push_back({{context, node, {"INFO", "replication"}, between_questions}});
     for (const fleet::Node& node : whereabouts.sentinels()) sentinels_.push_back(context.fleet().subscribe(node));

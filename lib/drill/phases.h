@@ -43,7 +43,6 @@ class Phases {
     void say_role(Asked& one, const std::string& role, TimePoint now);
     void hear(fleet::Subscription& sentinel, const fleet::Node& speaker);
 
-    Context& context_;
     const Whereabouts& whereabouts_;
     std::vector<Asked> nodes_;
     std::vector<std::unique_ptr<fleet::Subscription>> sentinels_;

@@ -92,7 +92,7 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
     const std::string both = fmt::format("{} from {}", release(target), release(source));
     const auto can = redis::can_load(reader, writer);
     if (can)
-        format.good_if(*can, both);
+        format.good_if(can, both);
     else
         format.hint("if it cannot, the copy fails, and everything is undone").warn("not known for " + both);
 }

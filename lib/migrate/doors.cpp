@@ -26,6 +26,7 @@ Result<std::vector<std::string>> containers_of(kube::Client& client, const fleet
     own.name = node.pod;
     const std::string first = container_of(pod, own);
     std::vector<std::string> names;
+    names.reserve(pod.containers.size());
     for (const kube::Container& container : pod.containers) names.push_back(container.name);
     std::stable_partition(names.begin(), names.end(), [&](const std::string& name) { return name == first; });
     return names;

@@ -77,7 +77,7 @@ uint64_t crc64(uint64_t crc, std::string_view bytes) {
         crc = sums[0];
         for (size_t lane = 1; lane < lanes; lane++) crc = through(lane_of_zeros, crc) ^ sums[lane];
     }
-    for (; bytes.size() >= 8; bytes.remove_prefix(8)) crc = through(table, crc ^ word(bytes.data()));
+    for (; bytes.size() >= 8; bytes.remove_prefix(8)) crc = through(table, crc ^ word(&bytes.front()));
     for (const char byte : bytes) crc = table[0][(crc ^ static_cast<unsigned char>(byte)) & 0xff] ^ crc >> 8;
     return crc;
 }

@@ -40,6 +40,7 @@ Result<Holds> read_holds(const Result<std::vector<redis::Value>>& replies) {
 
 std::vector<fleet::Outcome> ask_all(Context& context, const FlushPlan& plan) {
     std::vector<fleet::Call> calls;
+    calls.reserve(plan.nodes.size());
     for (const FlushedNode& node : plan.nodes) calls.push_back({node.node, flush_questions()});
     return context.ask(calls);
 }

@@ -23,7 +23,7 @@ std::set<uint64_t> databases_of(const RestoreFile& file, const RestoreTarget& ta
 }
 
 template <class Map>
-auto at(const Map& map, uint64_t number) -> typename Map::mapped_type {
+auto at(const Map& map, uint64_t number) {
     const auto found = map.find(number);
     return found == map.end() ? typename Map::mapped_type{} : found->second;
 }

@@ -183,6 +183,7 @@ Result<Look> look_at_one(Context& context, std::string_view why) {
         return fail(ErrorCode::not_found, "no Redis was found", "its pods are being replaced, or were deleted",
                     "redisctl events");
     std::vector<std::string> names;
+    names.reserve(instances.size());
     for (const fleet::Instance& instance : instances) names.push_back(instance.full_name());
     TRY_ASSIGN(const std::optional<size_t> chosen, choose_at_terminal(context.messages(), names));
     if (chosen) {

@@ -22,6 +22,7 @@ Result<OperationResult> switch_patiently(Context& context, const failover::Switc
     for (int tries = 1;; tries++) {
         TRY_ASSIGN(const Ended ended,
                    switch_master(context, "switchover", options, of_switch, {operation, lock.lock()}));
+        if (!ended) return fail(ErrorCode::internal, "the switch was only planned");
         TRY(observer.part_ended(*ended));
         const bool too_early = watched && (ended->report.outcome == rolled_back || ended->report.outcome == refused);
         if (!too_early || tries == switch_tries || interrupt::count() > 0) return *ended;
