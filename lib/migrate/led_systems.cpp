@@ -90,6 +90,19 @@ void OperatorSteps::lead_sentinels(Plan& plan, const net::HostPort& outside) con
              bootstrap(outside, true));
 }
 
+void OperatorSteps::await_sentinels(Plan& plan, const std::vector<Monitor>& sentinels,
+                                    const net::HostPort& master) const {
+    if (failover_.empty() || sentinels.empty()) return;
+    Step& step =
+        add_step(plan, id("sentinels-know"), "Wait until the operator's Sentinels name the master.", "", Wait{});
+    for (const Monitor& one : sentinels) {
+        step.after.emplace_back(SentinelWatches{one.node, one.master, master.host, master.port});
+        plan.sentinels.push_back(one.node);
+    }
+    step.patience_ms = operator_reads_in_ms;
+    step.essential = false;
+}
+
 LeadOperator OperatorSteps::bootstrap(const net::HostPort& outside, bool sentinels) const {
     return {ns_, failover_, outside.host, outside.port, sentinels, side_.front()};
 }

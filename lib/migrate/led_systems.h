@@ -43,6 +43,9 @@ class OperatorSteps {
     void set_free(failover::Plan& plan) const;
     // Behind lead(): it keeps its Sentinels at the one outside.
     void lead_sentinels(failover::Plan& plan, const net::HostPort& outside) const;
+    // A look that began before the switch points them at the old master once more; the next one mends that.
+    void await_sentinels(failover::Plan& plan, const std::vector<failover::Monitor>& sentinels,
+                         const net::HostPort& master) const;
 
   private:
     void hold_off(failover::Plan& plan, const std::vector<std::string>& nodes) const;

@@ -174,11 +174,14 @@ class MovePlanner {
         left_.lead(part, new_address(), to_);
         left_.let_in(part);
         if (!input_.back) left_.lead_sentinels(part, new_address());
+        (input_.back ? entered_ : left_).await_sentinels(part, input_.councils.old_ones, new_address());
         add_own_settings(part, facts_, history_, to_);
         const bool watched = !input_.councils.old_ones.empty() || (!input_.back && !input_.councils.new_ones.empty());
         if (watched && !input_.door) add_barring(part, facts_, from_);
         if (!input_.back) return part;
-        if (councils_meet()) add_forgetting(part, input_.councils.old_ones, "those of the new system", {});
+        // An operator resets its Sentinels itself, at each look, for as long as they know of too many.
+        if (councils_meet() && !is_led(facts_, to_))
+            add_forgetting(part, input_.councils.old_ones, "those of the new system", {});
         if (options_.move_services) add_no_own_selectors(part, facts_);
         return part;
     }
