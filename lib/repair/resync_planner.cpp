@@ -93,7 +93,7 @@ void check_data(const Case& one, Checks& out) {
 // Attached again it would begin from nothing.
 void check_copy(const Case& one, const std::string& node, Checks& out) {
     const bool copies = one.follows_master() && copies_now(one.facts(), node);
-    Verdicts(out, "full-copy", node, "none running", "wait until it ends: redisctl replica-lag")
+    Verdicts(out, "full-copy", node, "none running", "redisctl wait --for healthy --timeout 10m")
         .good_if(!copies, copies ? fmt::format("it is copying all data from {}", one.facts().master) : "none");
 }
 

@@ -5,7 +5,7 @@ import signal
 import dying
 from changing import PASSWORD, Changing, Running
 from healing import commands_in
-from servers import Server, free_port
+from servers import Server, eventually, free_port
 from writer import Writer
 
 
@@ -57,6 +57,17 @@ class Resync(Changing):
                 self.assertEqual((result.lost, result.errors), (0, {}))
                 self.assertEqual((change.result["resyncs"], self.counters(master)[0]), ({replica.address: "full"}, full + 1))
                 self.assert_one_master(nodes, master)
+
+    def test_a_running_copy_is_not_begun_anew_and_the_hint_waits_for_it(self):
+        master, replica, _ = nodes = self.system()
+        replica.command("REPLICAOF", "NO", "ONE")
+        master.command("SET", "a", 1)
+        master.command("CONFIG", "SET", "rdb-key-save-delay", 8_000_000)
+        replica.command("REPLICAOF", "127.0.0.1", master.port)
+        eventually("the copy runs", lambda: replica.info("replication")["master_sync_in_progress"] == "1")
+        hint = self.resync(replica, nodes=nodes, code=6, outcome="refused").result["errors"][0]["hint"]
+        answer = self.enterContext(Running(*hint.split()[1:], env=self.environment(None, nodes))).finish()
+        self.assertEqual((answer.code, replica.command("GET", "a")), (0, b"1"), hint)
 
     def test_the_only_other_copy_is_made_anew_with_the_name_only(self):
         master, replica = nodes = self.system(replicas=1)
