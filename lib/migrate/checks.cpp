@@ -165,15 +165,14 @@ void check_address(const StartFacts& start, Checks& out) {
     const net::HostPort address = failover::address_to_follow(facts, start.sides.source);
     const bool on_one_machine =
         topology::is_loopback(facts.instance.nodes[*facts.index_of(start.sides.target)].address.host);
+    Verdicts usable(out, "source-address", start.sides.source, "one that the target can use",
+                    "name the old server by its address in the network: --host HOST:PORT");
     // Two clusters may give out the same IPs.
     for (const std::string& own : side_of(facts, start.sides.target))
         if (node_named(facts, own).address == address)
-            return Verdicts(out, "source-address", start.sides.source, "one that the target can use",
-                            by_relay(start.sides))
+            return usable.hint(by_relay(start.sides))
                 .block(fmt::format("{} is the address of {} too", net::to_string(address), own));
-    Verdicts(out, "source-address", start.sides.source, "one that the target can use",
-             "name the old server by its address in the network: --host HOST:PORT")
-        .good_if(on_one_machine || !topology::is_loopback(address.host), net::to_string(address));
+    usable.good_if(on_one_machine || !topology::is_loopback(address.host), net::to_string(address));
 }
 
 void check_login(const StartFacts& start, Checks& out) {
