@@ -42,7 +42,7 @@ class Reader:
         self.commands = {entry["file"]: shlex.split(entry["command"]) for entry in json.loads((BUILD / "compile_commands.json").read_text())}
         self.tidy, self.scratch = tidy, scratch
         self.precompiling = threading.Lock()
-        self.way = output(TIDY, "--version") + (ROOT / ".clang-tidy").read_text() if tidy else output("c++", "--version")
+        self.way = [output(TIDY, "--version"), ROOT / ".clang-tidy", *LEFT_TO_GCC, *ANALYZER] if tidy else [output("c++", "--version")]
 
     def compiler(self, file: Path) -> list[str]:
         command = self.commands[str(file)]
@@ -78,7 +78,7 @@ class Reader:
                 raise Wrong(done.stdout)
 
         try:
-            kept("sound", file.stem, [self.way, " ".join(command).replace(str(ROOT), ""), *included], make)
+            kept("sound", file.stem, [*self.way, " ".join(command).replace(str(ROOT), ""), *included], make)
         except Wrong as wrong:
             print(wrong, flush=True)
             return False
