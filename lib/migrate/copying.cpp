@@ -50,6 +50,9 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         const int64_t copies = redis::count_of(stats, "sync_full").value_or(0);
         if (!copies_before) copies_before = copies;
         if (replication && redis::text_of(*replication, "master_link_status") == "up") return Copy::complete;
+        if (replication && redis::text_of(*replication, "role") == "master")
+            return fail(ErrorCode::conflict, fmt::format("{} no longer follows {}", target.name, source.name),
+                        "it was restarted or made a master during the copy", sides.line("start"));
         if (copies - *copies_before >= most_copies * followers)
             return fail(Error{ErrorCode::refused, fmt::format("the copy to {} fails again and again", target.name),
                               "the log of that server names the reason", sides.line("cancel"), "COPY_FAILS"});

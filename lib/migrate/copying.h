@@ -9,7 +9,8 @@
 namespace redisctl::migrate {
 
 // Tells how far it is until the target has everything, or somebody presses Ctrl-C: the copy goes on then. Errors:
-// timeout; refused, when it begins anew again and again; those of a node that does not answer any more.
+// timeout; refused, when it begins anew again and again; conflict, when the target is a master again; those of a node
+// that does not answer any more.
 // `followers`: so many nodes may copy from the source.
 enum class Copy { complete, left_alone };
 Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet::Node& target, const Sides& sides,
