@@ -32,17 +32,27 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
                         int64_t followers, Deadline deadline) {
     std::optional<int64_t> copies_before;
     Deadline tell_at = Deadline::after(tell_every), silent_until = Deadline::after(silent_at_most);
-    for (;;) {
+    std::optional<Error> silence;  // of the last look
+    const auto tell = [&](const std::string& text) {
+        if (!tell_at.passed()) return;
+        context.messages().progress(text);
+        tell_at = Deadline::after(tell_every);
+    };
+    do {
         const std::vector<fleet::Call> calls{{&target, {{"INFO", "replication"}}}, {&source, {{"INFO", "stats"}}}};
         const std::vector<fleet::Outcome> outcomes = context.ask(calls);
         const Result<std::vector<redis::Value>>&there = outcomes[0].replies, &here = outcomes[1].replies;
         if (!there || !here) {
             const Error& error = !there ? there.error() : here.error();
-            if (error.code == ErrorCode::interrupted) return Copy::left_alone;
-            if (silent_until.passed()) return fail(error);
-            if (!context.loop().pause(Deadline::after(look_every))) return Copy::left_alone;
+            if (error.code == ErrorCode::interrupted) break;
+            silence =
+                Error{error.code, fmt::format("{} stopped answering during the copy", (!there ? target : source).name),
+                      error.message, "when it answers again: " + sides.line("start"), std::string(error.name())};
+            if (silent_until.passed() || deadline.passed()) break;
+            tell(silence->message + " (Ctrl-C stops waiting)");
             continue;
         }
+        silence.reset();
         silent_until = Deadline::after(silent_at_most);
         // While it loads what it has got it may refuse to answer.
         const auto replication = redis::read_info(there->front(), "replication");
@@ -59,13 +69,11 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         if (deadline.passed())
             return fail(ErrorCode::timeout, fmt::format("{} does not have all data yet", target.name),
                         "the copy goes on", sides.line("status"));
-        if (tell_at.passed() && replication) {
-            context.messages().progress(
-                fmt::format("copying: {} (Ctrl-C stops waiting, and the copy goes on)", how_far(*replication)));
-            tell_at = Deadline::after(tell_every);
-        }
-        if (!context.loop().pause(Deadline::after(look_every))) return Copy::left_alone;
-    }
+        if (replication)
+            tell(fmt::format("copying: {} (Ctrl-C stops waiting, and the copy goes on)", how_far(*replication)));
+    } while (context.loop().pause(Deadline::after(look_every)));
+    if (silence) return fail(*silence);
+    return Copy::left_alone;
 }
 
 }  // namespace redisctl::migrate

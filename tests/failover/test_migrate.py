@@ -66,13 +66,22 @@ class There(Migrating):
     def test_a_target_that_restarts_in_the_copy_is_not_waited_for(self):
         source, target = pair = self.pair(options=("rdb-key-save-delay 100000",))
         running = self.start("migrate start", *self.places(pair), "--yes", "--wait", "20s")
-        running.until_event("reached", "done")
+        running.until_event("persist", "done")
         target.stop()
         self.assertTrue(target.start())
         self.assert_says(self.finished(running, 9, "incomplete"), "CONFLICT", f"{target.address} no longer follows", hint="^redisctl migrate start ")
         source.command("CONFIG", "SET", "rdb-key-save-delay", 0)
         self.migrate("start", pair)
         self.assertEqual(target.command("DBSIZE"), 100)
+
+    def test_a_target_that_dies_in_the_copy_is_named(self):
+        _, target = pair = self.pair(options=("rdb-key-save-delay 100000",))
+        running = self.start("migrate start", *self.places(pair), "--yes", "--wait", "3s")
+        running.until_event("persist", "done")
+        target.stop()
+        error, = self.finished(running, 9, "incomplete").result["errors"]
+        self.assertEqual(error["message"], f"{target.address} stopped answering during the copy")
+        self.assertRegex(error["hint"], "^when it answers again: redisctl migrate start ")
 
     def test_there_back_and_finished(self):
         source, target = pair = self.pair()
