@@ -42,13 +42,13 @@ void check_version(const Pair& pair, Checks& out) {
 void check_logins(const Pair& pair, Checks& out) {
     const auto tell = [&](const char* name, const std::string& node, const std::string& who,
                           const std::optional<Result<void>>& tried, const std::string& hint) {
-        Verdicts login(out, name, node, fmt::format("{} can log in", who), hint);
+        Verdicts login(out, name, node, fmt::format("{} can log in", who), "redisctl ping");
         if (!tried)
             login.unknown("not tried");
         else if (*tried)
             login.good_if(true, "logged in");
         else if (tried->error().code == ErrorCode::unauthenticated || tried->error().code == ErrorCode::forbidden)
-            login.block(shown(tried->error()));
+            login.hint(hint).block(shown(tried->error()));
         else
             login.unknown(tried->error());
     };

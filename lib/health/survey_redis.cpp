@@ -13,6 +13,8 @@ namespace redisctl::failover {
 namespace {
 
 constexpr Millis round_limit{3'000};
+// Logins are new connections to nodes that have just answered: they get all the time that a port-forward may take.
+constexpr Millis login_limit{6'000};
 // Through a port-forward a server hears up to a second later that a connection was closed (containerd), so a run that
 // has just ended still stands in CLIENT LIST. Who is at work stays there for longer.
 constexpr Millis ended_runs_leave_in{3'000}, ask_who_left_every{200};
@@ -37,7 +39,7 @@ class Survey {
         std::vector<fleet::Call> calls;
         std::vector<Take> take;
         add_logins(calls, take);
-        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
+        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls, login_limit));
         for (size_t i = 0; i < outcomes.size(); i++) take[i](outcomes[i].replies);
         return {};
     }
@@ -47,8 +49,8 @@ class Survey {
     using Take = std::function<void(const Replies&)>;  // what an outcome is about
 
     // One outcome a call. Nodes that fell silent wait for nobody but themselves.
-    Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls) {
-        std::vector<fleet::Outcome> outcomes = fleet_.exec(calls, Deadline::after(round_limit).earlier(deadline_));
+    Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls, Millis limit = round_limit) {
+        std::vector<fleet::Outcome> outcomes = fleet_.exec(calls, Deadline::after(limit).earlier(deadline_));
         for (const fleet::Outcome& outcome : outcomes)
             if (!outcome.replies && outcome.replies.error().code == ErrorCode::interrupted)
                 return fail(outcome.replies.error());
@@ -140,7 +142,7 @@ class Survey {
             }
         }
         add_logins(calls, take);
-        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
+        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls, login_limit));
         for (size_t i = 0; i < outcomes.size(); i++) take[i](outcomes[i].replies);
         return {};
     }

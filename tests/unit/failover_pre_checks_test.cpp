@@ -480,6 +480,17 @@ TEST_CASE("Without Kubernetes nothing is said of it") {
     CHECK(verdict(checks, "target-announced") == "ok: 127.0.0.1:7002");
 }
 
+TEST_CASE("Only a refused login is blamed on the password") {
+    const auto hint_after = [](ErrorCode code) {
+        FactsWorld world;
+        world.node("redis-1").admitted_by_master = fail(code, "no");
+        const auto checks = checks_of(world.facts, {});
+        return std::ranges::find_if(checks, [](const auto& one) { return one.name == "rollback-login"; })->hint;
+    };
+    CHECK(hint_after(ErrorCode::unauthenticated).starts_with("redisctl password sync"));
+    CHECK(hint_after(ErrorCode::timeout).starts_with("redisctl ping"));
+}
+
 TEST_CASE("An override turns a refusal into a warning, and only that") {
     FactsWorld world;
     world.node("redis-0").info["rdb_bgsave_in_progress"] = "1";
