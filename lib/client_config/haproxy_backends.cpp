@@ -267,13 +267,15 @@ std::optional<Millis> parse_haproxy_time(std::string_view text) {
     const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
     const auto number = parse_int(text.substr(0, digits));
     const std::string_view unit = text.substr(digits);
-    if (!number || *number > std::numeric_limits<int32_t>::max()) return std::nullopt;
+    constexpr Millis longest{std::numeric_limits<int32_t>::max()};  // HAProxy refuses more: "timer overflow"
+    if (!number || *number > longest.count()) return std::nullopt;
+    const auto checked = [&](Millis time) { return time <= longest ? std::optional(time) : std::nullopt; };
     if (unit == "us") return Millis((*number + 999) / 1000);
     if (unit.empty() || unit == "ms") return Millis(*number);
-    if (unit == "s") return std::chrono::seconds(*number);
-    if (unit == "m") return std::chrono::minutes(*number);
-    if (unit == "h") return std::chrono::hours(*number);
-    if (unit == "d") return std::chrono::hours(24 * *number);
+    if (unit == "s") return checked(std::chrono::seconds(*number));
+    if (unit == "m") return checked(std::chrono::minutes(*number));
+    if (unit == "h") return checked(std::chrono::hours(*number));
+    if (unit == "d") return checked(std::chrono::hours(24 * *number));
     return std::nullopt;
 }
 

@@ -1,6 +1,7 @@
 #include "client_config/haproxy_check.h"
 
 #include "base/text.h"
+#include "client_config/haproxy_generate.h"
 #include "client_config/haproxy_match.h"
 
 #include <fmt/format.h>
@@ -67,6 +68,7 @@ class Judge {
         unchecked();
         password();
         tls();
+        handshakes();
         sessions();
         speed();
         names();
@@ -162,12 +164,30 @@ class Judge {
                 "tcp-check send \"AUTH \\\"${REDIS_PASSWORD}\\\"\\r\\nINFO replication\\r\\nQUIT\\r\\n\"");
     }
 
+    bool checked_by_tls(const HaproxyServer& server) const {
+        return server.ssl || server.check_ssl || std::ranges::any_of(backend_.steps, &HaproxyStep::ssl);
+    }
+
+    std::string good_timing(const HaproxyServer& server) const {
+        return "default-server " + haproxy_check_timing(HaproxyWish().interval, checked_by_tls(server));
+    }
+
+    void handshakes() {
+        for (const HaproxyServer& server : backend_.servers) {
+            // Each handshake is waited for as long as `inter`.
+            const Millis patience = server.until_down() + (server.fall - 1) * server.inter;
+            if (!server.check || !checked_by_tls(server) || patience >= kSlow) continue;
+            add("HAPROXY_TLS_TIMEOUT", Severity::warning, server.line,
+                fmt::format("{} takes a server for down that is busy for {}", title(), seconds(patience)),
+                "the TLS handshake of a check must end within inter, whatever timeout check says", good_timing(server));
+            return;
+        }
+    }
+
     void tls() {
         if (!upstream_ || !upstream_->tls) return;
-        const bool by_step =
-            std::any_of(backend_.steps.begin(), backend_.steps.end(), [](const HaproxyStep& step) { return step.ssl; });
         for (const HaproxyServer& server : backend_.servers)
-            if (server.check && !server.ssl && !server.check_ssl && !by_step)
+            if (server.check && !checked_by_tls(server))
                 add("HAPROXY_NO_TLS", Severity::critical, server.line,
                     fmt::format("server {} of {} is checked without TLS, but Redis uses TLS", server.name, title()),
                     "neither ssl nor check-ssl is set, so the check fails and the server counts as down",
@@ -217,7 +237,7 @@ class Judge {
                 fmt::format("{} notices a switch only after up to {}", title(), seconds(worst)),
                 fmt::format("inter {} fall {} rise {}{}", seconds(server.inter), server.fall, server.rise,
                             server.inter == Millis(2000) && server.fall == 3 ? ", which are the defaults" : ""),
-                "default-server inter 100ms fastinter 100ms downinter 100ms fall 1 rise 1");
+                good_timing(server));
             return;
         }
     }

@@ -11,6 +11,9 @@ namespace redisctl::clients {
 
 namespace {
 
+// For so long a server may be busy and still count as up.
+constexpr std::chrono::seconds busy_at_most{2};
+
 // An argument of a Redis inline command, between double quotes: redis src/sds.c sdssplitargs.
 std::string inline_quoted(std::string_view text) {
     std::string out;
@@ -133,7 +136,7 @@ class Writer {
         line(
             "    # How long a server may take to answer its check. A fork or a slow script must not disconnect its "
             "clients.");
-        line("    timeout check 2s");
+        line("    timeout check {}s", busy_at_most.count());
         line("    # Pools and subscribers are idle for long; keepalive finds those that are gone.");
         line("    timeout client 1h");
         line("    timeout server 1h");
@@ -203,8 +206,11 @@ class Writer {
     }
 
     void servers() {
-        const auto inter = options_.interval.count();
-        line("    default-server check inter {0}ms fastinter {0}ms downinter {0}ms fall 1 rise 1", inter);
+        if (upstream_.tls)
+            line(
+                "    # A TLS handshake has only `inter`, so a busy server fails checks; another role fails them "
+                "quickly.");
+        line("    default-server check {}", haproxy_check_timing(options_.interval, upstream_.tls));
         line("    # Clients of the old master would get READONLY for every write, so their connections are closed.");
         line("    default-server on-marked-down shutdown-sessions");
         if (named_) {
@@ -304,6 +310,13 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
 }
 
 }  // namespace
+
+// A check has at most `inter` to connect (HAProxy's manual, "timeout check"). The kernel accepts a plain connection
+// for a busy server, but a TLS handshake needs the server itself.
+std::string haproxy_check_timing(Millis interval, bool tls) {
+    return fmt::format("inter {0}ms fastinter {1}ms downinter {0}ms fall {2} rise 1", interval.count(),
+                       tls ? 1 : interval.count(), tls ? std::max<int64_t>(2, busy_at_most / interval) : 1);
+}
 
 std::string haproxy_server_name(std::string_view node) {
     std::string out;

@@ -31,6 +31,9 @@ struct HaproxyFile {
 // The password stands in the text only with_secrets. Needs at least one node.
 HaproxyFile generate_haproxy(const Upstream& upstream, const HaproxyWish& options);
 
+// "inter 100ms … fall 1 rise 1": a switch is seen within `interval`, and a busy server stays up.
+std::string haproxy_check_timing(Millis interval, bool tls);
+
 // The node's name as HAProxy takes it for a server: others than letters, digits, '.', ':', '-' become '_'.
 std::string haproxy_server_name(std::string_view node);
 

@@ -59,7 +59,7 @@ class Haproxy:
 
     def until_up(self, server: str, state: str = "UP") -> None:
         """Until its check of the server has said so: "redis_write/redis-0"."""
-        said = ("succeeded", "1/1 UP") if state == "UP" else ("failed", "0/1 DOWN")
+        said = ("succeeded", " UP") if state == "UP" else ("failed", "0/1 DOWN")
         eventually(f"{server} is {state}", lambda: self.process.poll() is None and any(f"server {server} {said[0]}" in line and said[1] in line for line in self.lines()), 10)
 
     def lines(self) -> list:

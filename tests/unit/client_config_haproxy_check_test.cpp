@@ -94,6 +94,8 @@ TEST_CASE("Each mistake is found where it stands") {
         {kGood + kServers,
          tls,
          {"critical HAPROXY_NO_TLS 6", "critical HAPROXY_NO_TLS 7", "critical HAPROXY_NO_TLS 8"}},
+        {without(kGood, "fall 1", "fall 1 ssl") + kServers, tls, {"warning HAPROXY_TLS_TIMEOUT 6"}},
+        {without(kGood, "fall 1", "fastinter 1ms fall 20 ssl") + kServers, tls, {}},
         {"timeout server 30s\n" + kGood + kServers, upstream, {"info HAPROXY_SHORT_TIMEOUT 2"}},
         {"option external-check\n" + without(kGood, "option tcp-check\n") + kServers,
          upstream,

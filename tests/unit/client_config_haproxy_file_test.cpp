@@ -64,6 +64,7 @@ TEST_CASE("Times have units, and none is milliseconds") {
     CHECK(parse_haproxy_time("1500us") == Millis(2));
     CHECK(parse_haproxy_time("2s") == Millis(2000));
     CHECK(parse_haproxy_time("1d") == std::chrono::hours(24));
+    CHECK(!parse_haproxy_time("25d"));
     CHECK(!parse_haproxy_time("1w"));
     CHECK(!parse_haproxy_time("s"));
     CHECK(!parse_haproxy_time("99999999999s"));
