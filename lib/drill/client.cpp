@@ -79,8 +79,7 @@ void Client::look_for_master(TimePoint now) {
         if (!*reply || (*reply)->elements.size() != 2) continue;
         const std::string& host = (*reply)->elements[0].text;
         const int64_t port = parse_int((*reply)->elements[1].text).value_or(0);
-        const fleet::Node* known = whereabouts_.find(host, port, sentinels_[i].node());
-        named_[i] = known ? *known : whereabouts_.like_a_node({host, static_cast<uint16_t>(port)});
+        named_[i] = whereabouts_.way_to({host, static_cast<uint16_t>(port)}, sentinels_[i].node());
     }
     for (const std::optional<fleet::Node>& place : named_)
         if (place) try_at(*place, now);

@@ -1,7 +1,11 @@
 #include "drill/whereabouts.h"
 
+#include "fleet/dialer.h"
+#include "net/own_address.h"
+
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace redisctl::drill {
@@ -11,6 +15,19 @@ namespace {
 // Until the new pod has its address, the time between two reads counts as time away.
 constexpr Millis between_first_reads{20}, between_reads{500}, read_in{2'000};
 
+// Applications wait until DNS knows a new pod. So do the drill's clients, where they have the cluster's DNS: the
+// Sentinels' name for the master leads to its pod.
+bool can_go_as_told(Context& context, const fleet::Instance& instance, const topology::Picture& picture) {
+    for (const topology::SentinelPicture& sentinel : picture.sentinels) {
+        const auto node = std::ranges::find(instance.nodes, sentinel.master_node, &fleet::Node::name);
+        if (!sentinel.master || node == instance.nodes.end()) continue;
+        if (node->pod.empty() || context.dialer().forwards(*node)) return false;
+        const Result<net::Route> route = net::route_to({sentinel.master->host, node->address.port});
+        return route && route->peer == node->address.host;
+    }
+    return false;
+}
+
 }  // namespace
 
 Whereabouts::Whereabouts(Context& context, fleet::Instance instance, const topology::Picture& picture)
@@ -18,11 +35,15 @@ Whereabouts::Whereabouts(Context& context, fleet::Instance instance, const topol
       instance_(std::move(instance)),
       picture_(picture),
       before_(instance_, picture),
-      book_(instance_, picture) {}
+      book_(instance_, picture),
+      goes_as_told_(can_go_as_told(context, instance_, picture)) {}
 
-const fleet::Node* Whereabouts::find(const std::string& host, int64_t port, const fleet::Node& speaker) const {
-    const std::optional<size_t> found = book_.find(host, port, speaker);
-    return found ? &instance_.nodes[*found] : nullptr;
+fleet::Node Whereabouts::way_to(const net::HostPort& told, const fleet::Node& speaker) const {
+    const std::optional<size_t> found = book_.find(told.host, told.port, speaker);
+    if (!found) return like_a_node(told);
+    fleet::Node node = instance_.nodes[*found];
+    if (goes_as_told_ && !topology::is_loopback(told.host)) node.address.host = told.host;
+    return node;
 }
 
 std::string Whereabouts::name_of(const std::string& host, int64_t port, const fleet::Node& speaker) const {

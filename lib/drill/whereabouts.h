@@ -25,8 +25,8 @@ class Whereabouts {
     const std::vector<fleet::Node>& nodes() const { return instance_.nodes; }
     const std::vector<fleet::Node>& sentinels() const { return instance_.sentinels; }
 
-    // `speaker`: who told the address. nullptr: none of ours.
-    const fleet::Node* find(const std::string& host, int64_t port, const fleet::Node& speaker) const;
+    // Where a client goes whom `speaker` has told this address.
+    fleet::Node way_to(const net::HostPort& told, const fleet::Node& speaker) const;
     // Also of a pod that had the address before; else HOST:PORT.
     std::string name_of(const std::string& host, int64_t port, const fleet::Node& speaker) const;
     // With the password of the nodes.
@@ -41,6 +41,7 @@ class Whereabouts {
     fleet::Instance instance_;
     const topology::Picture& picture_;
     topology::AddressBook before_, book_;
+    bool goes_as_told_;
     std::string pod_;  // empty: none is followed
     std::optional<kube::Reading<kube::Pod>> reading_;
     TimePoint next_at_{};

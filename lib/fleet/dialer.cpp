@@ -54,6 +54,7 @@ std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<
         net::TransferOptions options;
         options.url = fmt::format("{}://{}", its_tls ? "https" : "http", net::to_string(node.address));
         options.connect_only = true;
+        options.resolves_anew = true;  // a failover or a new pod gives a name another address
         options.connect_deadline = connect_deadline;
         if (its_tls) return std::make_unique<DirectTls>(loop_, options, *tls);
         tunnel = std::make_unique<net::CurlStream>(loop_, options);

@@ -117,6 +117,7 @@ Transfer::Transfer(Loop& loop, const TransferOptions& options, Task* owner)
     set(easy_, CURLOPT_ERRORBUFFER, error_text_);
     set(easy_, CURLOPT_SHARE, connect_only_ ? curl.connect_share_ : curl.request_share_);
     set(easy_, CURLOPT_TCP_KEEPALIVE, 1L);
+    if (options.resolves_anew) set(easy_, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
     if (!options.connect_deadline.is_never())
         set(easy_, CURLOPT_CONNECTTIMEOUT_MS,
             static_cast<long>(std::max(Millis(1), options.connect_deadline.left()).count()));

@@ -70,6 +70,8 @@ class Drill(Drilling):
         report, clients, _ = self.report("kill", "--override", "backup", "--baseline", "3s", "--hold", "12s", "--settle", "12s", "--expect", "away<60s")
         self.assertEqual((clients["sentinel"]["cameBack"], report["emptied"], report["problems"]), (True, False, []), report)
         self.assertGreater(clients["sentinel"]["writesAwayMs"], 500, report)
+        # It goes by the name that the Sentinels tell, which a deleted pod does not have.
+        self.assertIn("DNS", clients["sentinel"]["refusals"], report)
         said = [event["what"] for event in report["events"]]
         self.assertIn(f"{self.master} does not answer", said)
         self.assertTrue([what for what in said if what.startswith(f"{self.master} answers again, as a ")], report)
