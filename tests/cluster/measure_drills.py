@@ -6,6 +6,7 @@ import json
 import os
 import signal
 import subprocess
+import time
 from collections.abc import Callable
 
 import test_drill
@@ -48,11 +49,16 @@ class Drills(test_drill.Drilling):
             eventually("one master that all others follow", self.the_master, 120)
             self.drill("allow")
             eventually("a drill may begin", lambda words=words: redisctl(*words, "--dry-run").code == 0, 120, 1)
-            with beside() as other, Witness(f"{self.redis.ip(self.the_master())}:6379") as witness:
+            old = self.the_master()
+            with beside() as other, Witness(f"{self.redis.ip(old)}:6379", connects_in=CONNECTS_IN) as witness:
                 # It stops when it has asked for the first of its keys, and deleted none.
                 process = start(*words, "--client", f"witness={witness.address}", XDG_STATE_HOME=self.state, **dying.at_send("MGET"))
                 self.addCleanup(process.kill)
-                os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+                while not os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT | os.WNOHANG):
+                    # The witness follows the pod: most is lost when that is back, as a second master.
+                    if address := pods(self.redis.namespace).get(old, {}).get("status", {}).get("podIP"):
+                        witness.to = f"{address}:6379"
+                    time.sleep(1)
                 other.stop()
                 self.redis.addresses.clear()
                 with self.redis.client(next(name for name, role in self.redis.roles().items() if role == "master")) as master:

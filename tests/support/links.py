@@ -45,8 +45,8 @@ class Relay:
 
     MOST_WAITING = 1 << 20
 
-    def __init__(self, to: str = None):
-        self.to, self.passed = to, {UP: 0, DOWN: 0}
+    def __init__(self, to: str = None, connects_in: float = 2):
+        self.to, self.connects_in, self.passed = to, connects_in, {UP: 0, DOWN: 0}
         self.held, self.delays, self.rates, self.refusing = {UP: False, DOWN: False}, {UP: 0.0, DOWN: 0.0}, {UP: None, DOWN: None}, False
         self.pipes, self.ended, self.lock = [], False, threading.RLock()
 
@@ -132,7 +132,7 @@ class Relay:
             return
         host, _, port = self.to.rpartition(":")
         try:
-            server = socket.create_connection((host, int(port)), 2)
+            server = socket.create_connection((host, int(port)), self.connects_in)
         except OSError:
             client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, LINGER_RST)
             client.close()

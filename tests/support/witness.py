@@ -10,8 +10,8 @@ class Witness(Relay):
 
     ASKED = re.compile(rb"SET\r\n\$\d+\r\nredisctl:drill:\w+:witness:(\d+)\r\n")
 
-    def __init__(self, to: str):
-        super().__init__(to)
+    def __init__(self, to: str, **how: float):
+        super().__init__(to, **how)
         self.asked, self.acknowledged = {}, set()
 
     def hear(self, pipe: Pipe, data: bytes) -> None:
