@@ -25,8 +25,8 @@ PART = 300
 TRIED_AGAIN = 2
 LIMIT = 50 * 60
 # They take minutes: begun last, they would be waited for alone.
-LONGEST = ("test_operator", "test_switching", "test_snapshot", "test_upgrade", "test_scaling", "test_migrate",
-           "test_sentinel_trouble", "test_make_targets_around")
+LONGEST = ("test_operator", "test_switching", "test_snapshot", "test_upgrade", "test_scaling", "test_switching_deaths", "test_sentinel_trouble",
+           "test_guard", "test_bitnami_sentinel", "test_migrate", "test_disaster", "test_switching_api")
 RESULT = "REDISCTL_TEST_MODULE_RESULT"  # where the process of a module writes what came of its tests
 
 

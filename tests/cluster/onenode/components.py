@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from . import own_mounts
-from .ground import inside
+from .ground import inside, share_processors
 from .images import PAUSE
 from .places import (API, BIN, CONTAINERD_SOCKET, HOME, KUBECONFIG, LOG, NODE, NODE_IP, PKI, POD_RANGE, RUN, SERVICE_RANGE,
                      Broken)
@@ -25,6 +25,7 @@ class Component(subprocess.Popen):
         self.log = LOG / f"{name}.log"
         with self.log.open("wb") as log:
             super().__init__(inside(*command), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True, cwd="/")
+        share_processors("components", self.pid)
 
     def last_words(self) -> str:
         return "\n".join(self.log.read_text(errors="replace").splitlines()[-5:])

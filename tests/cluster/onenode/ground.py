@@ -59,8 +59,7 @@ def prepare() -> str:
     CGROUP_NAME.write_text(cgroup)
     for hierarchy in hierarchies():
         (hierarchy / cgroup).mkdir(exist_ok=True)
-        # Else all pods together get as much of a busy machine as one other process: probes time out and Sentinels are in TILT mode all the time. With much more
-        # they would leave the API server and the kubelet nothing.
+        # Else all pods together get as much of a busy machine as one other process: probes time out and Sentinels are in TILT mode all the time.
         for share in (hierarchy / cgroup / "cpu.weight", hierarchy / cgroup / "cpu.shares"):
             with contextlib.suppress(OSError):
                 share.write_text(str(SHARES[share.name]))
@@ -72,6 +71,20 @@ def prepare() -> str:
     if done.returncode != 0:
         raise CannotRun(f"the network of the cluster could not be made ({done.stderr.strip()})")
     return cgroup
+
+
+def share_processors(group: str, pid: int, real_time: bool = False) -> None:
+    """Puts a process beside the pods, as their equal. Outside of our cgroup, busy pods starve it: one kubectl takes seconds."""
+    for hierarchy in hierarchies():
+        top = hierarchy / CGROUP_NAME.read_text()
+        if any((top / share).exists() for share in SHARES):
+            (top / group).mkdir(exist_ok=True)
+            if real_time:
+                # A new cgroup of version 1 has no time for real-time processes.
+                with contextlib.suppress(OSError):
+                    for each in (top, top / group):
+                        (each / "cpu.rt_runtime_us").write_text((hierarchy / "cpu.rt_runtime_us").read_text())
+            (top / group / "cgroup.procs").write_text(str(pid))
 
 
 def ours() -> list:
