@@ -229,6 +229,7 @@ class Operated(Switching):
                 ended.wait(0.2)
 
         toucher = threading.Thread(target=touch, daemon=True)
+        self.addCleanup(ended.set)
         with self.redis.writer_direct(*MEMBERS) as writer:
             toucher.start()
             eventually("it is touched", lambda: len(looks) > 3, 20)

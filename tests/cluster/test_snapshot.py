@@ -198,7 +198,8 @@ class Restoring(Keeping):
         self.write("after", 10)
         for when in "Pending", "Running":
             with self.subTest(when=when), Running(start(*self.restoring(made["snapshot"], "--replace-all"), XDG_STATE_HOME=self.state)) as running:
-                eventually("its pod is there", self.phases, 30, 0.01)
+                # The pod comes first, and does not run without the other two.
+                eventually("it has made enough", self.phases if when == "Pending" else self.all_three_made, 30, 0.01)
                 running.send(signal.SIGSTOP)
                 eventually(f"its pod is {when}", lambda when=when: when == "Pending" or when in self.phases(), 30)
                 running.send(signal.SIGINT)
@@ -215,7 +216,7 @@ class Restoring(Keeping):
         """What it had made is of one name, and goes with the pod: Kubernetes knows whose it is."""
         made = self.create()
         with Running(start(*self.restoring(made["snapshot"], "--replace-all"), XDG_STATE_HOME=self.state)) as running:
-            eventually("all three are there", lambda: sum(map(len, self.new().values())) == 3, 30, 0.1)
+            eventually("all three are there", self.all_three_made, 30, 0.1)
             running.send(signal.SIGKILL)
         (pod,), (claim,), (secret,) = (self.new()[kind] for kind in ("pods", "persistentvolumeclaims", "secrets"))
         self.assertEqual({pod, claim, secret}, {pod})
@@ -224,6 +225,9 @@ class Restoring(Keeping):
         self.assertEqual((sorted(node["name"] for node in item["nodes"]), self.redis.leads_to("my-redis-headless")), (self.redis.names, self.redis.names))
         kubectl("delete", "pod", pod, "-n", self.redis.namespace)
         self.nothing_left()
+
+    def all_three_made(self) -> bool:
+        return sum(map(len, self.new().values())) == 3
 
     def new(self) -> dict:
         now = self.everything()

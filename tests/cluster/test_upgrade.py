@@ -207,7 +207,7 @@ class Stopped(Upgrading):
     def test_3_killed_and_taken_back(self):
         """Its pod comes back by itself and no other goes; its lock is in the way until it expires, and nothing else is."""
         with self.redis.begin("upgrade", "run", "--image", NEW, *ANYWAY, XDG_STATE_HOME=self.state) as running:
-            running.until("replace-plain-2", "started")
+            self.until_deleted(running, "plain-2")
             running.send(signal.SIGKILL)
             running.end()
 
@@ -249,10 +249,20 @@ class Stopped(Upgrading):
                 self.assertEqual(keyboard.end(), 0)
         self.check_given_back(NEW, "plain-0")
 
+    def until_deleted(self, running, node: str) -> None:
+        """The step is announced before the API server hears of it."""
+        running.until(f"replace-{node}", "started", seconds=60)
+
+        def deleted() -> bool:
+            pod = pods(self.redis.namespace).get(node)
+            return not pod or "deletionTimestamp" in pod["metadata"] or pod["spec"]["containers"][0]["image"] == NEW
+
+        eventually(f"{node} is deleted", deleted, 30, 0.01)
+
     def interrupted(self, node: str, times: int) -> None:
         """While that one is away."""
         with self.redis.begin("upgrade", "run", "--image", NEW, *ANYWAY, XDG_STATE_HOME=self.state) as running:
-            running.until(f"replace-{node}", "started", seconds=60)
+            self.until_deleted(running, node)
             for _ in range(times):
                 running.send(signal.SIGINT)
                 time.sleep(0.2)

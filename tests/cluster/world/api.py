@@ -12,7 +12,7 @@ import urllib.parse
 
 # By the names that kubectl takes, without what tells one from many.
 PLACES = {
-    "pod": "api/v1", "service": "api/v1", "secret": "api/v1", "configmap": "api/v1",
+    "pod": "api/v1", "service": "api/v1", "secret": "api/v1", "configmap": "api/v1", "persistentvolumeclaim": "api/v1",
     "statefulset": "apis/apps/v1", "deployment": "apis/apps/v1", "lease": "apis/coordination.k8s.io/v1",
     "endpointslice": "apis/discovery.k8s.io/v1", "job": "apis/batch/v1",
 }
