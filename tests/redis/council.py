@@ -5,7 +5,9 @@ from servers import Sentinel, Server, eventually
 
 NAME = "mymaster"
 # Sentinels look at everything faster than they do by default (SENTINEL DEBUG, 7.0): the tests wait for what they find.
-HURRY = ["info-period", "500", "publish-period", "300", "ask-period", "500", "ping-period", "200"]
+# Five ping periods must be more than a second: a replica whose INFO is older is not promoted, and while the master is down
+# it is asked once a second (redis src/sentinel.c sentinelSelectSlave, sentinelSendPeriodicCommands).
+HURRY = ["info-period", "500", "publish-period", "300", "ask-period", "500", "ping-period", "300"]
 
 
 def fields(flat: list) -> dict:
