@@ -71,6 +71,8 @@ Result<std::unique_ptr<Lock>> HostLock::acquire(const Environment& environment, 
     }
     const std::string dead = named_in(file);
     std::unique_ptr<HostLock> lock(new HostLock(std::move(file), holder, std::move(on_master)));
+    // Before the key: killed in between, we are known as its dead holder.
+    if (::ftruncate(lock->file_.get(), 0) == 0) (void)!::pwrite(lock->file_.get(), holder.data(), holder.size(), 0);
     if (const auto set = lock->on_master_({"SET", key, holder, "NX", "PX", lives_ms}); set && *set != "OK") {
         const std::string other = lock->on_master_({"GET", key}).value_or("");
         // A master that takes no writes for another reason (a fence that was left) has no other holder.
@@ -80,7 +82,6 @@ Result<std::unique_ptr<Lock>> HostLock::acquire(const Environment& environment, 
         }
         lock->on_master_({"SET", key, holder, "PX", lives_ms});
     }
-    if (::ftruncate(lock->file_.get(), 0) == 0) (void)!::pwrite(lock->file_.get(), holder.data(), holder.size(), 0);
     lock->renew_at_ = Deadline::after(renew_every);
     return std::unique_ptr<Lock>(std::move(lock));
 }
