@@ -136,9 +136,10 @@ void SwitchSteps::delete_old_pod() {
     if (cast_.old_lost_role) return;
     if (!options_.delete_old_pod || old.pod.empty()) {
         plan_.notes.push_back(
-            fmt::format("the old master {} may only be hanging or cut off: connected clients could still write to it, "
+            fmt::format("the old master{} may only be hanging or cut off: connected clients could still write to it, "
                         "and those writes would be lost{}",
-                        old.name, old.pod.empty() ? "" : "; to prevent that, use --delete-old-pod"));
+                        old.name.empty() ? "" : " " + old.name,
+                        old.pod.empty() ? "" : "; to prevent that, use --delete-old-pod"));
         return;
     }
     detach_replicas();
