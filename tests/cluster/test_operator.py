@@ -130,7 +130,9 @@ class Operated(Switching):
             seen = self.seen()
             self.assertEqual((seen.roles, seen.labels, seen.named), (self.redis.settled(master), self.labelled(master), {master}))
             time.sleep(2)
-        self.assertNotRegex(operator_log()[began:], "Slave not associated|not monitoring the correct|more than one master|No master")
+        # It also looks after the systems of other modules.
+        ours = "\n".join(line for line in operator_log()[began:].splitlines() if f"namespace={self.redis.namespace} " in line)
+        self.assertNotRegex(ours, "Slave not associated|not monitoring the correct|more than one master|No master")
 
     def status(self, code: int) -> dict:
         return self.only(self.document("status", "Status", "-n", self.redis.namespace, code=code)["items"])
