@@ -21,45 +21,25 @@ namespace {
 // Between two lists, so that a server (or a proxy) that ends every watch at once is not flooded.
 constexpr Millis list_again_after{200};
 
-// The slices of one Service as the server last told them. Ends with an error only where asking again would not help.
-class EndpointsWatch final : public net::Task {
-  public:
-    EndpointsWatch(Client& client, std::string ns, std::string service, Deadline deadline)
-        : client_(client), ns_(std::move(ns)), service_(std::move(service)), deadline_(deadline) {
-        client_.loop().add(*this);
-        list();
-    }
-    ~EndpointsWatch() override { client_.loop().remove(*this); }
+}  // namespace
 
-    // nullopt before the first list.
-    const std::optional<std::vector<EndpointSlice>>& slices() const { return slices_; }
-    // True once after each change of the slices.
-    bool changed() { return std::exchange(changed_, false); }
-    const std::optional<Error>& error() const { return error_; }
+EndpointsWatch::EndpointsWatch(Client& client, std::string ns, std::string service, Deadline deadline)
+    : client_(client), ns_(std::move(ns)), service_(std::move(service)), deadline_(deadline) {
+    client_.loop().add(*this);
+    list();
+}
 
-  private:
-    void advance() override;
-    net::Interest interest() const override { return {}; }
-    Deadline deadline() const override { return list_again_at_; }
+EndpointsWatch::~EndpointsWatch() {
+    client_.loop().remove(*this);
+}
 
-    void list();
-    void list_later();
-    void on_list();
-    void on_watch();
-    bool on_event(std::string_view line);
-    Access access() const { return access_to("list", resource::endpoint_slices, ns_, ""); }
-    std::string path() const { return path_of(resource::endpoint_slices, ns_, "") + slices_of_service(service_); }
+Access EndpointsWatch::access() const {
+    return access_to("list", resource::endpoint_slices, ns_, "");
+}
 
-    Client& client_;
-    std::string ns_, service_;
-    Deadline deadline_;
-    Deadline list_again_at_ = Deadline::never();
-    std::unique_ptr<Request> list_;
-    std::unique_ptr<WatchStream> watch_;
-    bool changed_ = false;
-    std::optional<std::vector<EndpointSlice>> slices_;
-    std::optional<Error> error_;
-};
+std::string EndpointsWatch::path() const {
+    return path_of(resource::endpoint_slices, ns_, "") + slices_of_service(service_);
+}
 
 void EndpointsWatch::advance() {
     if (error_) return;
@@ -133,8 +113,6 @@ bool EndpointsWatch::on_event(std::string_view line) {
     }
     return true;
 }
-
-}  // namespace
 
 std::string endpoints_text(const std::vector<EndpointSlice>& slices) {
     std::vector<std::string> all;

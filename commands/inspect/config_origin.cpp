@@ -1,7 +1,7 @@
 #include "base/text.h"
-#include "commands/inspect/config_sources.h"
 #include "commands/inspect/unknown_names.h"
 #include "config/parameters.h"
+#include "config/sources.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
 #include "session/command.h"

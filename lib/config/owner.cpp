@@ -31,15 +31,18 @@ std::string patch_of(const fleet::Instance& instance, const std::string& failove
                        shell_word(patch.dump()));
 }
 
+Result<kube::FailoverWishes> wishes_of(kube::Client& client, const std::string& ns, const std::string& failover) {
+    const Deadline deadline = Deadline::after(owner_read_in);
+    return kube::await(client, kube::read_failover_wishes(client, ns, failover, deadline), deadline);
+}
+
 // The Spotahome operator gives each setting of its customConfig anew every 30 s, and no other.
 Result<std::vector<std::string>> operator_notes(Context& context, const fleet::Instance& instance,
                                                 SettingValues settings) {
     const std::string name = failover_name(instance);
     std::vector<std::string> notes;
     if (name.empty() || context.client() == nullptr) return notes;
-    auto reading = kube::read_failover_wishes(*context.client(), instance.ns, name, Deadline::after(owner_read_in));
-    const Result<kube::FailoverWishes> wishes =
-        kube::await(*context.client(), std::move(reading), Deadline::after(owner_read_in));
+    const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), instance.ns, name);
     if (!wishes && wishes.error().code == ErrorCode::interrupted) return fail(wishes.error());
     if (!wishes) {
         notes.push_back(fmt::format("unknown whether the operator resets it within 30 s: {}", wishes.error().message));
@@ -65,6 +68,13 @@ Result<std::vector<std::string>> operator_notes(Context& context, const fleet::I
 }
 
 }  // namespace
+
+std::string operator_patch(Context& context, const fleet::Instance& instance, const SettingValues& settings) {
+    const std::string name = failover_name(instance);
+    if (name.empty() || context.client() == nullptr) return {};
+    const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), instance.ns, name);
+    return wishes ? patch_of(instance, name, wishes->redis_config, settings) : std::string();
+}
 
 Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, const SettingValues& settings,
                                             bool rewrite) {

@@ -18,4 +18,7 @@ using SettingValues = std::map<std::string, std::string>;  // by parameter, in l
 Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, const SettingValues& settings,
                                             bool rewrite);
 
+// The line that lets the Spotahome operator keep these; empty: there is none, or its RedisFailover cannot be read.
+std::string operator_patch(Context& context, const fleet::Instance& instance, const SettingValues& settings);
+
 }  // namespace redisctl

@@ -33,21 +33,6 @@ void check_pod(const Facts& facts, const std::string& node, Checks& out) {
                     fmt::format("{}{}", pod->phase, pod->ready ? " and Ready" : ", not Ready"));
 }
 
-void check_rollout(const Facts& facts, Checks& out) {
-    Verdicts rollout(out, "rollout", {}, "none running", "wait until it ends: kubectl rollout status statefulset");
-    const auto& workloads = facts.kubernetes->workloads;
-    if (!workloads) return rollout.unknown(workloads.error());
-    std::vector<std::string> moving;
-    for (const kube::StatefulSet& set : *workloads) {
-        if (set.settled()) continue;
-        moving.push_back(set.observed_generation < set.generation
-                             ? fmt::format("{}: its last change is not processed yet", set.meta.name)
-                             : fmt::format("{}: {} of {} pods updated, {} ready", set.meta.name, set.updated_replicas,
-                                           set.replicas, set.ready_replicas));
-    }
-    rollout.good_if(moving.empty(), moving.empty() ? "none" : fmt::format("{}", fmt::join(moving, "; ")));
-}
-
 // Who may not read it has not lost anything by that: such rights are seldom given, and the pods are looked at anyway.
 void say_unread(const Verdicts& verdict, const Error& error) {
     if (error.code == ErrorCode::forbidden)
@@ -145,6 +130,21 @@ void check_credentials(const Facts& facts, Checks& out) {
              "log in to the cluster again")
         .good_if(!left || *left >= shortest_credential_seconds,
                  left ? fmt::format("good for {}s", *left) : "no expiry reported");
+}
+
+void check_rollout(const Facts& facts, Checks& out) {
+    Verdicts rollout(out, "rollout", {}, "none running", "wait until it ends: kubectl rollout status statefulset");
+    const auto& workloads = facts.kubernetes->workloads;
+    if (!workloads) return rollout.unknown(workloads.error());
+    std::vector<std::string> moving;
+    for (const kube::StatefulSet& set : *workloads) {
+        if (set.settled()) continue;
+        moving.push_back(set.observed_generation < set.generation
+                             ? fmt::format("{}: its last change is not processed yet", set.meta.name)
+                             : fmt::format("{}: {} of {} pods updated, {} ready", set.meta.name, set.updated_replicas,
+                                           set.replicas, set.ready_replicas));
+    }
+    rollout.good_if(moving.empty(), moving.empty() ? "none" : fmt::format("{}", fmt::join(moving, "; ")));
 }
 
 void check_terminating(const Facts& facts, Checks& out) {

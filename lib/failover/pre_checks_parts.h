@@ -1,4 +1,4 @@
-// The groups of pre-checks, and how a verdict is reached. Inside failover/ only.
+// The groups of pre-checks, and how a verdict is reached. For the checks of other changes too.
 #pragma once
 
 #include "failover/switch_options.h"
@@ -78,6 +78,7 @@ void check_credentials(const Facts& facts, Checks& out);
 void check_loading(const std::string& check, const std::string& node, const NodeFacts& facts, Checks& out);
 void check_sync(const std::string& node, const NodeFacts& facts, Checks& out);
 void check_priority(const std::string& node, const NodeFacts& facts, Checks& out);
+void check_rollout(const Facts& facts, Checks& out);
 void check_terminating(const Facts& facts, Checks& out);
 
 }  // namespace redisctl::failover

@@ -1,4 +1,4 @@
-#include "commands/inspect/config_sources.h"
+#include "config/sources.h"
 
 #include "base/text.h"
 #include "fleet/process.h"
@@ -71,7 +71,7 @@ class Reader {
             for (const auto& [key, text] : *texts)
                 if (key.ends_with(".conf") && !is_of_sentinel(key))
                     files_[name].push_back({Kind::file, fmt::format("ConfigMap {}: {}", name, key),
-                                            redis::directives_of_file(text)});
+                                            redis::directives_of_file(text), name});
         }
         return {};
     }

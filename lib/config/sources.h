@@ -19,6 +19,7 @@ struct ConfigSource {
     Kind kind;
     std::string where;  // "ConfigMap redis-conf: redis.conf", "container redis: its command line"
     redis::Directives directives;
+    std::string config_map = {};  // of a file
 };
 
 struct ConfigSources {
