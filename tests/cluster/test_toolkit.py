@@ -1,6 +1,5 @@
 """What is saved, restored, heard and reported in a real Kubernetes, with no more rights than docs/rbac.yaml gives; and redisctl as a Job there, as docs/kubernetes has it."""
 import json
-import platform
 import tempfile
 import unittest
 from pathlib import Path
@@ -8,8 +7,9 @@ from pathlib import Path
 from onenode.places import ROOT
 from world import people, systems
 from world.charts import PODS, Chart
+from world.in_cluster import MANIFESTS, mounted
 from world.kubectl import OWN, eventually, get, kubectl
-from world.program import REDISCTL, redisctl
+from world.program import redisctl
 from world.switching import change_of
 
 NAMESPACE = systems.SWITCHED.namespace
@@ -115,28 +115,12 @@ class Heard(Chart):
         eventually("it was started anew", lambda: {"Killing", "Started"} <= reasons(), 30)
 
 
-MANIFESTS = ROOT / "docs/kubernetes"
-
-
 @unittest.skipUnless(OWN, "its machine has the program")
 class InCluster(Chart):
-    """The manifests as they are, but for the image: the program of this build, and its libraries, are mounted from the machine."""
-
     def setUp(self):
         super().setUp()
         for file in (ROOT / "docs/rbac.yaml", ROOT / "docs/kubernetes/account.yaml"):
             kubectl("apply", "-n", NAMESPACE, "-f", "-", text_in=file.read_text().replace("namespace: default", f"namespace: {NAMESPACE}"))
-
-    def mounted(self, manifest: str) -> dict:
-        made = json.loads(kubectl("create", "--dry-run=client", "-n", NAMESPACE, "-o", "json", "-f", "-", text_in=manifest))
-        spec = made["spec"].get("jobTemplate", made)["spec"]["template"]["spec"]
-        container = self.only(spec["containers"])
-        libraries = f"/usr/lib/{platform.machine()}-linux-gnu"
-        container["command"] = [next(str(path) for path in Path(libraries).glob("ld-linux-*.so.*")).replace(libraries, "/host/lib"), "--library-path", "/host/lib", "/host/redisctl"]
-        container["image"], container["imagePullPolicy"] = systems.image("redis:7.0")["IMAGE"], "Never"
-        container["volumeMounts"] = container.get("volumeMounts", []) + [{"name": "lib", "mountPath": "/host/lib", "readOnly": True}, {"name": "program", "mountPath": "/host/redisctl", "readOnly": True}]
-        spec["volumes"] = spec.get("volumes", []) + [{"name": "lib", "hostPath": {"path": libraries}}, {"name": "program", "hostPath": {"path": str(REDISCTL.resolve())}}]
-        return made
 
     def apply(self, made: dict) -> None:
         kubectl("apply", "-n", NAMESPACE, "-f", "-", text_in=json.dumps(made))
@@ -151,12 +135,12 @@ class InCluster(Chart):
 
     def test_the_job(self):
         """It fails, for what is critical here: nothing of this system is on a disk."""
-        self.apply(self.mounted((MANIFESTS / "job.yaml").read_text()))
+        self.apply(mounted((MANIFESTS / "job.yaml").read_text(), NAMESPACE))
         self.assertIn("MASTER_NOT_PERSISTENT", self.log_of("redisctl-doctor", "Failed"))
 
     def test_the_cronjob(self):
         """Its Job succeeds while all follow, and fails when one does not."""
-        self.apply(self.mounted((MANIFESTS / "cronjob.yaml").read_text()))
+        self.apply(mounted((MANIFESTS / "cronjob.yaml").read_text(), NAMESPACE))
         for job, condition in ("all-follow", "Complete"), ("one-does-not", "Failed"):
             kubectl("create", "job", "-n", NAMESPACE, "--from=cronjob/redisctl-lag", job)
             self.addCleanup(kubectl, "delete", "job", job, "-n", NAMESPACE, "--ignore-not-found")
@@ -166,8 +150,7 @@ class InCluster(Chart):
     def test_the_guard_replaces_a_dead_master_with_no_more_rights_than_its_manifest_gives(self):
         *rights, deployment = (MANIFESTS / "guard.yaml").read_text().replace("namespace: default", f"namespace: {NAMESPACE}").replace("30s", "3s").split("\n---\n")
         kubectl("apply", "-n", NAMESPACE, "-f", "-", text_in="\n---\n".join(rights))
-        made = self.mounted(deployment)
-        made["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "XDG_STATE_HOME", "value": "/state"}]  # as the image has it
+        made = mounted(deployment, NAMESPACE)
         self.apply(made)
 
         def log() -> str:
