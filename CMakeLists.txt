@@ -33,9 +33,9 @@ redisctl_folder(upgrade       FOLDERS base net redis output kube fleet topology 
                               LIBRARIES nlohmann_json::nlohmann_json)
 redisctl_folder(migrate       FOLDERS base net redis topology operations session health changes failover)
 redisctl_folder(client_config FOLDERS base net redis topology session)
-redisctl_folder(drill         FOLDERS base net redis kube fleet topology operations session health backup changes failover
-                              LIBRARIES nlohmann_json::nlohmann_json)
 redisctl_folder(config        FOLDERS base redis kube fleet operations session changes)
+redisctl_folder(drill         FOLDERS base net redis kube fleet topology operations session health backup changes failover config
+                              LIBRARIES nlohmann_json::nlohmann_json)
 redisctl_folder(report        FOLDERS base redis output fleet topology operations session changes LIBRARIES nlohmann_json::nlohmann_json)
 redisctl_folder(commands      FOLDERS repair restore upgrade migrate drill config report client_config LIBRARIES nlohmann_json::nlohmann_json)
 target_include_directories(redisctl_commands PRIVATE ${CMAKE_BINARY_DIR})

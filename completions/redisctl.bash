@@ -41,7 +41,7 @@ _redisctl() {
     if [[ $cur == --*=* ]]; then before=${cur%%=*} cur=${cur#*=}; fi
     for ((i = 1; i < ${#typed[@]} - 1; i++)); do
         case ${typed[i]} in
-            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --from | --for | --idle-timeout | --into | --top | --db | --rate | --by | --fail-on | --value-file | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --failover-after | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --give-up | --max-saved | --read-timeout | --wait | --limit | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-host | --to-namespace | --to-instance | --to-context | --to-kubeconfig | --to-sentinel | --link | --max | --new-password-file | --label | --image | --max-seconds | --container | --server | --work-dir | --load-wait | --like | --class | --storage-class | --over | --fewer-keys | --database) ((i++)) ;;
+            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --from | --for | --idle-timeout | --into | --top | --db | --rate | --by | --fail-on | --value-file | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --give-up | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --failover-after | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --max-saved | --read-timeout | --wait | --limit | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-host | --to-namespace | --to-instance | --to-context | --to-kubeconfig | --to-sentinel | --link | --max | --new-password-file | --label | --image | --max-seconds | --container | --server | --work-dir | --load-wait | --like | --class | --storage-class | --over | --fewer-keys | --database) ((i++)) ;;
             -*) ;;
             *)
                 [[ -z $command ]] && { command=${typed[i]}; continue; }
@@ -81,7 +81,7 @@ _redisctl() {
         --fewer-keys) :; return ;;
         --for) :; return ;;
         --from) _redisctl_words $'replica\nmaster'; return ;;
-        --give-up) _redisctl_live; return ;;
+        --give-up) :; return ;;
         --handover-timeout) :; return ;;
         --hold) :; return ;;
         --host) :; return ;;
@@ -230,10 +230,10 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         drill-isolate | redis-drill-isolate)
-            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--give-up\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         drill-kill | redis-drill-kill)
-            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--backups\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--give-up\n--backups\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         drill-list | redis-drill-list)
             if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else :; fi
@@ -242,7 +242,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else :; fi
             ;;
         drill-stop | redis-drill-stop)
-            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--backups\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--give-up\n--backups\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         drill-switch | redis-drill-switch)
             if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi

@@ -43,7 +43,7 @@ set(REDISCTL_LONG_TESTS
   redis/test_backup_aof redis/test_backup_config redis/test_restore_config redis/test_upgrade
   kube/test_delete_check kube/test_faults_api kube/test_faults_guard kube/test_faults_tunnels kube/test_reach kube/test_snapshot kube/test_snapshot_restore kube/test_upgrade_manifests
   failover/test_heal_messes failover/test_heal_split failover/test_links failover/test_restore_aof failover/test_restore_faults
-  failover/test_migrate failover/test_drill failover/test_drill_truth
+  failover/test_migrate failover/test_drill failover/test_drill_ends failover/test_drill_guards failover/test_drill_truth
   failover/test_restore_resume failover/test_sentinel_ahead failover/test_sentinel_coordinated failover/test_sentinel_emergency
   failover/test_sentinel_hold failover/test_sentinel_reset failover/test_tools failover/test_two_tools failover/test_versions)
 # These take a minute and more, and so begin first: nobody waits for one alone at the end.

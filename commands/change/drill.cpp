@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "commands/flags.h"
+#include "drill/mark.h"
 #include "net/endpoint.h"
 #include "report/console.h"
 #include "session/command.h"
@@ -22,7 +23,7 @@ struct DrillFlags {
     ChangeFlags change;
     drill::Options options;
     std::vector<std::string> clients, expected;
-    std::string baseline, hold, settle;
+    std::string baseline, hold, settle, give_up;
 };
 
 std::string seconds_text(const std::optional<int64_t>& ms) {
@@ -30,7 +31,7 @@ std::string seconds_text(const std::optional<int64_t>& ms) {
 }
 
 output::Table clients_table(const drill::Report& report) {
-    output::Table table{fmt::format("drill {} of {}{}  {}  {} nodes, {} Sentinels", report.fault,
+    output::Table table{fmt::format("drill {}: {} of {}{}  {}  {} nodes, {} Sentinels", report.id, report.fault,
                                     report.ns.empty() ? "" : report.ns + "/", report.instance, report.at, report.nodes,
                                     report.sentinels),
                         {{"CLIENT"},
@@ -59,52 +60,53 @@ output::Table events_table(const drill::Report& report) {
     return table;
 }
 
-// What keeps it from happening again. A server that is restarted forgets what is only set; a pod, the file too.
-std::string set_for_good(const drill::Report& report, std::string_view setting) {
-    return fmt::format("redisctl config set {}{}", setting, report.ns.empty() ? " --rewrite" : "");
-}
-
-bool pod_goes(const drill::Report& report) {
-    return !report.ns.empty() && (report.fault == "kill" || report.fault == "stop");
-}
-
-// Lets an old master refuse the writes that no replica gets.
-std::string fence_hint(const drill::Report& report) {
-    if (pod_goes(report))
-        return "set min-replicas-to-write 1 and min-replicas-max-lag 3 in the chart's values or the ConfigMap: a new "
-               "pod forgets `config set`";
-    // Its replicas do not leave it, they are only late: by ten seconds, as servers come.
-    const bool late = report.fault == "isolate";
-    return set_for_good(report, "min-replicas-to-write 1") +
-           (late ? "\n" + set_for_good(report, "min-replicas-max-lag 3") : "");
-}
-
-std::string save_hint(const drill::Report& report) {
-    return report.ns.empty() ? set_for_good(report, "appendonly yes")
-                             : "keep the data on a volume, and set appendonly yes in the chart's values; what is "
-                               "missing says `redisctl doctor`";
-}
-
 // What a drill brings to light, each with what prevents it.
 std::vector<Finding> findings_of(const drill::Report& report) {
     std::vector<Finding> findings;
     const std::string instance = report.ns.empty() ? report.instance : report.ns + "/" + report.instance;
+    const auto add = [&](const std::string& code, Severity severity, const std::string& message,
+                         const std::string& remedy) {
+        findings.push_back(
+            {code, severity, instance, "", message, remedy.empty() ? "redisctl explain " + code : remedy});
+    };
+    const drill::Remedies& remedies = report.remedies;
     if (report.emptied)
-        findings.push_back({"DRILL_EMPTIED", Severity::critical, instance, "",
-                            "the master came back without its data, and its replicas lost theirs by that",
-                            save_hint(report)});
-    for (const drill::Felt& felt : report.clients)
-        if (felt.lost.value_or(0) > 0 && !report.emptied)
-            findings.push_back(
-                {"DRILL_LOST_WRITES", Severity::critical, instance, "",
-                 fmt::format("{} acknowledged writes of the client '{}' were lost", *felt.lost, felt.client),
-                 fence_hint(report) + "\nredisctl uri"});
+        add("DRILL_EMPTIED", Severity::critical,
+            "the master came back without its data, and its replicas lost theirs by that", remedies.save);
+    std::string lost, hint = remedies.pause.empty() ? remedies.fence : remedies.pause;
+    for (const drill::Felt& felt : report.clients) {
+        if (felt.lost.value_or(0) == 0) continue;
+        lost += lost.empty()
+                    ? fmt::format("{} acknowledged writes of the client '{}' were lost", *felt.lost, felt.client)
+                    : fmt::format(", {} of '{}'", *felt.lost, felt.client);
+        if (!felt.follows && !remedies.follow.empty()) hint += '\n' + remedies.follow;
+    }
+    if (!lost.empty() && !report.emptied) add("DRILL_LOST_WRITES", Severity::critical, lost, hint);
     // For a moment there are two in each switch; and an old one that refuses writes harms nobody.
     if (report.two_masters_ms >= 1'000 && !findings.empty())
-        findings.push_back({"DRILL_TWO_MASTERS", Severity::warning, instance, "",
-                            fmt::format("two nodes took writes for {}", seconds_text(report.two_masters_ms)),
-                            fence_hint(report)});
+        add("DRILL_TWO_MASTERS", Severity::warning,
+            fmt::format("two nodes took writes for {}", seconds_text(report.two_masters_ms)), remedies.fence);
     return findings;
+}
+
+std::string verdict_text(const drill::Report& report) {
+    std::string text = "\n";
+    const auto say = [&](const std::string& line) { text += printable(line) + '\n'; };
+    if (!report.ended_early.empty()) say("the drill ended early: " + report.ended_early);
+    if (report.late_ms.value_or(0) >= 100)
+        say(fmt::format("this machine was busy, and up to {} late: times are no more exact than that",
+                        seconds_text(report.late_ms)));
+    std::string judged;
+    for (const drill::Felt* felt : drill::judged_clients(report)) judged += (judged.empty() ? "" : ", ") + felt->client;
+    for (const drill::Expected& one : report.expected)
+        say(fmt::format("expected {} of {}: {}", one.text, judged, one.holds ? "yes" : "NO"));
+    for (const std::string& one : report.worse)
+        say(fmt::format("worse than in drill {}: {}", report.compared_with, one));
+    for (const std::string& one : report.better)
+        say(fmt::format("better than in drill {}: {}", report.compared_with, one));
+    if (!report.compared_with.empty() && report.worse.empty() && report.better.empty())
+        say("as in drill " + report.compared_with);
+    return text;
 }
 
 Result<ExitCode> show(Context& context, const std::vector<drill::Report>& reports, bool whole) {
@@ -114,15 +116,13 @@ Result<ExitCode> show(Context& context, const std::vector<drill::Report>& report
     for (const drill::Report& report : reports) {
         document.add_item(drill::to_json(report));
         document.add_name(report.id);
-        std::optional<int64_t> away;
-        int64_t lost = 0;
-        for (const drill::Felt& felt : report.clients) {
-            if (felt.follows) away = std::max(away.value_or(0), felt.writes_away_ms.value_or(0));
-            lost += felt.lost.value_or(0);
-        }
+        std::optional<int64_t> away, lost;
+        for (const drill::Felt* felt : drill::judged_clients(report)) away = std::max(away, felt->writes_away_ms);
+        for (const drill::Felt& felt : report.clients)
+            if (felt.lost) lost = lost.value_or(0) + *felt.lost;
         list.rows.push_back({report.id, report.at, report.fault,
                              report.ns.empty() ? report.instance : report.ns + "/" + report.instance,
-                             seconds_text(away), lost});
+                             seconds_text(away), lost ? std::to_string(*lost) : std::string()});
         if (!whole) continue;
         document.add_table(clients_table(report));
         document.add_table(events_table(report));
@@ -133,20 +133,7 @@ Result<ExitCode> show(Context& context, const std::vector<drill::Report>& report
     document.set_if_empty("no drill was made from this machine");
     TRY(context.output().print(document));
     if (!whole || reports.empty() || output::is_document(context.output().settings().format)) return ExitCode::ok;
-    const drill::Report& report = reports.front();
-    std::string text = "\n";
-    if (report.late_ms.value_or(0) >= 100)
-        text += fmt::format("this machine was busy, and up to {} late: times are no more exact than that\n",
-                            seconds_text(report.late_ms));
-    for (const drill::Expected& one : report.expected)
-        text += fmt::format("expected {}: {}\n", one.text, one.holds ? "yes" : "NO");
-    for (const std::string& one : report.worse)
-        text += fmt::format("worse than in drill {}: {}\n", report.compared_with, one);
-    for (const std::string& one : report.better)
-        text += fmt::format("better than in drill {}: {}\n", report.compared_with, one);
-    if (!report.compared_with.empty() && report.worse.empty() && report.better.empty())
-        text += fmt::format("as in drill {}\n", report.compared_with);
-    TRY(context.output().write(text));
+    TRY(context.output().write(verdict_text(reports.front())));
     return ExitCode::ok;
 }
 
@@ -156,6 +143,7 @@ Result<ExitCode> run(Context& context, const DrillFlags& flags) {
     TRY(read_duration(flags.baseline, options.baseline));
     TRY(read_duration(flags.hold, options.hold));
     TRY(read_duration(flags.settle, options.settle));
+    TRY(read_duration(flags.give_up, options.give_up));
     for (const std::string& text : flags.expected) {
         const std::optional<drill::Expectation> one = drill::read_expectation(text);
         if (!one)
@@ -171,14 +159,22 @@ Result<ExitCode> run(Context& context, const DrillFlags& flags) {
         if (!address || sign == 0)
             return fail(ErrorCode::usage, fmt::format("--client: '{}' is not understood", printable(text)), {},
                         "--client haproxy=db.example.com:6379");
-        options.clients.emplace_back(text.substr(0, sign), *address);
+        const std::string name = text.substr(0, sign);
+        if (name == "sentinel" || name == "node" ||
+            std::ranges::any_of(options.clients, [&](const auto& one) { return one.first == name; }))
+            return fail(ErrorCode::usage,
+                        fmt::format("--client: there is a client called '{}' already", printable(name)),
+                        "each has a line of the report, and keys of its own", "give it another name");
+        options.clients.emplace_back(name, *address);
     }
     Console console(context.output(), flags.change);
     TRY_ASSIGN(const drill::Drilled drilled, drill::run(context, options, console));
     if (drilled.refused) return fail(*drilled.refused);
     if (!drilled.report) return ExitCode::ok;
+    if (!output::is_document(context.output().settings().format)) TRY(context.output().write("\n"));
     TRY(show(context, {*drilled.report}, true));
     if (!drilled.report->errors.empty()) return ExitCode::incomplete;
+    if (!drilled.report->ended_early.empty()) return ExitCode::rolled_back;
     const bool good = std::ranges::all_of(drilled.report->expected, &drill::Expected::holds);
     return good ? ExitCode::ok : ExitCode::bad_answer;
 }
@@ -187,15 +183,15 @@ template <drill::Fault fault>
 void bind_fault(Spec& spec) {
     auto flags = std::make_shared<DrillFlags>();
     flags->options.fault = fault;
-    spec.options = {
-        {"--expect", "LIMIT", "Exit with 1 unless it holds: 'away<=10s', 'readsAway<1s', lost=0 (default; repeatable)",
-         &flags->expected},
-        {"--client", "NAME=HOST:PORT", "One more client: through HAProxy, or a Service's address (repeatable)",
-         &flags->clients},
-        {"--baseline", "DURATION", "Time before the fault (default: 10s)", &flags->baseline},
-        {"--settle", "DURATION", "Time to watch after the fault has ended (default: 15s)", &flags->settle},
-        {"--override", "CHECK", "Ignore this failed check (repeatable; not every check can be ignored)",
-         &flags->options.overrides}};
+    spec.options = {{"--expect", "LIMIT",
+                     "Exit with 1 unless it holds: 'away<=10s', 'readsAway<1s', lost<=5 (repeatable; default: lost=0)",
+                     &flags->expected},
+                    {"--client", "NAME=HOST:PORT",
+                     "One more client: through HAProxy, or a Service's address (repeatable)", &flags->clients},
+                    {"--baseline", "DURATION", "Time before the fault (default: 10s)", &flags->baseline},
+                    {"--settle", "DURATION", "Time to watch after the fault has ended (default: 15s)", &flags->settle},
+                    {"--override", "CHECK", "Ignore this failed check (repeatable; not every check can be ignored)",
+                     &flags->options.overrides}};
     if (fault != drill::Fault::switchover)
         spec.options.push_back({"--hold", "DURATION",
                                 "How long the fault lasts (default: as long as the Sentinels need, and 15s more)",
@@ -206,6 +202,10 @@ void bind_fault(Spec& spec) {
                                 &flags->options.fault_command});
         spec.options.push_back({"--undo-command", "COMMAND", "Shell command that ends it; it runs too if redisctl dies",
                                 &flags->options.undo_command});
+        spec.options.push_back({"--give-up", "DURATION",
+                                "End the fault when there is no master for so long (default: as long as the Sentinels "
+                                "need, and 60s more)",
+                                &flags->give_up});
     }
     if (fault == drill::Fault::kill || fault == drill::Fault::stop)
         spec.options.push_back({"--backups",
@@ -217,18 +217,20 @@ void bind_fault(Spec& spec) {
     for (Option& option : change_options(flags->change))
         if (option.names != "-y,--yes" && option.names != "--step") spec.options.push_back(std::move(option));
     const std::string name = fmt::format("redisctl drill {}", drill::fault_name(fault));
-    spec.examples = {name + " --sentinel db1:26379 --dry-run",
-                     name + " --sentinel db1:26379 --expect 'away<=10s' --json"};
+    const bool needs_commands = drill::ends_master(fault) || fault == drill::Fault::isolate;
+    const std::string target = needs_commands ? " --context staging -n shop" : " --sentinel db1:26379";
+    spec.examples = {name + target + " --dry-run", name + target + " --expect 'away<=10s' --json"};
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }
 
 void bind_allow(Spec& spec) {
     struct AllowFlags {
         ChangeFlags change;
-        std::string time;
+        std::string time = "8h";
     };
     auto flags = std::make_shared<AllowFlags>();
-    spec.options = {{"--for", "DURATION", "How long drills are allowed, at most 7 days (default: 8h)", &flags->time},
+    spec.options = {{"--for", "DURATION", "How long drills are allowed, at most 7 days; 0s takes it back (default: 8h)",
+                     &flags->time},
                     {"--confirm",
                      "NAME",
                      "Instance name; confirms it, instead of typing it",
@@ -237,12 +239,13 @@ void bind_allow(Spec& spec) {
                      "instance"}};
     spec.examples = {"redisctl drill allow --sentinel db1:26379 --for 8h"};
     spec.run = [flags](Context& context) -> Result<ExitCode> {
-        Millis time{8 * 3'600'000};
-        TRY(read_duration(flags->time, time));
+        TRY_ASSIGN(const Millis time, parse_duration(flags->time));
         Console console(context.output(), flags->change);
-        TRY(drill::allow(context, time, console));
+        TRY_ASSIGN(const std::string instance, drill::allow(context, time, console));
         output::Document document("DrillReport", context.kube_context());
-        document.set_if_empty(fmt::format("drills are allowed for {} minutes", time.count() / 60'000));
+        document.set_if_empty(time == Millis(0)
+                                  ? fmt::format("drills of {} are not allowed any more", instance)
+                                  : fmt::format("drills of {} are allowed for {}", instance, flags->time));
         TRY(context.output().print(document));
         return ExitCode::ok;
     };
@@ -255,16 +258,21 @@ void bind_list(Spec& spec) {
 
 void bind_show(Spec& spec) {
     auto ids = std::make_shared<std::vector<std::string>>();
-    spec.positionals = {{"ID", "From `redisctl drill list` (default: the last one)", ids.get(), false, false}};
+    spec.positionals = {
+        {"ID", "From `redisctl drill list`, or its beginning (default: the last one)", ids.get(), false, false}};
     spec.examples = {"redisctl drill show", "redisctl drill show 3f9c1a02b7d4"};
     spec.run = [ids](Context& context) -> Result<ExitCode> {
         std::vector<drill::Report> reports = drill::read_all(context.environment());
-        if (!ids->empty()) std::erase_if(reports, [&](const drill::Report& one) { return one.id != ids->front(); });
+        if (!ids->empty())
+            std::erase_if(reports, [&](const drill::Report& one) { return !one.id.starts_with(ids->front()); });
         if (reports.empty())
             return fail(ErrorCode::not_found,
                         ids->empty() ? "no drill was made from this machine"
                                      : fmt::format("there is no drill {}", printable(ids->front())),
                         {}, "redisctl drill list");
+        if (!ids->empty() && reports.size() > 1)
+            return fail(ErrorCode::not_found, fmt::format("several drills begin with {}", printable(ids->front())), {},
+                        "redisctl drill list");
         return show(context, {reports.front()}, true);
     };
 }

@@ -1,28 +1,28 @@
 #include "drill/drill.h"
 
-#include "backup/catalog.h"
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "changes/exclusive.h"
 #include "changes/operation.h"
 #include "drill/client.h"
 #include "drill/fault.h"
+#include "drill/guard_facts.h"
 #include "drill/guards.h"
 #include "drill/outcome.h"
 #include "drill/phases.h"
 #include "drill/plan.h"
+#include "drill/remedies.h"
+#include "drill/subject.h"
+#include "drill/waiter.h"
 #include "drill/whereabouts.h"
-#include "health/examine.h"
+#include "fleet/dialer.h"
 #include "operations/journal.h"
-#include "redis/client_list.h"
-#include "session/look.h"
 #include "topology/services.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <memory>
 #include <set>
 
@@ -30,7 +30,7 @@ namespace redisctl::drill {
 
 namespace {
 
-constexpr Millis longest_allowed{7 * 24 * 3'600'000}, between_ticks{5}, first_answer_in{5'000};
+constexpr Millis between_ticks{5}, first_answer_in{5'000};
 constexpr Millis asked_before{200}, much_too_late{20};
 
 // Lets clients and observers go on while the loop waits for whatever the fault is.
@@ -79,32 +79,21 @@ class Drill {
 
     Result<Drilled> run() {
         context_.begin_operation(id_);
-        TRY_ASSIGN(seen_, look_at_one(context_, "a drill is of exactly one"));
-        master_ = master_of(seen_);
-        if (master_ == nullptr) return Drilled{{}, no_master(picture())};
+        TRY_ASSIGN(subject_, find_subject(context_, options_));
         TRY(check_commands(options_, context_.in_kubernetes()));
-        hold_ = hold_of(options_, picture());
+        TRY_ASSIGN(times_, times_of(options_, picture()));
         failover::Plan plan = head_of(context_, picture(), fmt::format("drill {}", fault_name(options_.fault)));
-        TRY_ASSIGN(plan.checks, checks());
+        TRY_ASSIGN(const GuardFacts facts, gather_guard_facts(context_, subject_, options_, times_));
+        TRY_ASSIGN(plan.checks, guards(facts, options_.overrides));
         Proposal proposal{"the drill", options_.only_plan};
         proposal.warning = fmt::format("Clients of {} will lose their master for a while. ", picture().name);
-        const ShownPlan shown{plan, steps_of(options_, *master_, hold_),
-                              fmt::format("{} {}", fault_name(options_.fault), master_->name)};
+        const ShownPlan shown{plan, steps_of(options_, master(), times_),
+                              fmt::format("{} {}", fault_name(options_.fault), master().name)};
         TRY_ASSIGN(const Agreement agreed, agree_on(context_, shown, proposal, observer_));
         if (!agreed.given) return Drilled{{}, agreed.refused};
-        Report report = begin_report();
-        Result<void> suffered;
-        {
-            TRY_ASSIGN(Exclusive alone, Exclusive::take(context_, instance(), plan, id_));
-            lock_ = alone.lock();
-            suffered = suffer(report);
-        }
-        for (const auto& client : clients_) client->end();
-        // The keys of a drill that came to nothing are deleted too.
-        TRY(judge(context_, {picture(), clients_, began_, ended_, outlives_the_drill()}, report));
+        TRY_ASSIGN(Report report, rehearse(plan));
         for (const std::string& name : unmeasured_) report.clients.push_back({name});
         expect(options_.expected, report);
-        TRY(suffered);
         compare(report, read_all(context_.environment()));
         if (const Result<void> saved = save(context_.environment(), report); !saved)
             context_.messages().note("the report is not kept: " + saved.error().message);
@@ -112,61 +101,22 @@ class Drill {
     }
 
   private:
-    const topology::Picture& picture() const { return seen_.pictures.front(); }
-    const fleet::Instance& instance() const { return seen_.found.inventory.instances.front(); }
-    bool ends_master() const { return options_.fault == Fault::kill || options_.fault == Fault::stop; }
+    const topology::Picture& picture() const { return subject_.picture(); }
+    const fleet::Instance& instance() const { return subject_.instance(); }
+    const fleet::Node& master() const { return subject_.master; }
 
-    Result<std::vector<failover::Check>> checks() {
-        GuardFacts& facts = facts_;
-        facts.picture = &picture();
-        facts.context = context_.kube_context();
-        const Globals& globals = context_.globals();
-        // A pod of the cluster has no other to choose.
-        facts.named =
-            globals.without_kubernetes() || !globals.context.empty() || context_.client()->config().in_cluster;
-        facts.ends_master = ends_master();
-        TRY_ASSIGN(const redis::Value left, ask_node(context_, *master_, {"TTL", mark}));
-        if (left.integer > 0) facts.allowed_for = left.integer;
-        allowed_at_ = SteadyClock::now();
-        facts.clients = foreign_clients();
-        if (ends_master()) {
-            facts.backup_age = backup_age();
-            TRY_ASSIGN(const Look examined, examine(context_));
-            for (const topology::Picture& one : examined.pictures)
-                for (const Finding& finding : one.findings)
-                    if (one.full_name() == picture().full_name() && loses_data(finding))
-                        facts.unsaved = finding.message;
-        }
-        return guards(facts, options_.overrides);
-    }
-
-    // Its data go with its process, or with its pod where that is deleted.
-    bool loses_data(const Finding& finding) const {
-        return finding.code == "MASTER_NOT_PERSISTENT" ||
-               (finding.code == "DATA_WITHOUT_VOLUME" && finding.node == master_->name &&
-                options_.fault_command.empty());
-    }
-
-    // Of the mark that allows it: a minute is more than the last look takes.
-    bool outlives_the_drill() const {
-        return facts_.allowed_for && std::chrono::seconds(*facts_.allowed_for - 60) > ended_ - allowed_at_;
-    }
-
-    std::optional<int64_t> foreign_clients() {
-        const Result<redis::Value> reply = ask_node(context_, *master_, {"CLIENT", "LIST"});
-        if (!reply) return std::nullopt;
-        const auto clients = redis::read_client_list(*reply);
-        if (!clients) return std::nullopt;
-        return std::ranges::count_if(*clients, &redis::ConnectedClient::is_application);
-    }
-
-    std::optional<int64_t> backup_age() const {
-        const Result<backup::Catalog> shelf = backup::read_shelf(options_.backups);
-        if (!shelf) return std::nullopt;
-        const std::map<std::string, int64_t> newest = backup::newest_of_data(*shelf);
-        const auto made = newest.find(picture().full_name());
-        if (made == newest.end()) return std::nullopt;
-        return std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()) - made->second;
+    // Under the lock until there is one master again: on plain hosts it is a key, which only that one can give back.
+    Result<Report> rehearse(const failover::Plan& plan) {
+        TRY_ASSIGN(Exclusive alone, Exclusive::take(context_, instance(), plan, id_));
+        Waiter waiter(context_.loop(), *alone.lock());
+        Report report = begin_report();
+        report.remedies = remedies_for(context_, subject_, options_);
+        const Result<void> suffered = suffer(waiter, report);
+        for (const auto& client : clients_) client->end();
+        // The keys of a drill that came to nothing are deleted too.
+        judge(context_, waiter, {picture(), clients_, began_, ended_}, report);
+        TRY(suffered);
+        return report;
     }
 
     Report begin_report() const {
@@ -189,19 +139,22 @@ class Drill {
             if (sentinel.master) master_name = sentinel.master->name;
         if (!master_name.empty()) ways.push_back({"sentinel", nullptr, master_name});
         for (const fleet::Node& node : whereabouts_->nodes())
-            if (node.name == master_->name) ways.push_back({"node", &node});
+            if (node.name == master().name) ways.push_back({"node", &node});
         // Their addresses work within the cluster only.
         for (const topology::ServicePicture& seen : picture().services) {
             const auto service =
                 std::ranges::find(instance().services, seen.name, [](const auto& one) { return one.meta.name; });
             if (seen.type != "master" || service == instance().services.end()) continue;
+            // The user knows a better way to it.
+            if (std::ranges::any_of(options_.clients, [&](const auto& one) { return one.first == seen.name; }))
+                continue;
             const std::optional<uint16_t> port = topology::redis_port(*service, instance());
             if (!port || service->cluster_ip.empty() || service->cluster_ip == "None") continue;
-            others_.push_back(std::make_unique<fleet::Node>(whereabouts_->like_a_node({service->cluster_ip, *port})));
+            others_.push_back(std::make_unique<fleet::Node>(like_a_node(master(), {service->cluster_ip, *port})));
             ways.push_back({seen.name, others_.back().get(), {}, true});
         }
         for (const auto& [name, address] : options_.clients) {
-            others_.push_back(std::make_unique<fleet::Node>(whereabouts_->like_a_node(address)));
+            others_.push_back(std::make_unique<fleet::Node>(like_a_node(master(), address)));
             ways.push_back({name, others_.back().get()});
         }
         for (const Way& way : ways)
@@ -211,37 +164,66 @@ class Drill {
 
     std::string prefix_of(const std::string& client) const { return fmt::format("redisctl:drill:{}:{}", id_, client); }
 
-    Result<void> suffer(Report& report) {
-        whereabouts_.emplace(context_, instance(), picture());
+    // Errors: there was no fault.
+    Result<void> suffer(Waiter& waiter, Report& report) {
+        Whereabouts& whereabouts = whereabouts_.emplace(context_, instance(), picture());
         make_clients();
-        Phases phases(context_, *whereabouts_);
-        const Ticker ticker(context_.loop(), clients_, phases, *whereabouts_);
-        context_.messages().progress("clients write and read: the baseline");
+        Phases phases(context_, whereabouts, picture());
+        const Ticker ticker(context_.loop(), clients_, phases, whereabouts);
         began_ = ended_ = SteadyClock::now();
-        FaultMaker fault(context_, options_, instance(), *master_, hold_, id_, lock_);
+        FaultMaker fault(context_, waiter, options_, times_, instance(), master(), id_);
         TRY(fault.prepare());
-        TRY(context_.loop().pause(Deadline::after(options_.baseline)));
+        if (context_.dialer().forwards(master()))
+            context_.messages().note(
+                "a port-forward hides for up to 0.5 s that a connection was closed: for exact times run the drill in "
+                "the cluster");
+        context_.messages().progress("clients write and read: the baseline");
+        TRY(waiter.pause(Deadline::after(times_.baseline)));
         TRY(all_are_answered());
-        if (context_.in_kubernetes() && ends_master()) whereabouts_->follow(master_->pod);
-        const TimePoint began = began_ = SteadyClock::now();
-        Result<void> done = fault.begin();
+        if (context_.in_kubernetes() && ends_master(options_.fault)) whereabouts.follow(master().pod);
+        began_ = SteadyClock::now();
+        Result<void> made = fault.begin();
+        if (made) made = watch(fault, waiter, phases, report);
+        fault.end();
+        fault.await_end();
+        ended_ = SteadyClock::now();
+        tell_phases(phases, report);
+        report.late_ms = ticker.late().count();
+        return made;
+    }
+
+    // Errors: the user's command has made no fault.
+    Result<void> watch(FaultMaker& fault, Waiter& waiter, const Phases& phases, Report& report) {
+        const auto gives_up = [&] {
+            const std::optional<TimePoint> since = masterless_since(phases.roles());
+            // A pause cannot be ended.
+            return options_.fault != Fault::hang && since && SteadyClock::now() - *since > times_.give_up;
+        };
         context_.messages().progress("watching what happens");
-        if (done) done = fault.last();
+        Result<void> watched = fault.last(gives_up);
+        if (!watched && watched.error().code == ErrorCode::refused) return watched;
+        if (watched && gives_up()) {
+            report.ended_early = fmt::format("there was no master for {} s", times_.give_up.count() / 1000);
+            return {};
+        }
         fault.end();
         context_.messages().progress("watching the old master come back");
-        if (done) done = context_.loop().pause(Deadline::after(options_.settle));
-        fault.await_end();
-        context_.messages().progress({});
-        ended_ = SteadyClock::now();
-        report.late_ms = ticker.late().count();
+        if (watched) watched = waiter.pause(Deadline::after(times_.settle));
+        if (!watched)
+            report.ended_early =
+                watched.error().code == ErrorCode::interrupted ? "it was interrupted" : watched.error().message;
+        return {};
+    }
+
+    void tell_phases(const Phases& phases, Report& report) const {
         for (const Phase& phase : phases.phases()) {
             // Whoever was asked a moment before the fault may have been silent already.
-            const auto after = std::chrono::duration_cast<Millis>(phase.at - began);
+            const auto after = std::chrono::duration_cast<Millis>(phase.at - began_);
             if (after > -asked_before) report.happened.push_back({std::max(after, Millis(0)).count(), phase.what});
         }
-        std::ranges::stable_sort(report.happened, {}, &Happened::after_ms);
+        if (!phases.forced() || !context_.in_kubernetes() || !ends_master(options_.fault))
+            report.remedies.pause.clear();
         report.two_masters_ms = two_masters(phases.roles(), ended_).count();
-        return done;
     }
 
     // A client that never had an answer would say nothing about the fault.
@@ -267,15 +249,11 @@ class Drill {
     const Options& options_;
     ChangeObserver& observer_;
     const std::string id_;
-    Look seen_;
-    const fleet::Node* master_ = nullptr;
-    failover::Lock* lock_ = nullptr;
+    Subject subject_;
+    Times times_{};
     std::optional<Whereabouts> whereabouts_;
     std::vector<std::unique_ptr<fleet::Node>> others_;  // where the user's own clients lead
     std::vector<std::unique_ptr<Client>> clients_;
-    Millis hold_{0};
-    GuardFacts facts_{};
-    TimePoint allowed_at_{};  // when it was known for how long
     std::set<std::string> unmeasured_;
     TimePoint began_{}, ended_{};
 };
@@ -295,18 +273,6 @@ std::string_view fault_name(Fault fault) {
         case Fault::switchover:
             return "switch";
     }
-    return {};
-}
-
-Result<void> allow(Context& context, Millis time, ChangeObserver& observer) {
-    if (time <= Millis(0) || time > longest_allowed)
-        return fail(ErrorCode::usage, "--for must be more than 0 and at most 7 days", {}, "--for 8h");
-    context.begin_operation("drill-allow");
-    TRY_ASSIGN(const Look seen, look_at_one(context, "a drill is of exactly one"));
-    const fleet::Node* master = master_of(seen);
-    if (master == nullptr) return fail(no_master(seen.pictures.front()));
-    TRY(observer.agree(seen.pictures.front().name, "Drills will take away its master. "));
-    TRY(ask_node(context, *master, {"SET", mark, rfc3339_now(), "PX", std::to_string(time.count())}));
     return {};
 }
 

@@ -26,6 +26,9 @@ enum class Fault {
     switchover,  // a planned switch
 };
 std::string_view fault_name(Fault fault);  // as commands have it
+inline bool ends_master(Fault fault) {
+    return fault == Fault::kill || fault == Fault::stop;
+}
 
 struct Options {
     Fault fault = Fault::kill;
@@ -35,15 +38,14 @@ struct Options {
     Millis baseline{10'000};     // before the fault
     std::optional<Millis> hold;  // until it ends; by default as long as the Sentinels need, and 15 s more
     Millis settle{15'000};       // watched after it: the worst comes then
+    std::optional<Millis>
+        give_up;  // without a master, then the fault ends; by default a minute more than Sentinels need
     std::vector<std::pair<std::string, net::HostPort>> clients;  // besides those of its own: HAProxy, a Service
     std::string backups = ".";                                   // the folder where a backup is looked for
     std::vector<std::string> overrides;
     std::vector<Expectation> expected;
     bool only_plan = false;
 };
-
-// So long, written on the master: it goes away by itself. Errors: refused; those of the look and of the server.
-Result<void> allow(Context& context, Millis time, ChangeObserver& observer);
 
 struct Drilled {
     std::optional<Report> report;  // nullopt: it did not begin

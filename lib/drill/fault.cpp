@@ -1,9 +1,9 @@
 #include "drill/fault.h"
 
 #include "base/interrupt.h"
+#include "drill/ask_node.h"
 #include "failover/switching.h"
 #include "kube/changes.h"
-#include "redis/reply_error.h"
 #include "session/node_container.h"
 
 #include <fmt/core.h>
@@ -14,7 +14,7 @@ namespace redisctl::drill {
 
 namespace {
 
-constexpr Millis answer_in{5'000}, pod_deleted_in{10'000}, undone_in{10'000}, cut_again_in{500};
+constexpr Millis pod_deleted_in{10'000}, undone_in{10'000}, cut_again_in{500};
 
 // The switch is the fault, and what clients feel of it the answer: it tells of itself where it fails.
 class Unheard final : public ChangeObserver {
@@ -27,41 +27,39 @@ class Unheard final : public ChangeObserver {
 
 }  // namespace
 
-Result<redis::Value> ask_node(Context& context, const fleet::Node& node, redis::Request request) {
-    const fleet::Call call{&node, {std::move(request)}};
-    const fleet::Outcome outcome = std::move(context.fleet().exec({&call, 1}, Deadline::after(answer_in)).front());
-    TRY(outcome.replies);
-    if (outcome.replies->front().is_error())
-        return fail(redis::reply_error(outcome.replies->front(), call.requests.front().front()));
-    return outcome.replies->front();
-}
-
-FaultMaker::FaultMaker(Context& context, const Options& options, const fleet::Instance& instance,
-                       const fleet::Node& master, Millis hold, std::string operation, failover::Lock* lock)
+FaultMaker::FaultMaker(Context& context, Waiter& waiter, const Options& options, const Times& times,
+                       const fleet::Instance& instance, const fleet::Node& master, std::string operation)
     : context_(context),
+      waiter_(waiter),
       options_(options),
+      times_(times),
       instance_(instance),
       master_(master),
-      hold_(hold),
-      operation_(std::move(operation)),
-      lock_(lock) {}
+      operation_(std::move(operation)) {}
 
 Result<void> FaultMaker::prepare() {
     if (options_.fault != Fault::isolate || !options_.fault_command.empty()) return {};
-    isolation_.emplace(context_, instance_, master_, operation_);
-    return isolation_->prepare();
+    isolation_.emplace(context_, waiter_, instance_, master_, operation_);
+    return isolation_->prepare(times_.baseline + times_.hold);
 }
 
 Result<void> FaultMaker::begin() {
+    // The question and the baseline have taken their time.
+    TRY_ASSIGN(const redis::Value role, ask_node(context_, master_, {"ROLE"}));
+    if (role.elements.empty() || role.elements.front().text != "master")
+        return fail(ErrorCode::refused,
+                    fmt::format("{} is not the master any more, so the drill did not begin", master_.name), {},
+                    "redisctl status");
     if (!options_.undo_command.empty()) {
         TRY_ASSIGN(ShellFault shell, ShellFault::begin(options_.fault_command, options_.undo_command));
         shell_.emplace(std::move(shell));
     }
     if (!options_.fault_command.empty()) return {};
     if (options_.fault == Fault::switchover) return switch_over();
-    if (isolation_) return isolation_->begin(hold_);
+    if (isolation_) return isolation_->begin(times_.hold);
     if (options_.fault == Fault::hang) {
-        TRY(ask_node(context_, master_, {"CLIENT", "PAUSE", std::to_string(hold_.count())}));
+        TRY(ask_node(context_, master_, {"CLIENT", "PAUSE", std::to_string(times_.hold.count())}));
+        paused_until_ = Deadline::after(times_.hold);
         return {};
     }
     if (const kube::Pod* pod = pod_of(instance_, master_))
@@ -78,41 +76,49 @@ Result<void> FaultMaker::switch_over() {
     options.planned_only = true;
     options.probe = false;
     Unheard observer;
-    TRY_ASSIGN(const Ended ended, switch_master(context_, "switchover", options, observer, {operation_, lock_}));
+    TRY_ASSIGN(const Ended ended,
+               switch_master(context_, "switchover", options, observer, {operation_, waiter_.lock()}));
     if (!ended || ended->report.errors.empty()) return {};
     return fail(ended->report.errors.front());
 }
 
-Result<void> FaultMaker::last() {
-    const Deadline end = Deadline::after(hold_);
+Result<void> FaultMaker::last(const std::function<bool()>& enough) {
+    const Deadline end = Deadline::after(times_.hold);
     // The network takes its time to hear of the policy.
     if (isolation_)
         for (int i = 0; i < 5 && !end.passed(); i++) {
             isolation_->cut();
-            TRY(context_.loop().pause(Deadline::after(cut_again_in).earlier(end)));
+            TRY(waiter_.pause(Deadline::after(cut_again_in).earlier(end)));
         }
-    if (!shell_) return context_.loop().pause(end);
-    const auto failed = [&] { return shell_->fault_code().value_or(0) != 0; };
-    Result<void> waited = context_.loop().run(failed, end);
-    if (!waited && waited.error().code == ErrorCode::interrupted) return waited;
+    const auto failed = [&] { return shell_ && shell_->fault_code().value_or(0) != 0; };
+    TRY(waiter_.pause(end, [&] { return failed() || enough(); }));
     // A command that cuts off its own ssh fails too.
-    if (waited && ask_node(context_, master_, {"PING"}))
+    if (failed() && ask_node(context_, master_, {"PING"}))
         return fail(ErrorCode::refused,
                     fmt::format("the --fault-command failed with exit code {}, and the master still answers",
                                 *shell_->fault_code()),
                     shell_->last_words(), options_.fault_command);
-    return context_.loop().pause(end);
+    return waiter_.pause(end, enough);
 }
 
 void FaultMaker::end() {
     if (shell_) shell_->end();
     isolation_.reset();
-    ended_by_ = Deadline::after(undone_in);
+    ended_by_ = ended_by_.earlier(Deadline::after(undone_in));
+}
+
+// CLIENT UNPAUSE has to wait like any other command (redis src/server.c processCommand).
+void FaultMaker::await_pause() {
+    if (!paused_until_ || paused_until_->passed()) return;
+    context_.messages().note(fmt::format("{} answers again in {} s: nothing can end a pause. Ctrl-C leaves at once",
+                                         master_.name, paused_until_->left().count() / 1000 + 1));
+    (void)waiter_.pause(*paused_until_);
 }
 
 void FaultMaker::await_end() {
-    if (!shell_) return;
     const interrupt::Patience patience(2);
+    await_pause();
+    if (!shell_) return;
     (void)context_.loop().run([&] { return shell_->undo_code().has_value(); }, ended_by_);
     const std::optional<int> code = shell_->undo_code();
     if (!code)

@@ -5,11 +5,13 @@
 #include "base/time.h"
 #include "drill/drill.h"
 #include "drill/isolation.h"
+#include "drill/plan.h"
 #include "drill/shell_fault.h"
+#include "drill/waiter.h"
 #include "fleet/node.h"
-#include "locks/lock.h"
 #include "session/context.h"
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -17,37 +19,37 @@ namespace redisctl::drill {
 
 class FaultMaker {
   public:
-    // All outlive it. `operation`, `lock`: of the drill, which a switch is a part of.
-    FaultMaker(Context& context, const Options& options, const fleet::Instance& instance, const fleet::Node& master,
-               Millis hold, std::string operation, failover::Lock* lock);
+    // All outlive it. `operation`: of the drill, which a switch is a part of.
+    FaultMaker(Context& context, Waiter& waiter, const Options& options, const Times& times,
+               const fleet::Instance& instance, const fleet::Node& master, std::string operation);
 
     // Before clients write: what has to be there for the fault. Errors: refused, where it cannot be made here.
     Result<void> prepare();
     // Errors: those of what was tried; the master is as before then.
     Result<void> begin();
-    // Lets time pass for as long as the fault lasts. Errors: interrupted; refused, where the user's command has failed.
-    Result<void> last();
-    // Ends what does not end by itself, and waits for nothing.
+    // Lets time pass for as long as the fault lasts, or until that is `enough`. Errors: the Waiter's; refused, where
+    // the user's command has failed.
+    Result<void> last(const std::function<bool()>& enough);
+    // Ends what does not end by itself, and waits for nothing. Twice does no harm.
     void end();
-    // Ten seconds behind end() at the latest; says what went wrong.
+    // Until a pause has run out; for a command ten seconds behind end() at the latest. Says what went wrong.
     void await_end();
 
   private:
     Result<void> switch_over();
+    void await_pause();
 
     Context& context_;
+    Waiter& waiter_;
     const Options& options_;
+    const Times& times_;
     const fleet::Instance& instance_;
     const fleet::Node& master_;
-    const Millis hold_;
     const std::string operation_;
-    failover::Lock* lock_;
     std::optional<ShellFault> shell_;
     std::optional<Isolation> isolation_;
+    std::optional<Deadline> paused_until_;
     Deadline ended_by_ = Deadline::never();
 };
-
-// One command to one node. Errors: those of the node, and what it answers instead.
-Result<redis::Value> ask_node(Context& context, const fleet::Node& node, redis::Request request);
 
 }  // namespace redisctl::drill

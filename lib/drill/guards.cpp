@@ -7,70 +7,130 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <string_view>
 
 namespace redisctl::drill {
 
 namespace {
 
+using failover::Checks;
 using failover::Verdicts;
 
-constexpr int64_t most_clients = 10, oldest_backup = 24L * 3600;
+constexpr int64_t most_clients = 10, most_writes = 100, oldest_backup = 24L * 3600;
+// Five clients write 100 keys a second each, and a key with its time to live takes less than 200 bytes.
+constexpr int64_t bytes_a_millisecond = 100;
 
-// A part of the name, not of a word: "prod-eu", not "products".
+// "prod-eu", "redisprod" and "live", but not "products", "preprod" and "delivery".
 bool sounds_real(const std::string& name) {
-    for (const std::string_view word : {"prod", "production", "live"}) {
-        const std::string text = lower(name);
-        for (size_t at = text.find(word); at != std::string::npos; at = text.find(word, at + 1)) {
-            const auto is_letter = [&](size_t i) { return i < text.size() && text[i] >= 'a' && text[i] <= 'z'; };
-            if (!(at > 0 && is_letter(at - 1)) && !is_letter(at + word.size())) return true;
-        }
+    const std::string text = lower(name);
+    const auto is_letter = [&](size_t i) { return i < text.size() && text[i] >= 'a' && text[i] <= 'z'; };
+    for (size_t at = 0; at < text.size(); at++) {
+        const std::string_view before = std::string_view(text).substr(0, at), rest = std::string_view(text).substr(at);
+        const bool prod = rest.starts_with("production") || (rest.starts_with("prod") && !rest.starts_with("produc"));
+        if (prod && !before.ends_with("pre") && !before.ends_with("non")) return true;
+        if (rest.starts_with("live") && !(at > 0 && is_letter(at - 1)) && !is_letter(at + 4)) return true;
     }
     return false;
+}
+
+// Not only what was typed: --instance calls plain hosts anything.
+std::vector<std::string> names_of(const GuardFacts& facts) {
+    const topology::Picture& picture = facts.system->picture;
+    std::vector<std::string> names{facts.context, picture.ns, picture.name};
+    for (const topology::NodePicture& node : picture.nodes) names.push_back(node.name);
+    for (const topology::SentinelPicture& sentinel : picture.sentinels) {
+        names.push_back(sentinel.name);
+        if (sentinel.master) names.push_back(sentinel.master->name);
+    }
+    return names;
+}
+
+std::string allowance_text(const Allowance& allowance) {
+    switch (allowance.is) {
+        case Allowance::Is::none:
+            return "no";
+        case Allowance::Is::of_another:
+            return "the mark was made for another system";
+        case Allowance::Is::too_long:
+            return "the mark lives for more than 7 days";
+        case Allowance::Is::given:
+            break;
+    }
+    return "for " + counted(std::chrono::ceil<std::chrono::minutes>(allowance.left).count(), "more minute");
+}
+
+// Is this the system that is meant?
+void guard_target(const GuardFacts& facts, Checks& out) {
+    Verdicts(out, "allowed", {}, "somebody has allowed drills of this system", "redisctl drill allow --for 8h")
+        .good_if(facts.allowance.is == Allowance::Is::given, allowance_text(facts.allowance));
+    Verdicts(out, "target", {}, "--context, --host or --sentinel is given",
+             "the current context may be another one than you think: --context NAME")
+        .good_if(facts.named, facts.named ? "given" : "the current context");
+    for (const GuardFacts::Client& client : facts.own_clients)
+        Verdicts(out, "client", client.name, "its address leads to this system", "redisctl uri")
+            .good_if(client.astray.empty(), client.astray.empty() ? "yes" : client.astray);
+}
+
+// Does it look like production?
+void guard_users(const GuardFacts& facts, Checks& out) {
+    const std::vector<std::string> names = names_of(facts);
+    const auto real = std::ranges::find_if(names, sounds_real);
+    Verdicts(out, "name", {}, "no name with prod or live")
+        .good_if(real == names.end(), real == names.end() ? "none" : *real);
+    const Verdicts clients(out, "clients", facts.system->picture.master,
+                           fmt::format("at most {}, and {} writes/s", most_clients, most_writes));
+    if (facts.clients && facts.writes)
+        clients.good_if(*facts.clients <= most_clients && *facts.writes <= most_writes,
+                        fmt::format("{} connected, {} writes/s", *facts.clients, *facts.writes));
+    else
+        clients.unknown("the master does not tell");
+}
+
+// Would the drill teach anything?
+void guard_steady_state(const GuardFacts& facts, Checks& out) {
+    const topology::Picture& picture = facts.system->picture;
+    const auto bad =
+        std::ranges::find_if(picture.findings, [](const Finding& one) { return one.severity != Severity::info; });
+    Verdicts(out, "healthy", {}, "no finding: a drill of an ill system teaches nothing", "redisctl status")
+        .good_if(bad == picture.findings.end(), bad == picture.findings.end() ? "healthy" : bad->message);
+    const auto replicas = std::ranges::count_if(picture.nodes, [](const topology::NodePicture& node) {
+        return node.view && node.view->role == redis::Role::replica && node.view->link_up == true;
+    });
+    Verdicts(out, "replicas", {}, "at least 1 in sync").good_if(replicas > 0, counted(replicas, "replica"));
+    if (const int64_t needed = facts.lasts.count() * bytes_a_millisecond; facts.free_memory)
+        Verdicts(out, "memory", picture.master,
+                 fmt::format("{} below maxmemory: evicted keys would count as lost", failover::bytes(needed)),
+                 "redisctl memory")
+            .good_if(*facts.free_memory >= needed, failover::bytes(*facts.free_memory));
+    if (!facts.system->kubernetes) return;
+    failover::check_rollout(*facts.system, out);
+    failover::check_terminating(*facts.system, out);
+    failover::check_permissions(facts.system->kubernetes->reviews, out);
+}
+
+// Would the data outlive the master's process?
+void guard_data(const GuardFacts& facts, Checks& out) {
+    Verdicts(out, "backup", {}, "younger than a day", "redisctl backup rdb")
+        .good_if(facts.backup_age && *facts.backup_age <= oldest_backup,
+                 facts.backup_age ? fmt::format("{} h old", *facts.backup_age / 3600) : "none in --backups");
+    Verdicts(out, "persistence", facts.system->picture.master, "the master saves its data",
+             "restarted faster than anybody notices, it would empty its replicas: redisctl doctor")
+        .good_if(facts.unsaved.empty(), facts.unsaved.empty() ? "yes" : facts.unsaved);
 }
 
 }  // namespace
 
 Result<std::vector<failover::Check>> guards(const GuardFacts& facts, const std::vector<std::string>& overrides) {
-    std::vector<failover::Check> checks;
-    const topology::Picture& picture = *facts.picture;
-    Verdicts(checks, "allowed", {}, "somebody has allowed drills of this system", "redisctl drill allow --for 8h")
-        .good_if(facts.allowed_for.has_value(),
-                 facts.allowed_for ? fmt::format("for {} more minutes", (*facts.allowed_for + 59) / 60) : "no");
-    Verdicts(checks, "target", {}, "--context, --host or --sentinel is given",
-             "the current context may be another one than you think: --context NAME")
-        .good_if(facts.named, facts.named ? "given" : "the current context");
-    const std::string names = fmt::format("{} {} {}", facts.context, picture.ns, picture.name);
-    Verdicts(checks, "name", {}, "no name with prod or live").good_if(!sounds_real(names), names);
-    checks.back().overridable = true;
-
-    const auto bad =
-        std::ranges::find_if(picture.findings, [](const Finding& one) { return one.severity != Severity::info; });
-    Verdicts(checks, "healthy", {}, "no finding: a drill of an ill system teaches nothing", "redisctl status")
-        .good_if(bad == picture.findings.end(), bad == picture.findings.end() ? "healthy" : bad->message);
-    checks.back().overridable = true;
-    const auto replicas = std::ranges::count_if(picture.nodes, [](const topology::NodePicture& node) {
-        return node.view && node.view->role == redis::Role::replica && node.view->link_up == true;
-    });
-    Verdicts(checks, "replicas", {}, "at least 1 in sync").good_if(replicas > 0, counted(replicas, "replica"));
-
-    Verdicts clients(checks, "clients", picture.master, fmt::format("at most {}", most_clients));
-    if (facts.clients)
-        clients.good_if(*facts.clients <= most_clients, fmt::format("{} connected", *facts.clients));
-    else
-        clients.unknown("unknown");
-    checks.back().overridable = true;
-    if (facts.ends_master) {
-        Verdicts(checks, "backup", {}, "younger than a day", "redisctl backup rdb")
-            .good_if(facts.backup_age && *facts.backup_age <= oldest_backup,
-                     facts.backup_age ? fmt::format("{} h old", *facts.backup_age / 3600) : "none in --backups");
-        checks.back().overridable = true;
-        Verdicts(checks, "persistence", picture.master, "the master saves its data",
-                 "restarted faster than anybody notices, it would empty its replicas: redisctl doctor")
-            .good_if(facts.unsaved.empty(), facts.unsaved.empty() ? "yes" : facts.unsaved);
-        checks.back().overridable = true;
-    }
-    TRY(failover::apply_overrides(checks, overrides, {"name", "healthy", "clients", "backup", "persistence"}));
+    Checks checks;
+    guard_target(facts, checks);
+    guard_users(facts, checks);
+    guard_steady_state(facts, checks);
+    if (facts.ends_master) guard_data(facts, checks);
+    const std::vector<std::string_view> overridable{"name", "clients", "healthy", "memory", "backup", "persistence"};
+    for (failover::Check& check : checks)
+        check.overridable = std::ranges::find(overridable, check.name) != overridable.end();
+    TRY(failover::apply_overrides(checks, overrides, overridable));
     return checks;
 }
 

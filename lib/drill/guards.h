@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/time.h"
 #include "health/facts.h"
 #include "operations/check.h"
 
@@ -12,16 +13,27 @@
 
 namespace redisctl::drill {
 
-// A key on the master, which goes away by itself: somebody has allowed drills.
-inline constexpr const char* mark = "redisctl:drill-until";
+// What the mark on the master says (mark.h).
+struct Allowance {
+    enum class Is { none, of_another, too_long, given } is = Is::none;
+    Millis left{0};
+};
 
 struct GuardFacts {
-    const topology::Picture* picture = nullptr;
-    std::string context = {};                 // of the kubeconfig
-    bool named = false;                       // the context, or the hosts, were typed
-    bool ends_master = false;                 // its process ends, and what is not on the disk with it
-    std::optional<int64_t> allowed_for = {};  // seconds; nullopt: nobody has allowed it
+    struct Client {
+        std::string name, astray;  // astray: why it does not lead to this system; empty: it does
+    };
+
+    const failover::Facts* system = nullptr;
+    std::string context = {};  // of the kubeconfig
+    bool named = false;        // the context, or the hosts, were typed
+    bool ends_master = false;  // its process ends, and what is not on the disk with it
+    Millis lasts{0};           // the drill
+    Allowance allowance = {};
+    std::vector<Client> own_clients = {};     // of --client
     std::optional<int64_t> clients = {};      // connected to the master, without ours
+    std::optional<int64_t> writes = {};       // of those, in a second
+    std::optional<int64_t> free_memory = {};  // bytes below the master's maxmemory; nullopt: it has no limit
     std::optional<int64_t> backup_age = {};   // seconds, of the newest that was found
     std::string unsaved = {};                 // why the master's data would go with it; empty: they would not
 };

@@ -27,8 +27,8 @@ using nlohmann::json;
 
 constexpr const char *pod_name = "statefulset.kubernetes.io/pod-name", *template_hash = "pod-template-hash";
 constexpr Millis asked_in{10'000}, asked_again_in{300}, helper_starts_in{60'000}, obeyed_in{15'000};
-// Until the fault begins, and its end is known: the longest baseline that anybody needs.
-constexpr int64_t helper_seconds = 600;
+// For the requests and the first answers of clients, between the times that are known.
+constexpr Millis helper_spare{30'000};
 
 // The helper is ready as long as a new connection to the master is answered, with whatever. A probe that waits in vain
 // is ended by the kubelet.
@@ -54,9 +54,10 @@ Error by_commands(std::string message, std::string cause) {
 
 }  // namespace
 
-Isolation::Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
+Isolation::Isolation(Context& context, Waiter& waiter, const fleet::Instance& instance, const fleet::Node& master,
                      const std::string& operation)
     : context_(context),
+      waiter_(waiter),
       instance_(instance),
       master_(master),
       operation_(operation),
@@ -89,13 +90,13 @@ Result<void> Isolation::check_others() const {
     return {};
 }
 
-Result<void> Isolation::prepare() {
+Result<void> Isolation::prepare(Millis needed) {
     TRY(check_others());
     const kube::Pod* pod = pod_of(instance_, master_);
     const std::string container = container_of(*pod, master_);
     const auto like = std::ranges::find(pod->containers, container, &kube::Container::name);
     kube::HelperJob job{name_, "drill", operation_, master_.k8s_node};
-    job.seconds = helper_seconds;
+    job.seconds = (helper_starts_in + obeyed_in + needed + helper_spare).count() / 1000;
     const json command{"sh", "-c", helper_probe, "sh", master_.address.host, std::to_string(master_.address.port)};
     const json probe{
         {"exec", {{"command", command}}}, {"timeoutSeconds", 2}, {"periodSeconds", 1}, {"failureThreshold", 2}};
@@ -155,7 +156,7 @@ Result<void> Isolation::await_reach(bool reaches, Millis in) {
             return fail(ErrorCode::timeout, fmt::format("the helper pod {} does not reach {}", name_, master_.name),
                         found.items.empty() ? "it was not made" : "it is " + found.items.front().phase,
                         fmt::format("kubectl describe job {} -n {}", name_, instance_.ns));
-        TRY(context_.loop().pause(Deadline::after(asked_again_in).earlier(deadline)));
+        TRY(waiter_.pause(Deadline::after(asked_again_in).earlier(deadline)));
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "drill/waiter.h"
 #include "fleet/node.h"
 #include "session/context.h"
 
@@ -15,7 +16,7 @@ namespace redisctl::drill {
 class Isolation {
   public:
     // All outlive it.
-    Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
+    Isolation(Context& context, Waiter& waiter, const fleet::Instance& instance, const fleet::Node& master,
               const std::string& operation);
     Isolation(const Isolation&) = delete;
     Isolation& operator=(const Isolation&) = delete;
@@ -23,8 +24,8 @@ class Isolation {
     ~Isolation();
 
     // Until the network keeps the helper from the master. Errors: refused, when the network ignores the policy, or
-    // another policy lets the others through; those of the API.
-    Result<void> prepare();
+    // another policy lets the others through; those of the API. `needed`: from then on, until the fault ends.
+    Result<void> prepare(Millis needed);
     // All of it is gone after that time, whatever becomes of us. Errors: those of the API.
     Result<void> begin(Millis lasts);
     // Ends the connections that were there before, as most networks ask their policies about new ones only.
@@ -39,6 +40,7 @@ class Isolation {
     Result<void> await_reach(bool reaches, Millis in);
 
     Context& context_;
+    Waiter& waiter_;
     const fleet::Instance& instance_;
     const fleet::Node& master_;
     const std::string operation_, name_;

@@ -1,14 +1,13 @@
 #include "drill/outcome.h"
 
 #include "base/interrupt.h"
-#include "drill/fault.h"
-#include "drill/guards.h"
-#include "topology/system.h"
+#include "drill/ask_node.h"
+#include "drill/subject.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <iterator>
+#include <chrono>
 #include <set>
 #include <string>
 #include <utility>
@@ -20,101 +19,112 @@ namespace {
 constexpr Millis as_before_in{60'000}, look_once_more_in{500};
 constexpr int64_t keys_at_once = 500;
 
-std::vector<Error> troubles(const topology::Picture& before, const Look& now) {
-    const topology::Picture& picture = now.pictures.front();
+// With the ways out that `status` would print.
+std::vector<Error> troubles(const topology::Picture& before, const Result<Look>& now) {
+    if (!now)
+        return {{ErrorCode::conflict, fmt::format("it is not known whether {} is as before", before.full_name()),
+                 now.error().message, "redisctl status", std::string(now.error().name())}};
+    const topology::Picture& picture = now->pictures.front();
     std::vector<Error> found;
-    if (master_of(now) == nullptr) {
-        found.push_back(no_master(picture));
-        found.back().hint = topology::way_to_one_master(picture.system);
-        return found;
-    }
     for (const Finding& finding : picture.findings)
         if (finding.severity != Severity::info &&
             std::ranges::find(before.findings, finding.code, &Finding::code) == before.findings.end())
             found.push_back({ErrorCode::conflict, finding.message, {}, finding.hint, finding.code});
+    if (found.empty() && master_of(*now) == nullptr) found.push_back(no_master(picture));
     return found;
 }
 
-// Of the acknowledged writes; and deletes all that it has written. nullopt: not known.
-std::optional<int64_t> count_lost(Context& context, const fleet::Node& master, const Client& client) {
+Result<Look> await_as_before(Context& context, Waiter& waiter, const topology::Picture& before) {
+    for (const Deadline end = Deadline::after(as_before_in);;) {
+        if (interrupt::wanted()) return fail(ErrorCode::interrupted, "it was interrupted twice");
+        Result<Look> now = look_at_subject(context);
+        const std::vector<Error> left = troubles(before, now);
+        if (left.empty() || end.passed()) return now;
+        context.messages().progress("waiting until it is as before: " + left.front().message);
+        if (!waiter.pause(Deadline::after(look_once_more_in))) return now;
+    }
+}
+
+// The numbers of its keys that the master has; and deletes them. Errors: they are not known.
+Result<std::set<int64_t>> take_keys(Context& context, const fleet::Node& master, const Client& client, bool& left) {
     std::set<int64_t> there;
-    std::optional<Error> left;
     for (int64_t first = 1; first <= client.last_number(); first += keys_at_once) {
         redis::Request get{"MGET"}, remove{"DEL"};
         for (int64_t number = first; number < first + keys_at_once && number <= client.last_number(); number++)
             get.push_back(client.key(number));
         remove.insert(remove.end(), get.begin() + 1, get.end());
-        const Result<redis::Value> values = ask_node(context, master, std::move(get));
-        if (!values) return std::nullopt;
-        for (size_t i = 0; i < values->elements.size(); i++)
-            if (!values->elements[i].text.empty()) there.insert(first + static_cast<int64_t>(i));
-        if (const auto removed = ask_node(context, master, std::move(remove)); !removed) left = removed.error();
+        TRY_ASSIGN(const redis::Value values, ask_node(context, master, std::move(get)));
+        for (size_t i = 0; i < values.elements.size(); i++)
+            if (!values.elements[i].text.empty()) there.insert(first + static_cast<int64_t>(i));
+        left |= !ask_node(context, master, std::move(remove));
     }
-    if (left)
-        context.messages().note(
-            fmt::format("keys of the drill are left, and go away by themselves within an hour: {}", left->message));
-    return missing(client.answers().numbers, there);
+    return there;
+}
+
+Felt& felt_by(const Client& client, Report& report) {
+    const auto felt = std::ranges::find(report.clients, client.way().name, &Felt::client);
+    return felt != report.clients.end() ? *felt : report.clients.emplace_back(Felt{client.way().name});
+}
+
+void tell_times(const Suffered& suffered, const Client& client, Report& report) {
+    Felt& felt = felt_by(client, report);
+    const Answers& answers = client.answers();
+    const Millis was_away = away(answers, suffered.began, suffered.ended);
+    if (client.does() == Client::Does::reads) {
+        felt.reads_away_ms = was_away.count();
+        return;
+    }
+    felt.follows = client.way().name != "node";
+    felt.writes_away_ms = was_away.count();
+    felt.acknowledged = static_cast<int64_t>(answers.numbers.size());
+    felt.came_back = !is_lost(answers, suffered.ended);
+    felt.refusals = answers.refusals;
+    if (const std::optional<TimePoint> back = back_at(answers, suffered.began, suffered.ended))
+        report.happened.push_back({std::chrono::duration_cast<Millis>(*back - suffered.began).count(),
+                                   fmt::format("the client '{}' writes again", felt.client)});
+}
+
+// False: keys are left.
+bool count_lost(Context& context, const fleet::Node& master, const Suffered& suffered, Report& report) {
+    bool left = false;
+    for (const auto& client : suffered.clients) {
+        const std::vector<int64_t>& acknowledged = client->answers().numbers;
+        if (client->does() == Client::Does::reads) continue;
+        const Result<std::set<int64_t>> there = take_keys(context, master, *client, left);
+        if (!there) return false;
+        felt_by(*client, report).lost = missing(acknowledged, *there);
+        // Its first write was on all nodes for the whole baseline.
+        if (client->way().name == "node" && !acknowledged.empty())
+            report.emptied = !there->contains(acknowledged.front());
+    }
+    return !left;
 }
 
 }  // namespace
 
-const fleet::Node* master_of(const Look& seen) {
-    const std::vector<fleet::Node>& nodes = seen.found.inventory.instances.front().nodes;
-    const auto found = std::ranges::find(nodes, seen.pictures.front().master, &fleet::Node::name);
-    return found == nodes.end() ? nullptr : &*found;
-}
-
-Error no_master(const topology::Picture& picture) {
-    return {ErrorCode::refused,
-            fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-            {},
-            "redisctl status",
-            "NO_MASTER"};
-}
-
-Result<void> judge(Context& context, const Suffered& suffered, Report& report) {
+void judge(Context& context, Waiter& waiter, const Suffered& suffered, Report& report) {
     const interrupt::Patience patience(2);
-    const char* one = "a drill is of exactly one";
-    Result<Look> now = look_at_one(context, one);
-    for (const Deadline end = Deadline::after(as_before_in); now && !end.passed(); now = look_at_one(context, one))
-        if (troubles(suffered.before, *now).empty() || !context.loop().pause(Deadline::after(look_once_more_in))) break;
-    TRY(now);
-    const fleet::Node* master = master_of(*now);
-    report.master = now->pictures.front().master;
-    report.errors = troubles(suffered.before, *now);
-    for (const auto& client : suffered.clients) {
-        auto felt = std::ranges::find(report.clients, client->way().name, &Felt::client);
-        if (felt == report.clients.end()) {
-            report.clients.push_back({client->way().name});
-            felt = std::prev(report.clients.end());
-            felt->follows = client->way().name != "node";
-        }
-        const Answers& answers = client->answers();
-        const Millis was_away = away(answers, suffered.began, suffered.ended);
-        if (client->does() == Client::Does::reads) {
-            felt->reads_away_ms = was_away.count();
-            continue;
-        }
-        felt->writes_away_ms = was_away.count();
-        felt->acknowledged = static_cast<int64_t>(answers.numbers.size());
-        felt->came_back = !is_lost(answers, suffered.ended);
-        felt->refusals = answers.refusals;
-        if (master != nullptr) felt->lost = count_lost(context, *master, *client);
-    }
-    if (!suffered.marked || master == nullptr) return {};
-    const Result<redis::Value> there = ask_node(context, *master, {"EXISTS", mark});
-    report.emptied = there && there->integer == 0;
-    return {};
+    for (const auto& client : suffered.clients) tell_times(suffered, *client, report);
+    std::ranges::stable_sort(report.happened, {}, &Happened::after_ms);
+    const Result<Look> now = await_as_before(context, waiter, suffered.before);
+    context.messages().progress({});
+    report.errors = troubles(suffered.before, now);
+    for (Error& error : report.errors) error.hint = context.messages().hint(error.hint);
+    const fleet::Node* master = now ? master_of(*now) : nullptr;
+    if (master != nullptr) report.master = master->name;
+    if (master == nullptr || !count_lost(context, *master, suffered, report))
+        context.messages().note("keys of the drill are left, and go away by themselves within an hour");
 }
 
 void expect(std::vector<Expectation> expected, Report& report) {
-    if (expected.empty()) expected.push_back(*read_expectation("lost=0"));
+    if (std::ranges::find(expected, Expectation::About::lost, &Expectation::about) == expected.end())
+        expected.push_back(*read_expectation("lost=0"));
     for (const Expectation& one : expected) {
-        const bool holds = std::ranges::all_of(report.clients, [&](const Felt& felt) {
-            const std::optional<int64_t> value = one.about == Expectation::About::lost   ? felt.lost
-                                                 : one.about == Expectation::About::away ? felt.writes_away_ms
-                                                                                         : felt.reads_away_ms;
-            return !felt.follows || !felt.writes_away_ms || (value && one.holds(*value));
+        const bool holds = std::ranges::all_of(judged_clients(report), [&](const Felt* felt) {
+            const std::optional<int64_t> value = one.about == Expectation::About::lost   ? felt->lost
+                                                 : one.about == Expectation::About::away ? felt->writes_away_ms
+                                                                                         : felt->reads_away_ms;
+            return value && one.holds(*value);
         });
         report.expected.push_back({one.text, holds});
     }

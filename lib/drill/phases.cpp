@@ -3,10 +3,12 @@
 #include "redis/info_fields.h"
 #include "redis/sentinel_event.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 #include <string_view>
+#include <utility>
 
 namespace redisctl::drill {
 
@@ -26,16 +28,37 @@ const std::map<std::string_view, const char*>& meanings() {
 
 }  // namespace
 
-Phases::Phases(Context& context, const Whereabouts& whereabouts) : whereabouts_(whereabouts) {
+Phases::Phases(Context& context, const Whereabouts& whereabouts, const topology::Picture& picture)
+    : whereabouts_(whereabouts) {
     for (const fleet::Node& node : whereabouts.nodes())
         nodes_.push_back({{context, node, {"INFO", "replication"}, between_questions}});
     for (const fleet::Node& node : whereabouts.sentinels()) sentinels_.push_back(context.fleet().subscribe(node));
+    for (const topology::ServicePicture& service : picture.services)
+        if (service.type == "master")
+            services_.push_back({service.name, std::make_unique<kube::EndpointsWatch>(
+                                                   *context.client(), picture.ns, service.name, Deadline::never())});
 }
 
 void Phases::tick(TimePoint now) {
     for (Asked& one : nodes_) ask(one, now);
     for (size_t i = 0; i < sentinels_.size(); i++)
         if (sentinels_[i]->has_news()) hear(*sentinels_[i], whereabouts_.sentinels()[i]);
+    for (Service& service : services_)
+        if (service.endpoints->changed()) follow(service, now);
+}
+
+void Phases::follow(Service& service, TimePoint now) {
+    const std::optional<std::vector<kube::EndpointSlice>>& slices = service.endpoints->slices();
+    if (!slices) return;
+    std::set<std::string> pods;
+    for (const kube::EndpointSlice& slice : *slices)
+        for (const kube::Endpoint& endpoint : slice.endpoints)
+            if (endpoint.ready) pods.insert(endpoint.pod.empty() ? endpoint.address : endpoint.pod);
+    if (service.leads_to && *service.leads_to != pods)
+        phases_.push_back({now, pods.empty()
+                                    ? fmt::format("Service {} leads to nobody", service.name)
+                                    : fmt::format("Service {} leads to {}", service.name, fmt::join(pods, " and "))});
+    service.leads_to = std::move(pods);
 }
 
 void Phases::ask(Asked& one, TimePoint now) {
@@ -43,10 +66,12 @@ void Phases::ask(Asked& one, TimePoint now) {
     if (!reply) return;
     if (!*reply) {
         // Servers close connections when their role changes: it is silent when the next one brings no answer either.
-        if (now - one.answered_at > silent_after) say_role(one, {}, one.answered_at + between_questions);
+        if (++one.failures > 1 && now - one.answered_at > silent_after)
+            say_role(one, {}, one.answered_at + between_questions);
         return;
     }
     one.answered_at = now;
+    one.failures = 0;
     if (const auto info = redis::read_info(**reply, "replication"))
         say_role(one, redis::text_of(*info, "role") == "master" ? "master" : "replica", now);
 }
@@ -70,6 +95,8 @@ void Phases::hear(fleet::Subscription& sentinel, const fleet::Node& speaker) {
         if (meaning == meanings().end() ||
             (event.kind != "master" && event.channel != "+switch-master" && event.channel != "+convert-to-slave"))
             continue;
+        agreed_down_ |= event.channel == "+odown";
+        forced_ |= event.channel == "+elected-leader" && !agreed_down_;
         const redis::SentinelAddress& about = event.channel == "+switch-master" ? event.moved : event.about;
         const std::string what =
             fmt::format(fmt::runtime(meaning->second), whereabouts_.name_of(about.host, about.port, speaker));

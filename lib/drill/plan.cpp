@@ -9,6 +9,8 @@ namespace redisctl::drill {
 
 namespace {
 
+constexpr Millis shortest_baseline{1'000}, longest_drill{30 * 60'000}, held_longer{15'000}, given_longer{60'000};
+
 std::string what_happens(Fault fault, const std::string& master) {
     switch (fault) {
         case Fault::kill:
@@ -16,7 +18,7 @@ std::string what_happens(Fault fault, const std::string& master) {
         case Fault::stop:
             return fmt::format("Stop {} as it is usually stopped", master);
         case Fault::hang:
-            return fmt::format("Let {} answer nobody", master);
+            return fmt::format("Let {} answer nobody; nothing can end that early", master);
         case Fault::isolate:
             return fmt::format("Cut {} off from its replicas and Sentinels, while applications still reach it", master);
         case Fault::switchover:
@@ -38,13 +40,21 @@ std::string command_of(const Options& options, const fleet::Node& master, Millis
 
 }  // namespace
 
-Millis hold_of(const Options& options, const topology::Picture& picture) {
-    if (options.hold) return *options.hold;
-    if (options.fault == Fault::switchover) return Millis(0);
-    int64_t down_after = 0;
+Result<Times> times_of(const Options& options, const topology::Picture& picture) {
+    Millis down_after{0};
     for (const topology::SentinelPicture& sentinel : picture.sentinels)
-        if (sentinel.master) down_after = std::max(down_after, sentinel.master->down_after_ms.value_or(0));
-    return Millis(down_after + 15'000);
+        if (sentinel.master) down_after = std::max(down_after, Millis(sentinel.master->down_after_ms.value_or(0)));
+    const Millis hold = options.fault == Fault::switchover ? Millis(0) : down_after + held_longer;
+    const Times times{options.baseline, options.hold.value_or(hold), options.settle,
+                      std::min(options.give_up.value_or(down_after + given_longer), longest_drill)};
+    if (times.baseline < shortest_baseline)
+        return fail(ErrorCode::usage, "--baseline must be at least 1s", "it tells how clients fare without a fault",
+                    "--baseline 10s");
+    // Each by itself first: their sum may not fit.
+    if (std::max({times.baseline, times.hold, times.settle}) > longest_drill || times.whole() > longest_drill)
+        return fail(ErrorCode::usage, "a drill takes at most 30 minutes: --baseline, --hold and --settle together",
+                    "its keys live for an hour, and would be missed at the end");
+    return times;
 }
 
 Result<void> check_commands(const Options& options, bool in_kubernetes) {
@@ -54,6 +64,9 @@ Result<void> check_commands(const Options& options, bool in_kubernetes) {
         return fail(ErrorCode::usage, "a process on a plain host is killed by a command of yours", {},
                     "--fault-command 'ssh db1 systemctl kill -s KILL redis' --undo-command 'ssh db1 systemctl "
                     "start redis'");
+    if (options.fault == Fault::stop && !in_kubernetes && options.undo_command.empty())
+        return fail(ErrorCode::usage, "--undo-command is missing", "nothing would start the master again",
+                    "--undo-command 'ssh db1 systemctl start redis', or --undo-command true where systemd restarts it");
     if (options.fault == Fault::isolate && !in_kubernetes && options.fault_command.empty())
         return fail(
             ErrorCode::usage, "a plain host is cut off by a command of yours", {},
@@ -61,10 +74,11 @@ Result<void> check_commands(const Options& options, bool in_kubernetes) {
     return {};
 }
 
-std::vector<ListedStep> steps_of(const Options& options, const fleet::Node& master, Millis hold) {
+std::vector<ListedStep> steps_of(const Options& options, const fleet::Node& master, const Times& times) {
+    const Millis hold = times.hold;
     std::vector<ListedStep> steps{
         {"baseline",
-         fmt::format("Let clients write and read for {} s, as applications do.", options.baseline.count() / 1000),
+         fmt::format("Let clients write and read for {} s, as applications do.", times.baseline.count() / 1000),
          {"SET redisctl:drill:…, GET: 100 of each in a second and client"}}};
     steps.push_back({"fault",
                      fmt::format("{}.", what_happens(options.fault, master.name)),
@@ -83,10 +97,9 @@ std::vector<ListedStep> steps_of(const Options& options, const fleet::Node& mast
     }
     steps.push_back(
         {"settle",
-         fmt::format("Watch for another {} s, while the old master comes back.", options.settle.count() / 1000),
+         fmt::format("Watch for another {} s, while the old master comes back.", times.settle.count() / 1000),
          {}});
-    steps.push_back(
-        {"count", "Look for every acknowledged write, and delete the keys of the drill.", {"MGET, UNLINK"}});
+    steps.push_back({"count", "Look for every acknowledged write, and delete the keys of the drill.", {"MGET, DEL"}});
     return steps;
 }
 

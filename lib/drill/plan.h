@@ -12,12 +12,17 @@
 
 namespace redisctl::drill {
 
-// How long the fault lasts: as long as the Sentinels need for a failover, and 15 s more, unless told.
-Millis hold_of(const Options& options, const topology::Picture& picture);
+struct Times {
+    Millis baseline, hold, settle, give_up;
+
+    Millis whole() const { return baseline + hold + settle; }
+};
+// What is not told follows from how long the Sentinels need for a failover. Errors: usage, for too short or too long.
+Result<Times> times_of(const Options& options, const topology::Picture& picture);
 
 // Errors: usage, where a command of the user's is missing.
 Result<void> check_commands(const Options& options, bool in_kubernetes);
 
-std::vector<ListedStep> steps_of(const Options& options, const fleet::Node& master, Millis hold);
+std::vector<ListedStep> steps_of(const Options& options, const fleet::Node& master, const Times& times);
 
 }  // namespace redisctl::drill

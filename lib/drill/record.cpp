@@ -17,6 +17,9 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+// The first one does not say so, and has neither endedEarly nor remedies.
+constexpr int64_t report_version = 2;
+
 std::string folder_of(const Environment& environment) {
     return (std::filesystem::path(failover::journal_folder(environment)).parent_path() / "drills").string();
 }
@@ -29,6 +32,11 @@ std::optional<int64_t> number_at(const Json& json, const char* name) {
 Json list_at(const Json& json, const char* name) {
     const auto found = json.find(name);
     return found != json.end() && found->is_array() ? *found : Json::array();
+}
+
+Json object_at(const Json& json, const char* name) {
+    const auto found = json.find(name);
+    return found != json.end() && found->is_object() ? *found : Json::object();
 }
 
 bool flag_at(const Json& json, const char* name, bool otherwise) {
@@ -52,6 +60,10 @@ Report report_of(const Json& json) {
     report.late_ms = number_at(json, "lateMs");
     report.two_masters_ms = integer_at(json, "twoMastersMs");
     report.emptied = flag_at(json, "emptied", false);
+    report.ended_early = text_at(json, "endedEarly");
+    const Json remedies = object_at(json, "remedies");
+    report.remedies = {text_at(remedies, "fence"), text_at(remedies, "save"), text_at(remedies, "follow"),
+                       text_at(remedies, "pause")};
     for (const Json& one : list_at(json, "clients")) {
         Felt felt;
         felt.client = text_at(one, "name");
@@ -61,7 +73,7 @@ Report report_of(const Json& json) {
         felt.lost = number_at(one, "lost");
         felt.follows = flag_at(one, "follows", true);
         felt.came_back = flag_at(one, "cameBack", true);
-        const Json refusals = one.value("refusals", Json::object());
+        const Json refusals = object_at(one, "refusals");
         for (const auto& [word, times] : refusals.items())
             if (times.is_number_integer()) felt.refusals[word] = times.get<int>();
         report.clients.push_back(std::move(felt));
@@ -80,9 +92,11 @@ Report report_of(const Json& json) {
     return report;
 }
 
-// More than the machine's mood: a fifth and half a second.
-bool differs(int64_t longer, int64_t shorter) {
-    return longer > shorter + 500 && longer * 5 > shorter * 6;
+// More than the machine's mood: a fifth, and half a second or what a client writes in it.
+constexpr int64_t chance_ms = 500, chance_writes = 50;
+bool differs(int64_t one, int64_t other, int64_t by_chance) {
+    const auto less = static_cast<double>(std::min(one, other)), more = static_cast<double>(std::max(one, other));
+    return more > less + static_cast<double>(by_chance) && more > less * 1.2;
 }
 
 std::string seconds(int64_t ms) {
@@ -105,6 +119,7 @@ Json to_json(const Report& report) {
               {"lateMs", value_or_null(report.late_ms)},
               {"twoMastersMs", report.two_masters_ms},
               {"emptied", report.emptied},
+              {"endedEarly", text_or_null(report.ended_early)},
               {"master", text_or_null(report.master)},
               {"problems", Json::array()},
               {"expected", Json::array()},
@@ -133,7 +148,13 @@ Json to_json(const Report& report) {
 
 Result<void> save(const Environment& environment, const Report& report) {
     TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder_of(environment), report.id + ".json"));
-    TRY(file.write(to_json(report).dump(1) + "\n"));
+    Json json = to_json(report);
+    json["version"] = report_version;
+    json["remedies"] = {{"fence", report.remedies.fence},
+                        {"save", report.remedies.save},
+                        {"follow", report.remedies.follow},
+                        {"pause", report.remedies.pause}};
+    TRY(file.write(json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n"));
     return file.keep();
 }
 
@@ -141,29 +162,41 @@ std::vector<Report> read_all(const Environment& environment) {
     std::vector<Report> all;
     std::error_code failed;
     for (const auto& entry : std::filesystem::directory_iterator(folder_of(environment), failed)) {
+        if (!entry.is_regular_file(failed)) continue;
         std::ifstream file(entry.path());
         const Json json = Json::parse(file, nullptr, false);
-        if (json.is_object() && !text_at(json, "id").empty()) all.push_back(report_of(json));
+        if (!text_at(json, "id").empty() && integer_at(json, "version") <= report_version)
+            all.push_back(report_of(json));
     }
     std::ranges::sort(all, std::greater(), &Report::at);
     return all;
 }
 
+std::vector<const Felt*> judged_clients(const Report& report) {
+    std::vector<const Felt*> following, fixed;
+    for (const Felt& felt : report.clients)
+        if (felt.writes_away_ms) (felt.follows ? following : fixed).push_back(&felt);
+    return following.empty() ? fixed : following;
+}
+
 void compare(Report& now, const std::vector<Report>& before) {
+    if (!now.ended_early.empty()) return;
     const auto last = std::ranges::find_if(before, [&](const Report& one) {
-        return one.fault == now.fault && one.instance == now.instance && one.ns == now.ns && one.context == now.context;
+        return one.fault == now.fault && one.instance == now.instance && one.ns == now.ns &&
+               one.context == now.context && one.ended_early.empty();
     });
     if (last == before.end()) return;
     now.compared_with = last->id;
     for (const Felt& felt : now.clients) {
         const auto then = std::ranges::find(last->clients, felt.client, &Felt::client);
         if (then == last->clients.end()) continue;
-        if (felt.lost && then->lost && *felt.lost != *then->lost)
+        if (felt.lost && then->lost &&
+            ((*felt.lost == 0) != (*then->lost == 0) || differs(*felt.lost, *then->lost, chance_writes)))
             (*felt.lost > *then->lost ? now.worse : now.better)
                 .push_back(fmt::format("{}: {} writes lost, {} then", felt.client, *felt.lost, *then->lost));
         if (!felt.writes_away_ms || !then->writes_away_ms) continue;
         const int64_t away = *felt.writes_away_ms, was = *then->writes_away_ms;
-        if (differs(away, was) || differs(was, away))
+        if (differs(away, was, chance_ms))
             (away > was ? now.worse : now.better)
                 .push_back(fmt::format("{}: no write for {}, {} then", felt.client, seconds(away), seconds(was)));
     }

@@ -35,6 +35,12 @@ struct Expected {
     bool holds = false;
 };
 
+// Lines that keep a finding from coming again. They name the system: `drill show` has no target to add.
+struct Remedies {
+    std::string fence, save, follow;  // against two masters, an empty restart, and a fixed address
+    std::string pause = {};           // against a failover that was forced on a living master; empty: there was none
+};
+
 struct Report {
     std::string id, fault, instance, ns, context, at;  // at: RFC 3339
     int64_t nodes = 0, sentinels = 0;
@@ -42,12 +48,14 @@ struct Report {
     std::vector<Happened> happened;
     std::optional<int64_t> late_ms = {};  // how late this machine let the clients go on, at most
     int64_t two_masters_ms = 0;
-    bool emptied = false;       // all that was there before is gone
+    bool emptied = false;       // what was there before the fault is gone
+    std::string ended_early;    // why; empty: it ran to its end
     std::string master;         // at the end; empty: there is none
     std::vector<Error> errors;  // what is not as before, and what mends it
     std::vector<Expected> expected;
     std::string compared_with;               // the ID of the last one like it
     std::vector<std::string> worse, better;  // than that: sentences
+    Remedies remedies;                       // empty in the first version of the file
 };
 
 nlohmann::ordered_json to_json(const Report& report);
@@ -58,7 +66,11 @@ Result<void> save(const Environment& environment, const Report& report);
 // The newest first; what cannot be read is left out.
 std::vector<Report> read_all(const Environment& environment);
 
-// Says in `now` how it differs from the last drill with the same fault of the same instance.
+// Those whom expectations are about: the measured clients that follow the master, or where there is none the one that
+// does not.
+std::vector<const Felt*> judged_clients(const Report& report);
+
+// Says in `now` how it differs from the last whole drill with the same fault of the same instance.
 void compare(Report& now, const std::vector<Report>& before);
 
 }  // namespace redisctl::drill

@@ -16,24 +16,41 @@ constexpr Millis lost_after{1'000};
 // The longest time of many is a little longer each time that one looks.
 constexpr Millis chance{50};
 
+struct Gap {
+    Millis length{0};
+    std::optional<TimePoint> ended = {};  // nullopt: not yet
+};
+
 // Between two answers, of which the second is in the span; or until its end.
-Millis longest_gap(const std::vector<TimePoint>& times, TimePoint from, TimePoint until) {
+Gap longest_gap(const std::vector<TimePoint>& times, TimePoint from, TimePoint until) {
     auto next = std::ranges::upper_bound(times, from);
     TimePoint before = next == times.begin() ? from : *std::prev(next);
-    std::chrono::nanoseconds longest{0};
-    for (; next != times.end() && *next <= until; before = *next++) longest = std::max(longest, *next - before);
-    return std::chrono::duration_cast<Millis>(std::max(longest, until - before));
+    Gap longest;
+    const auto weigh = [&](TimePoint end, std::optional<TimePoint> answer) {
+        const auto length = std::chrono::duration_cast<Millis>(end - before);
+        if (length > longest.length) longest = {length, answer};
+    };
+    for (; next != times.end() && *next <= until; before = *next++) weigh(*next, *next);
+    weigh(until, std::nullopt);
+    return longest;
+}
+
+// What the machine and the network do at any time is nobody's fault.
+Gap unusual_gap(const std::vector<TimePoint>& times, TimePoint from, TimePoint until) {
+    const Millis usual =
+        times.empty() || times.front() >= from ? Millis(0) : longest_gap(times, times.front(), from).length;
+    const Gap gap = longest_gap(times, from, until);
+    return gap.length > usual + std::min(usual, chance) ? gap : Gap{};
 }
 
 }  // namespace
 
 Millis away(const Answers& answers, TimePoint from, TimePoint until) {
-    // What the machine and the network do at any time is nobody's fault.
-    const Millis usual = answers.times.empty() || answers.times.front() >= from
-                             ? Millis(0)
-                             : longest_gap(answers.times, answers.times.front(), from);
-    const Millis gap = longest_gap(answers.times, from, until);
-    return gap > usual + std::min(usual, chance) ? gap : Millis(0);
+    return unusual_gap(answers.times, from, until).length;
+}
+
+std::optional<TimePoint> back_at(const Answers& answers, TimePoint from, TimePoint until) {
+    return unusual_gap(answers.times, from, until).ended;
 }
 
 bool is_lost(const Answers& answers, TimePoint until) {
@@ -53,6 +70,20 @@ Millis two_masters(const std::vector<RoleSeen>& seen, TimePoint until) {
         if (masters > 1) sum += (i + 1 < seen.size() ? seen[i + 1].at : until) - seen[i].at;
     }
     return std::chrono::duration_cast<Millis>(sum);
+}
+
+std::optional<TimePoint> masterless_since(const std::vector<RoleSeen>& seen) {
+    std::set<std::string> masters;
+    std::optional<TimePoint> since;
+    for (const RoleSeen& one : seen) {
+        if (one.role == "master") {
+            masters.insert(one.node);
+            since.reset();
+        } else if (masters.erase(one.node) > 0 && masters.empty()) {
+            since = one.at;
+        }
+    }
+    return since;
 }
 
 bool Expectation::holds(int64_t value) const {

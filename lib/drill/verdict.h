@@ -24,6 +24,9 @@ struct Answers {
 // where it is no longer than usual before `from`.
 Millis away(const Answers& answers, TimePoint from, TimePoint until);
 
+// The answer that ended that time; nullopt: it was not away, or is so still.
+std::optional<TimePoint> back_at(const Answers& answers, TimePoint from, TimePoint until);
+
 // Not one answer in the last second.
 bool is_lost(const Answers& answers, TimePoint until);
 
@@ -38,7 +41,10 @@ struct RoleSeen {
 // For how long two nodes called themselves master.
 Millis two_masters(const std::vector<RoleSeen>& seen, TimePoint until);
 
-// "away<=10s", "lost=0", "readsAway<1s": of every client that follows the master.
+// Since when none does; nullopt: one does now.
+std::optional<TimePoint> masterless_since(const std::vector<RoleSeen>& seen);
+
+// "away<=10s", "lost=0", "readsAway<1s".
 struct Expectation {
     enum class About { away, reads_away, lost } about = About::lost;
     enum class Is { less, at_most, equal } is = Is::equal;

@@ -30,6 +30,13 @@ bool can_go_as_told(Context& context, const fleet::Instance& instance, const top
 
 }  // namespace
 
+fleet::Node like_a_node(fleet::Node node, const net::HostPort& address) {
+    node.name = net::to_string(address);
+    node.address = address;
+    node.pod.clear();
+    return node;
+}
+
 Whereabouts::Whereabouts(Context& context, fleet::Instance instance, const topology::Picture& picture)
     : context_(context),
       instance_(std::move(instance)),
@@ -40,7 +47,7 @@ Whereabouts::Whereabouts(Context& context, fleet::Instance instance, const topol
 
 fleet::Node Whereabouts::way_to(const net::HostPort& told, const fleet::Node& speaker) const {
     const std::optional<size_t> found = book_.find(told.host, told.port, speaker);
-    if (!found) return like_a_node(told);
+    if (!found) return like_a_node(instance_.nodes.front(), told);
     fleet::Node node = instance_.nodes[*found];
     if (goes_as_told_ && !topology::is_loopback(told.host)) node.address.host = told.host;
     return node;
@@ -50,14 +57,6 @@ std::string Whereabouts::name_of(const std::string& host, int64_t port, const fl
     for (const topology::AddressBook* book : {&book_, &before_})
         if (const std::optional<size_t> found = book->find(host, port, speaker)) return instance_.nodes[*found].name;
     return fmt::format("{}:{}", host, port);
-}
-
-fleet::Node Whereabouts::like_a_node(const net::HostPort& address) const {
-    fleet::Node node = instance_.nodes.front();
-    node.name = net::to_string(address);
-    node.address = address;
-    node.pod.clear();
-    return node;
 }
 
 void Whereabouts::tick(TimePoint now) {

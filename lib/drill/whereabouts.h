@@ -16,6 +16,9 @@
 
 namespace redisctl::drill {
 
+// Whatever is at this address, with the password of that node.
+fleet::Node like_a_node(fleet::Node node, const net::HostPort& address);
+
 class Whereabouts {
   public:
     // The context and the picture, which is of that instance, outlive it.
@@ -29,8 +32,6 @@ class Whereabouts {
     fleet::Node way_to(const net::HostPort& told, const fleet::Node& speaker) const;
     // Also of a pod that had the address before; else HOST:PORT.
     std::string name_of(const std::string& host, int64_t port, const fleet::Node& speaker) const;
-    // With the password of the nodes.
-    fleet::Node like_a_node(const net::HostPort& address) const;
 
     // From now on this pod's address is asked for again and again.
     void follow(const std::string& pod) { pod_ = pod; }

@@ -119,6 +119,7 @@ Json drill_item() {
                                               "exact than that")},
                    {"twoMastersMs", integer("how long two nodes called themselves master")},
                    {"emptied", boolean("whether the data that were there before are gone")},
+                   {"endedEarly", text_or_null("why; null: it ran to its end")},
                    {"master", text_or_null("at the end")},
                    {"problems", array(problem)},
                    {"expected", array(object({{"text", text("as --expect")}, {"holds", boolean()}}))},

@@ -45,7 +45,7 @@ class Drills(test_drill.Drilling):
     def measure(self, title: str, client: str, beside: Callable[[], Aware]) -> None:
         """`beside`: makes the client of our own. No two clients lose the same writes, so a witness counts those of one of the drill's."""
         for fault in FAULTS:
-            words = ["drill", fault, *(MAY_LOSE if fault in ("kill", "stop") else []), *self.flags, "--json"]
+            words = ["drill", fault, *(MAY_LOSE if fault in ("kill", "stop") else []), "--override", "clients", *self.flags, "--json"]
             eventually("one master that all others follow", self.the_master, 120)
             self.drill("allow")
             eventually("a drill may begin", lambda words=words: redisctl(*words, "--dry-run").code == 0, 120, 1)

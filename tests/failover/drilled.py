@@ -6,6 +6,7 @@ from servers import eventually
 
 # As long as the Sentinels of the tests need for a failover, and then for making the old master a replica.
 TIMES = ["--baseline", "2s", "--hold", "5s", "--settle", "13s"]
+MARK = "redisctl:drill-until"
 
 
 class Drilled(Changing):
@@ -17,6 +18,13 @@ class Drilled(Changing):
         flags = [*council.flags(), "--confirm", council.sentinels[0].address]
         self.drill("allow", *flags, "--for", "1h")
         return council, flags
+
+    def marked(self, *options: str) -> tuple:
+        """The same without Sentinels."""
+        nodes = self.written("save 3600 1", *options)
+        flags = [*self.hosts(nodes), "--confirm", nodes[0].address]
+        self.drill("allow", *flags, "--for", "1h")
+        return nodes, flags
 
     def drill(self, fault: str, *arguments, code: int = 0) -> Answer:
         answer = self.start("drill", fault, *arguments).finish(120)
@@ -33,4 +41,4 @@ class Drilled(Changing):
         """But the mark, and what the test itself has written."""
         for node in (council.master, *council.replicas):
             eventually("only the mark is left",
-                       lambda node=node: {key for key in node.command("KEYS", "*") if not key.startswith(b"test:")} <= {b"redisctl:drill-until"}, 5)
+                       lambda node=node: {key for key in node.command("KEYS", "*") if not key.startswith(b"test:")} <= {MARK.encode()}, 5)

@@ -7,6 +7,10 @@ import dying
 from aware import Aware
 from council import NAME
 from drilled import Drilled
+from haproxy import Haproxy, require_haproxy
+from program import redisctl
+from servers import eventually, free_port
+from walking import Walk
 from witness import Witness
 
 
@@ -16,7 +20,7 @@ class Truth(Drilled):
         council, flags = self.allowed()
         witness = self.enterContext(Witness(council.master.address))
         aware = self.enterContext(Aware([sentinel.address for sentinel in council.sentinels], NAME, every=0.01))
-        words = [*flags, "--client", f"witness={witness.address}", "--baseline", "1s", "--hold", "5s", "--settle", "3s"]
+        words = [*flags, "--override", "clients", "--client", f"witness={witness.address}", "--baseline", "1s", "--hold", "5s", "--settle", "3s"]
         # It has asked for the first of its keys, and deleted none.
         running = self.start("drill hang", *words, env=dying.at_send("MGET")).until_stopped(120)
         aware.stop()
@@ -35,6 +39,31 @@ class Truth(Drilled):
         # Both try every ten milliseconds, and ask all Sentinels meanwhile. What a busy machine adds they have measured themselves.
         self.assertLess(abs(away - felt), 50 + report["lateMs"] + 1000 * aware.late, answer)
         self.assert_nothing_left(council)
+
+    def test_lost_writes_are_prevented_by_what_is_printed(self):
+        """Of a client with a fixed address, while there are two masters; one that goes through HAProxy loses none."""
+        require_haproxy()
+        council, flags = self.allowed()
+        port = free_port()
+        text = redisctl("haproxy", "generate", *council.flags(), "--bind", "127.0.0.1", "--write-port", port, "--read-port", free_port()).out
+        self.enterContext(Haproxy(text, port))
+        words = [*flags, "--client", f"haproxy=127.0.0.1:{port}", "--baseline", "1s", "--hold", "5s", "--settle", "4s"]
+
+        def drilled() -> tuple:
+            eventually("a drill may begin", lambda: self.start("drill hang", *words, "--dry-run").finish().code == 0)
+            document = self.drill("hang", *words).document
+            return document["items"][0], {finding["code"]: finding["hint"] for finding in document["findings"]}
+
+        first, hints = drilled()
+        lost = {client["name"]: client["lost"] for client in first["clients"]}
+        self.assertEqual((lost["haproxy"], lost["node"] > 50), (0, True), first)
+        self.assertIn("the client 'haproxy' writes again", [event["what"] for event in first["events"]])
+        self.assertIn(hints["DRILL_TWO_MASTERS"], hints["DRILL_LOST_WRITES"])
+        pasted = Walk([], self.environment()).paste(hints["DRILL_TWO_MASTERS"])
+        self.assertEqual(pasted.code, 0, pasted)
+        second, hints = drilled()
+        self.assertEqual((hints, second["comparedWith"]), ({}, first["id"]), second)
+        self.assertIn(f"node: 0 writes lost, {lost['node']} then", second["better"])
 
     def test_an_empty_restart_is_prevented_by_what_is_printed(self):
         # No Sentinel takes it for down, however long a busy machine needs for its restart.

@@ -33,7 +33,7 @@ exit $code
 # Nobody listens there, in the namespace that the examples run in.
 KUBECONFIG = json.dumps({
     "apiVersion": "v1", "kind": "Config", "current-context": "nowhere", "clusters": [{"name": "nowhere", "cluster": {"server": "https://127.0.0.1:1"}}],
-    "users": [{"name": "nobody", "user": {}}], "contexts": [{"name": name, "context": {"cluster": "nowhere", "user": "nobody"}} for name in ("nowhere", "production")],
+    "users": [{"name": "nobody", "user": {}}], "contexts": [{"name": name, "context": {"cluster": "nowhere", "user": "nobody"}} for name in ("nowhere", "production", "staging")],
 })
 
 

@@ -10,8 +10,9 @@ using namespace redisctl::drill;
 
 namespace {
 
-topology::Picture healthy() {
-    topology::Picture picture;
+failover::Facts healthy() {
+    failover::Facts system;
+    topology::Picture& picture = system.picture;
     picture.name = "redis";
     picture.ns = "staging";
     picture.master = "redis-0";
@@ -21,14 +22,16 @@ topology::Picture healthy() {
     replica.view->role = redis::Role::replica;
     replica.view->link_up = true;
     picture.nodes = {replica};
-    return picture;
+    return system;
 }
 
-GuardFacts allowed(const topology::Picture& picture) {
-    GuardFacts facts{&picture, "staging"};
+GuardFacts allowed(const failover::Facts& system) {
+    GuardFacts facts{&system, "staging"};
     facts.named = true;
     facts.ends_master = true;
-    facts.allowed_for = 3'600;
+    facts.allowance = {Allowance::Is::given, Millis(3'600'000)};
+    facts.lasts = Millis(45'000);
+    facts.writes = 100;
     facts.clients = 2;
     facts.backup_age = 3'600;
     return facts;
@@ -46,52 +49,83 @@ std::string refusing(const GuardFacts& facts, const std::vector<std::string>& ov
 }  // namespace
 
 TEST_CASE("A system that may suffer passes all guards") {
-    const topology::Picture picture = healthy();
-    CHECK(refusing(allowed(picture)) == "");
+    const failover::Facts system = healthy();
+    CHECK(refusing(allowed(system)) == "");
 }
 
 TEST_CASE("Each guard refuses by itself") {
-    const topology::Picture picture = healthy();
-    GuardFacts facts = allowed(picture);
-    facts.allowed_for.reset();
-    CHECK(refusing(facts) == "allowed ");
-    facts = allowed(picture);
+    const failover::Facts system = healthy();
+    GuardFacts facts = allowed(system);
+    for (const Allowance::Is is : {Allowance::Is::none, Allowance::Is::of_another, Allowance::Is::too_long}) {
+        facts.allowance.is = is;
+        CHECK(refusing(facts) == "allowed ");
+    }
+    facts = allowed(system);
+    facts.own_clients = {{"haproxy", ""}, {"other", "db9:6379 is another system"}};
+    CHECK(refusing(facts) == "client ");
+    facts = allowed(system);
+    facts.writes = 101;
+    CHECK(refusing(facts) == "clients ");
+    facts = allowed(system);
+    facts.free_memory = 5'000'000;
+    CHECK(refusing(facts) == "");
+    facts.lasts *= 2;
+    CHECK(refusing(facts) == "memory ");
+    facts = allowed(system);
     facts.named = false;
     CHECK(refusing(facts) == "target ");
-    facts = allowed(picture);
+    facts = allowed(system);
     facts.clients = 11;
     CHECK(refusing(facts) == "clients ");
     facts.clients.reset();
     CHECK(refusing(facts) == "clients ");
-    facts = allowed(picture);
+    facts = allowed(system);
     facts.backup_age = 2 * 24 * 3'600;
     CHECK(refusing(facts) == "backup ");
-    facts = allowed(picture);
+    facts = allowed(system);
     facts.unsaved = "redis-0 saves nothing";
     CHECK(refusing(facts) == "persistence ");
     CHECK(refusing(facts, {"persistence"}) == "");
     facts.ends_master = false;
     CHECK(refusing(facts) == "");
-    topology::Picture alone = healthy();
-    alone.nodes.clear();
+    failover::Facts alone = healthy();
+    alone.picture.nodes.clear();
     CHECK(refusing(allowed(alone)) == "replicas ");
 }
 
 TEST_CASE("A name that sounds like the real one refuses, a word that only has its letters does not") {
-    topology::Picture picture = healthy();
-    for (const char* name : {"prod", "prod-eu", "shop-production", "LIVE", "redis.live"}) {
-        picture.ns = name;
-        CHECK_MESSAGE(refusing(allowed(picture)) == "name ", name);
+    failover::Facts system = healthy();
+    for (const char* name : {"prod", "prod-eu", "shop-production", "LIVE", "redis.live", "redisprod", "proddb"}) {
+        system.picture.ns = name;
+        CHECK_MESSAGE(refusing(allowed(system)) == "name ", name);
     }
-    for (const char* name : {"products", "reproduce", "delivery", "olive", "alive2"}) {
-        picture.ns = name;
-        CHECK_MESSAGE(refusing(allowed(picture)) == "", name);
+    for (const char* name : {"products", "reproduce", "delivery", "olive", "alive2", "preprod", "nonprod"}) {
+        system.picture.ns = name;
+        CHECK_MESSAGE(refusing(allowed(system)) == "", name);
     }
 }
 
+TEST_CASE("The names of the servers count, whatever their instance was called") {
+    failover::Facts system = healthy();
+    system.picture.nodes.front().name = "db2.prod.example.com:6379";
+    CHECK(refusing(allowed(system)) == "name ");
+}
+
+TEST_CASE("A rollout refuses, and cannot be overridden") {
+    failover::Facts system = healthy();
+    kube::StatefulSet set;
+    set.ready_replicas = set.replicas;
+    system.kubernetes.emplace().workloads = std::vector{set};
+    CHECK(refusing(allowed(system)) == "");
+    set.update_revision = "next";
+    system.kubernetes->workloads = std::vector{set};
+    CHECK(refusing(allowed(system)) == "rollout ");
+    CHECK(!guards(allowed(system), {"rollout"}));
+}
+
 TEST_CASE("What is there to protect others cannot be overridden") {
-    const topology::Picture picture = healthy();
-    GuardFacts facts = allowed(picture);
+    const failover::Facts system = healthy();
+    GuardFacts facts = allowed(system);
     facts.clients = 50;
     CHECK(refusing(facts, {"clients"}) == "");
     CHECK(!guards(facts, {"allowed"}));

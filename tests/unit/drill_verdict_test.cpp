@@ -1,3 +1,4 @@
+#include "drill/outcome.h"
 #include "drill/record.h"
 #include "drill/verdict.h"
 
@@ -105,4 +106,44 @@ TEST_CASE("A drill is compared with the last one that had the same fault of the 
     Report same = report_with("sentinel", 6'300, 3);
     compare(same, {last});
     CHECK((same.worse.empty() && same.better.empty()));
+}
+
+TEST_CASE("A few lost writes more are chance, the first one is not") {
+    Report last = report_with("node", 6'000, 714);
+    last.id = "last";
+    Report same = report_with("node", 6'000, 731), more = report_with("node", 6'000, 1'400);
+    compare(same, {last});
+    compare(more, {last});
+    CHECK(same.worse.empty());
+    CHECK(more.worse == std::vector<std::string>{"node: 1400 writes lost, 714 then"});
+    Report first = report_with("node", 6'000, 1);
+    compare(first, {report_with("node", 6'000, 0)});
+    CHECK(first.worse.size() == 1);
+}
+
+TEST_CASE("Nothing may be lost, unless an expectation says how much") {
+    Report report = report_with("sentinel", 6'000, 3);
+    expect({*read_expectation("away<=10s")}, report);
+    REQUIRE(report.expected.size() == 2);
+    CHECK((report.expected[0].holds && !report.expected[1].holds));
+    report.expected.clear();
+    expect({*read_expectation("lost<=5")}, report);
+    REQUIRE(report.expected.size() == 1);
+    CHECK(report.expected[0].holds);
+}
+
+TEST_CASE("A client is back with the answer that ends its longest time without one") {
+    CHECK(back_at(answers_without(5'000, 7'000), at(4'000), at(10'000)) == at(7'000));
+    CHECK(!back_at(answers_without(5'000, 20'000), at(4'000), at(10'000)));
+    CHECK(!back_at(answers_without(0, 0), at(4'000), at(10'000)));
+}
+
+TEST_CASE("There is no master from when the last one went") {
+    std::vector<RoleSeen> seen{{at(0), "b", "replica"}, {at(0), "a", "master"}};
+    CHECK(!masterless_since(seen));
+    seen.push_back({at(1'000), "a", ""});
+    seen.push_back({at(2'000), "b", ""});
+    CHECK(masterless_since(seen) == at(1'000));
+    seen.push_back({at(3'000), "b", "master"});
+    CHECK(!masterless_since(seen));
 }

@@ -1,0 +1,119 @@
+#include "drill/guard_facts.h"
+
+#include "backup/catalog.h"
+#include "drill/ask_node.h"
+#include "drill/mark.h"
+#include "drill/whereabouts.h"
+#include "health/examine.h"
+#include "redis/client_list.h"
+#include "redis/info_fields.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace redisctl::drill {
+
+namespace {
+
+constexpr Millis writes_counted_for{500};
+constexpr int counts_of_writes = 3;
+
+std::optional<int64_t> info_number(Context& context, const fleet::Node& node, const char* section, const char* field) {
+    const Result<redis::Value> reply = ask_node(context, node, {"INFO", section});
+    if (!reply) return std::nullopt;
+    const Result<redis::InfoFields> info = redis::read_info(*reply, section);
+    return info ? redis::count_of(*info, field) : std::nullopt;
+}
+
+std::optional<int64_t> foreign_clients(Context& context, const fleet::Node& master) {
+    const Result<redis::Value> reply = ask_node(context, master, {"CLIENT", "LIST"});
+    if (!reply) return std::nullopt;
+    const auto clients = redis::read_client_list(*reply);
+    if (!clients) return std::nullopt;
+    return std::ranges::count_if(*clients, &redis::ConnectedClient::is_application);
+}
+
+// The counter goes back when a save ends: then it is counted again.
+Result<std::optional<int64_t>> writes_a_second(Context& context, const fleet::Node& master) {
+    const auto changes = [&] { return info_number(context, master, "persistence", "rdb_changes_since_last_save"); };
+    for (int i = 0; i < counts_of_writes; i++) {
+        const TimePoint began = SteadyClock::now();
+        const std::optional<int64_t> before = changes();
+        TRY(context.loop().pause(Deadline::after(writes_counted_for)));
+        const std::optional<int64_t> after = changes();
+        const std::chrono::duration<double> took = SteadyClock::now() - began;
+        if (before && after && *after >= *before)
+            return static_cast<int64_t>(static_cast<double>(*after - *before) / took.count());
+    }
+    return std::nullopt;
+}
+
+std::optional<int64_t> free_memory(Context& context, const fleet::Node& master) {
+    const int64_t limit = info_number(context, master, "memory", "maxmemory").value_or(0);
+    if (limit == 0) return std::nullopt;
+    return std::max<int64_t>(0, limit - info_number(context, master, "memory", "used_memory").value_or(0));
+}
+
+std::optional<int64_t> backup_age(const std::string& folder, const std::string& instance) {
+    const Result<backup::Catalog> shelf = backup::read_shelf(folder);
+    if (!shelf) return std::nullopt;
+    const std::map<std::string, int64_t> newest = backup::newest_of_data(*shelf);
+    const auto made = newest.find(instance);
+    if (made == newest.end()) return std::nullopt;
+    return std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()) - made->second;
+}
+
+// Its data go with its process, or with its pod where that is deleted.
+Result<std::string> why_unsaved(Context& context, const Subject& subject, bool pod_is_deleted) {
+    TRY_ASSIGN(const Look examined, examine(context));
+    for (const topology::Picture& one : examined.pictures) {
+        if (one.full_name() != subject.picture().full_name()) continue;
+        for (const Finding& finding : one.findings)
+            if (finding.code == "MASTER_NOT_PERSISTENT" ||
+                (pod_is_deleted && finding.code == "DATA_WITHOUT_VOLUME" && finding.node == subject.master.name))
+                return finding.message;
+    }
+    return std::string();
+}
+
+// By the mark, which any proxy passes on: a client may be the first to write to whatever is at its address.
+std::vector<GuardFacts::Client> where_clients_lead(Context& context, const Subject& subject, const Options& options,
+                                                   const std::string& mark) {
+    std::vector<GuardFacts::Client> clients;
+    for (const auto& [name, address] : options.clients) {
+        const Result<std::string> there = mark_at(context, like_a_node(subject.master, address));
+        clients.push_back({name, !there           ? there.error().message
+                                 : *there == mark ? std::string()
+                                                  : fmt::format("{} is another system", net::to_string(address))});
+    }
+    return clients;
+}
+
+}  // namespace
+
+Result<GuardFacts> gather_guard_facts(Context& context, const Subject& subject, const Options& options,
+                                      const Times& times) {
+    GuardFacts facts{&subject.facts, context.kube_context()};
+    const Globals& globals = context.globals();
+    // A pod of the cluster has no other to choose.
+    facts.named = globals.without_kubernetes() || !globals.context.empty() || context.client()->config().in_cluster;
+    facts.lasts = times.whole();
+    TRY_ASSIGN(const std::string mark, mark_at(context, subject.master));
+    TRY_ASSIGN(facts.allowance, allowance_of(context, subject.facts, subject.master, mark));
+    if (!mark.empty()) facts.own_clients = where_clients_lead(context, subject, options, mark);
+    facts.clients = foreign_clients(context, subject.master);
+    TRY_ASSIGN(facts.writes, writes_a_second(context, subject.master));
+    facts.free_memory = free_memory(context, subject.master);
+    facts.ends_master = ends_master(options.fault);
+    if (!facts.ends_master) return facts;
+    facts.backup_age = backup_age(options.backups, subject.picture().full_name());
+    TRY_ASSIGN(facts.unsaved, why_unsaved(context, subject, options.fault_command.empty()));
+    return facts;
+}
+
+}  // namespace redisctl::drill

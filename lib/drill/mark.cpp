@@ -1,0 +1,70 @@
+#include "drill/mark.h"
+
+#include "base/text.h"
+#include "drill/ask_node.h"
+#include "drill/subject.h"
+#include "operations/same_system.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <string_view>
+
+namespace redisctl::drill {
+
+namespace {
+
+constexpr const char* mark_key = "redisctl:drill-until";
+constexpr Millis longest_allowed = std::chrono::days(7);
+
+// One of these is enough. Run ids hold however the servers are reached, the others when all were restarted. Namespaces,
+// names and addresses of pods are the same in many clusters, and Sentinels may watch several systems.
+std::set<std::string> known_by(const failover::Facts& system) {
+    std::set<std::string> names;
+    for (const topology::NodePicture& node : system.picture.nodes)
+        if (node.view) names.insert(node.view->run_id);
+    for (const fleet::Node& node : system.instance.nodes)
+        if (node.pod.empty()) names.insert(failover::server_key(node.address));
+    if (system.kubernetes && system.kubernetes->workloads)
+        for (const kube::StatefulSet& set : *system.kubernetes->workloads) names.insert(set.meta.uid);
+    names.erase("");
+    return names;
+}
+
+}  // namespace
+
+Result<std::string> allow(Context& context, Millis time, ChangeObserver& observer) {
+    if (time > longest_allowed) return fail(ErrorCode::usage, "--for must be at most 7 days", {}, "--for 8h");
+    context.begin_operation("drill-allow");
+    TRY_ASSIGN(const Subject subject, find_subject(context, std::nullopt));
+    if (time == Millis(0)) {
+        TRY(ask_node(context, subject.master, {"DEL", mark_key}));
+        return subject.picture().full_name();
+    }
+    TRY(observer.agree(subject.picture().name, "Drills will take away its master. "));
+    // Words: when it was made, and for whom.
+    std::string mark = rfc3339_now();
+    for (const std::string& name : known_by(subject.facts)) mark += ' ' + name;
+    TRY(ask_node(context, subject.master, {"SET", mark_key, mark, "PX", std::to_string(time.count())}));
+    return subject.picture().full_name();
+}
+
+Result<std::string> mark_at(Context& context, const fleet::Node& node) {
+    TRY_ASSIGN(redis::Value mark, ask_node(context, node, {"GET", mark_key}));
+    return std::move(mark.text);
+}
+
+Result<Allowance> allowance_of(Context& context, const failover::Facts& system, const fleet::Node& master,
+                               const std::string& mark) {
+    if (mark.empty()) return Allowance{Allowance::Is::none};
+    const std::set<std::string> names = known_by(system);
+    if (std::ranges::none_of(split(mark, ' '),
+                             [&](std::string_view word) { return names.contains(std::string(word)); }))
+        return Allowance{Allowance::Is::of_another};
+    // https://redis.io/docs/latest/commands/pttl/: -1 lives for ever, -2 is gone.
+    TRY_ASSIGN(const redis::Value left, ask_node(context, master, {"PTTL", mark_key}));
+    if (left.integer == -1 || Millis(left.integer) > longest_allowed) return Allowance{Allowance::Is::too_long};
+    return left.integer > 0 ? Allowance{Allowance::Is::given, Millis(left.integer)} : Allowance{Allowance::Is::none};
+}
+
+}  // namespace redisctl::drill

@@ -1,0 +1,112 @@
+#include "drill/remedies.h"
+
+#include "base/shell_words.h"
+#include "base/text.h"
+#include "config/change.h"
+#include "config/owner.h"
+#include "config/sources.h"
+#include "drill/ask_node.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace redisctl::drill {
+
+namespace {
+
+constexpr int64_t fence_lag = 3;
+// No fence helps here: another replica stays with the old master for a second more.
+constexpr const char* pause_writes =
+    "its preStop script forces a failover while clients write: let it send CLIENT PAUSE 30000 WRITE first, or move the "
+    "master before its pod is deleted:\nredisctl switchover";
+
+std::string setting(Context& context, const fleet::Node& node, const std::string& name) {
+    const Result<redis::Value> reply = ask_node(context, node, {"CONFIG", "GET", name});
+    return reply ? setting_of(*reply, name).value_or("") : "";
+}
+
+std::string set_lines(const SettingValues& settings, std::string_view flags) {
+    std::vector<std::string> lines;
+    for (const auto& [name, value] : settings)
+        lines.push_back(fmt::format("redisctl config set {} {}{}", name, value, flags));
+    return fmt::format("{}", fmt::join(lines, "\n"));
+}
+
+// Where a new pod gets its settings from; empty: it has a fence already.
+std::string lines_for_new_pods(Context& context, const Subject& subject, const SettingValues& settings) {
+    const std::vector<ConfigSource> sources =
+        read_config_sources(context, subject.instance()).value_or(ConfigSources{}).by_node[subject.master.name];
+    for (const ConfigSource& source : sources)
+        if (const auto set = source.directives.find("min-replicas-to-write");
+            set != source.directives.end() && set->second != "0")
+            return {};
+    if (std::string patch = operator_patch(context, subject.instance(), settings); !patch.empty()) return patch;
+    std::vector<std::string> lines;
+    for (const auto& [name, value] : settings) lines.push_back(fmt::format("'{} {}'", name, value));
+    const std::string add = fmt::format("a new pod forgets `config set`: add {}", fmt::join(lines, " and "));
+    for (const ConfigSource& source : sources)
+        if (source.kind == ConfigSource::Kind::file && !source.directives.empty())
+            return fmt::format("{} to {}, and to the values of its chart\nkubectl edit configmap {} -n {}", add,
+                               source.where, source.config_map, subject.instance().ns);
+    return add + " to the chart's values or the ConfigMap";
+}
+
+// Lets an old master refuse the writes that no replica gets. https://redis.io/docs/latest/operate/oss_and_stack/
+// management/replication/#allow-writes-only-with-n-attached-replicas
+std::string fence(Context& context, const Subject& subject, const Options& options) {
+    const bool pod_goes = context.in_kubernetes() && ends_master(options.fault) && options.fault_command.empty();
+    SettingValues settings{{"min-replicas-to-write", "1"}};
+    // The replicas do not leave a master that is cut off, they are only late: by ten seconds, as servers come.
+    if (pod_goes || options.fault == Fault::isolate) settings["min-replicas-max-lag"] = std::to_string(fence_lag);
+    SettingValues missing = settings;
+    if (parse_int(setting(context, subject.master, "min-replicas-to-write")).value_or(0) > 0)
+        missing.erase("min-replicas-to-write");
+    // 0 turns the fence off.
+    const std::optional<int64_t> lag = parse_int(setting(context, subject.master, "min-replicas-max-lag"));
+    if (lag == 0) missing["min-replicas-max-lag"] = std::to_string(fence_lag);
+    if (lag > 0 && lag <= fence_lag) missing.erase("min-replicas-max-lag");
+
+    std::string lines = set_lines(missing, context.in_kubernetes() ? "" : " --rewrite");
+    if (missing.empty())
+        lines = "min-replicas-to-write is set already: a write is only safe when WAIT 1 has answered behind it";
+    else if (subject.instance().nodes.size() < 3)
+        lines += "\nwith only one replica, writes are refused then while either node is away";
+    const std::string lasting = pod_goes ? lines_for_new_pods(context, subject, settings) : std::string();
+    return lasting.empty() ? lines : lines + '\n' + lasting;
+}
+
+std::string save_data(Context& context, const Subject& subject) {
+    if (context.in_kubernetes())
+        return "keep the data on a volume, with appendonly yes in the chart's values; this says what is missing:\n"
+               "redisctl doctor";
+    if (setting(context, subject.master, "appendonly") == "yes")
+        return "appendonly is set already: start the server with the same configuration file and folder as before";
+    return set_lines({{"appendonly", "yes"}}, " --rewrite");
+}
+
+// With all that leads to the system: the lines are pasted on another day, or from the log of a Job.
+std::string with_target(Context& context, const Subject& subject, const std::string& hint) {
+    const fleet::Instance& instance = subject.instance();
+    std::vector<std::string> lines;
+    for (const std::string_view line : split(hint, '\n')) {
+        lines.emplace_back(line);
+        if (instance.ns.empty() || !line.starts_with("redisctl ") || line.find(" --namespace ") != line.npos) continue;
+        lines.back() += ' ' + shell_line({"--namespace", instance.ns, "--instance", instance.name});
+    }
+    return context.messages().hint(fmt::format("{}", fmt::join(lines, "\n")));
+}
+
+}  // namespace
+
+Remedies remedies_for(Context& context, const Subject& subject, const Options& options) {
+    return {with_target(context, subject, fence(context, subject, options)),
+            with_target(context, subject, save_data(context, subject)), with_target(context, subject, "redisctl uri"),
+            with_target(context, subject, pause_writes)};
+}
+
+}  // namespace redisctl::drill

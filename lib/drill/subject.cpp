@@ -1,0 +1,68 @@
+#include "drill/subject.h"
+
+#include "health/survey_kubernetes.h"
+#include "kube/helper_job.h"
+#include "kube/resource.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace redisctl::drill {
+
+namespace {
+
+constexpr Millis surveyed_in{15'000};
+
+// For the fault and its end. A switch has checks of its own, and the lock is taken before anything is done.
+std::vector<kube::Access> access_needed(const Options& options, const fleet::Node& master) {
+    if (!options.fault_command.empty()) return {};
+    if (ends_master(options.fault)) return {kube::access_to("delete", kube::resource::pods, master.ns, master.pod)};
+    std::vector<kube::Access> needed;
+    if (options.fault == Fault::isolate)
+        for (const kube::Resource& resource : {kube::resource::network_policies, kube::helper_jobs})
+            for (const char* verb : {"create", "patch", "delete"})
+                needed.push_back(kube::access_to(verb, resource, master.ns, ""));
+    return needed;
+}
+
+}  // namespace
+
+Result<Subject> find_subject(Context& context, const std::optional<Options>& options) {
+    Subject subject;
+    TRY_ASSIGN(subject.look, look_at_subject(context));
+    subject.facts.instance = subject.look.found.inventory.instances.front();
+    subject.facts.picture = subject.look.pictures.front();
+    const fleet::Node* master = master_of(subject.look);
+    if (master == nullptr) return fail(no_master(subject.picture()));
+    subject.master = *master;
+    if (context.client() == nullptr) return subject;
+    const auto needed = [&](const failover::Facts&) {
+        return options ? access_needed(*options, subject.master) : std::vector<kube::Access>();
+    };
+    TRY(failover::survey_kubernetes(*context.client(), subject.look.found.inventory.pods, needed, subject.facts,
+                                    Deadline::after(surveyed_in)));
+    return subject;
+}
+
+Result<Look> look_at_subject(Context& context) {
+    return look_at_one(context, "a drill is of exactly one");
+}
+
+const fleet::Node* master_of(const Look& seen) {
+    const std::vector<fleet::Node>& nodes = seen.found.inventory.instances.front().nodes;
+    const auto found = std::ranges::find(nodes, seen.pictures.front().master, &fleet::Node::name);
+    return found == nodes.end() ? nullptr : &*found;
+}
+
+Error no_master(const topology::Picture& picture) {
+    return {ErrorCode::refused,
+            fmt::format("cannot tell which node of {} is the master", picture.full_name()),
+            {},
+            "redisctl status",
+            "NO_MASTER"};
+}
+
+}  // namespace redisctl::drill
