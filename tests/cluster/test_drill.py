@@ -3,6 +3,7 @@ that is killed itself."""
 import json
 import signal
 import subprocess
+from pathlib import Path
 
 from onenode.ground import named
 from onenode.places import ROOT, SOURCE, Broken
@@ -172,6 +173,8 @@ class Drill(Drilling):
         self.assertEqual((report["emptied"], "DRILL_EMPTIED" in found), (True, True), report)
         # Through the Service too, whose address only works within the cluster.
         self.assertEqual({name: client["cameBack"] for name, client in clients.items()}, {"node": True, "my-redis": True, "my-redis-master": True}, report)
+        kept = json.loads((Path(self.state) / "redisctl" / "drills" / f"{report['id']}.json").read_text())
+        self.assertIn(f"\nkubectl --context test edit configmap my-redis -n {self.redis.namespace}", kept["remedies"]["fence"])
         said = [event["what"] for event in report["events"]]
         self.assertLess(said.index("Service my-redis-master leads to nobody"), said.index("Service my-redis-master leads to my-redis-0"), report)
 

@@ -340,6 +340,15 @@ class Operated(Switching):
     def any_status(self) -> dict:
         return redisctl("status", "--json", "-n", self.redis.namespace).document
 
+    def test_what_a_drill_says_of_its_prestop_script(self):
+        """It forces a failover while clients write: no fence would help. The last one here, as it takes a pod away."""
+        flags = ["-n", self.redis.namespace, "--context", "test", "--via", "direct", "--confirm", NAME, "--json"]
+        self.assertEqual(redisctl("drill", "allow", *flags).code, 0)
+        answer = redisctl("drill", "kill", *flags, "--override", "backup", "--override", "persistence", "--baseline", "1s", "--hold", "4s", "--settle", "1s",
+                          timeout=120, XDG_STATE_HOME=self.state)
+        hints = {finding["code"]: finding["hint"] for finding in answer.document["findings"]}
+        self.assertRegex(hints.get("DRILL_LOST_WRITES", ""), f"^its preStop script .*\nredisctl switchover --namespace {self.redis.namespace} ", answer)
+
 
 class Bootstrapped(Switching):
     """No node is the master, and that is right: the operator keeps them replicas of the one outside."""
