@@ -129,6 +129,8 @@ class Drill {
         report.at = rfc3339_now();
         report.nodes = static_cast<int64_t>(instance().nodes.size());
         report.sentinels = static_cast<int64_t>(instance().sentinels.size());
+        for (const fleet::Node& node : instance().nodes)
+            if (node.pod.empty()) report.hosts.push_back(node.name);
         return report;
     }
 

@@ -61,7 +61,7 @@ Result<Allowance> allowance_of(Context& context, const failover::Facts& system, 
     if (std::ranges::none_of(split(mark, ' '),
                              [&](std::string_view word) { return names.contains(std::string(word)); }))
         return Allowance{Allowance::Is::of_another};
-    // https://redis.io/docs/latest/commands/pttl/: -1 lives for ever, -2 is gone.
+    // -1: it lives for ever; -2: it has just gone.
     TRY_ASSIGN(const redis::Value left, ask_node(context, master, {"PTTL", mark_key}));
     if (left.integer == -1 || Millis(left.integer) > longest_allowed) return Allowance{Allowance::Is::too_long};
     return left.integer > 0 ? Allowance{Allowance::Is::given, Millis(left.integer)} : Allowance{Allowance::Is::none};

@@ -17,7 +17,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// The first one does not say so, and has neither endedEarly nor remedies.
+// The first one does not say so, and has no endedEarly, hosts and remedies.
 constexpr int64_t report_version = 2;
 
 std::string folder_of(const Environment& environment) {
@@ -32,6 +32,13 @@ std::optional<int64_t> number_at(const Json& json, const char* name) {
 Json list_at(const Json& json, const char* name) {
     const auto found = json.find(name);
     return found != json.end() && found->is_array() ? *found : Json::array();
+}
+
+std::vector<std::string> texts_in(const Json& json, const char* name) {
+    std::vector<std::string> texts;
+    for (const Json& one : list_at(json, name))
+        if (one.is_string()) texts.push_back(one.get<std::string>());
+    return texts;
 }
 
 Json object_at(const Json& json, const char* name) {
@@ -61,6 +68,7 @@ Report report_of(const Json& json) {
     report.two_masters_ms = integer_at(json, "twoMastersMs");
     report.emptied = flag_at(json, "emptied", false);
     report.ended_early = text_at(json, "endedEarly");
+    report.hosts = texts_in(json, "hosts");
     const Json remedies = object_at(json, "remedies");
     report.remedies = {text_at(remedies, "fence"), text_at(remedies, "save"), text_at(remedies, "follow"),
                        text_at(remedies, "pause")};
@@ -85,10 +93,8 @@ Report report_of(const Json& json) {
     for (const Json& one : list_at(json, "problems"))
         report.errors.push_back({ErrorCode::conflict, text_at(one, "message"), text_at(one, "cause"),
                                  text_at(one, "hint"), text_at(one, "code")});
-    for (const Json& one : list_at(json, "worse"))
-        report.worse.push_back(one.is_string() ? one.get<std::string>() : "");
-    for (const Json& one : list_at(json, "better"))
-        report.better.push_back(one.is_string() ? one.get<std::string>() : "");
+    report.worse = texts_in(json, "worse");
+    report.better = texts_in(json, "better");
     return report;
 }
 
@@ -97,6 +103,16 @@ constexpr int64_t chance_ms = 500, chance_writes = 50;
 bool differs(int64_t one, int64_t other, int64_t by_chance) {
     const auto less = static_cast<double>(std::min(one, other)), more = static_cast<double>(std::max(one, other));
     return more > less + static_cast<double>(by_chance) && more > less * 1.2;
+}
+
+bool is_whole(const Report& report) {
+    return report.ended_early.empty() && report.errors.empty();
+}
+
+bool of_same_system(const Report& one, const Report& other) {
+    const bool share_host = one.hosts.empty() || other.hosts.empty() ||
+                            std::ranges::find_first_of(one.hosts, other.hosts) != one.hosts.end();
+    return one.instance == other.instance && one.ns == other.ns && one.context == other.context && share_host;
 }
 
 std::string seconds(int64_t ms) {
@@ -150,6 +166,7 @@ Result<void> save(const Environment& environment, const Report& report) {
     TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder_of(environment), report.id + ".json"));
     Json json = to_json(report);
     json["version"] = report_version;
+    json["hosts"] = report.hosts;
     json["remedies"] = {{"fence", report.remedies.fence},
                         {"save", report.remedies.save},
                         {"follow", report.remedies.follow},
@@ -180,11 +197,9 @@ std::vector<const Felt*> judged_clients(const Report& report) {
 }
 
 void compare(Report& now, const std::vector<Report>& before) {
-    if (!now.ended_early.empty()) return;
-    const auto last = std::ranges::find_if(before, [&](const Report& one) {
-        return one.fault == now.fault && one.instance == now.instance && one.ns == now.ns &&
-               one.context == now.context && one.ended_early.empty();
-    });
+    if (!is_whole(now)) return;
+    const auto last = std::ranges::find_if(
+        before, [&](const Report& one) { return one.fault == now.fault && of_same_system(one, now) && is_whole(one); });
     if (last == before.end()) return;
     now.compared_with = last->id;
     for (const Felt& felt : now.clients) {

@@ -55,7 +55,8 @@ struct Report {
     std::vector<Expected> expected;
     std::string compared_with;               // the ID of the last one like it
     std::vector<std::string> worse, better;  // than that: sentences
-    Remedies remedies;                       // empty in the first version of the file
+    std::vector<std::string> hosts;          // plain ones: many systems are called mymaster
+    Remedies remedies;                       // as hosts, empty in the first version of the file
 };
 
 nlohmann::ordered_json to_json(const Report& report);
@@ -70,7 +71,8 @@ std::vector<Report> read_all(const Environment& environment);
 // does not.
 std::vector<const Felt*> judged_clients(const Report& report);
 
-// Says in `now` how it differs from the last whole drill with the same fault of the same instance.
+// Says in `now` how it differs from the last drill with the same fault of the same instance. Only those count that ran
+// to their end and left it as before.
 void compare(Report& now, const std::vector<Report>& before);
 
 }  // namespace redisctl::drill

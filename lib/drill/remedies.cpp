@@ -56,8 +56,7 @@ std::string lines_for_new_pods(Context& context, const Subject& subject, const S
     return add + " to the chart's values or the ConfigMap";
 }
 
-// Lets an old master refuse the writes that no replica gets. https://redis.io/docs/latest/operate/oss_and_stack/
-// management/replication/#allow-writes-only-with-n-attached-replicas
+// Lets an old master refuse the writes that no replica gets. Defaults and the meaning of 0: redis.conf.
 std::string fence(Context& context, const Subject& subject, const Options& options) {
     const bool pod_goes = context.in_kubernetes() && ends_master(options.fault) && options.fault_command.empty();
     SettingValues settings{{"min-replicas-to-write", "1"}};
@@ -95,7 +94,7 @@ std::string with_target(Context& context, const Subject& subject, const std::str
     std::vector<std::string> lines;
     for (const std::string_view line : split(hint, '\n')) {
         lines.emplace_back(line);
-        if (instance.ns.empty() || !line.starts_with("redisctl ") || line.find(" --namespace ") != line.npos) continue;
+        if (instance.ns.empty() || !line.starts_with("redisctl ")) continue;
         lines.back() += ' ' + shell_line({"--namespace", instance.ns, "--instance", instance.name});
     }
     return context.messages().hint(fmt::format("{}", fmt::join(lines, "\n")));

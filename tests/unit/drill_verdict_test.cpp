@@ -108,6 +108,17 @@ TEST_CASE("A drill is compared with the last one that had the same fault of the 
     CHECK((same.worse.empty() && same.better.empty()));
 }
 
+TEST_CASE("Neither another system of the same name is a measure, nor a drill that left this one ill") {
+    Report now = report_with("sentinel", 9'000, 0), other = now, ill = now, last = now;
+    now.hosts = {"db1:6379", "db2:6379"};
+    other.hosts = {"cache1:6379"};
+    ill.errors.emplace_back();
+    last.hosts = {"db2:6379", "db3:6379"};
+    last.id = "last";
+    compare(now, {other, ill, last});
+    CHECK(now.compared_with == "last");
+}
+
 TEST_CASE("A few lost writes more are chance, the first one is not") {
     Report last = report_with("node", 6'000, 714);
     last.id = "last";
