@@ -1,7 +1,7 @@
 """`redisctl sentinel set`: a setting on all real Sentinels, or on none."""
 import time
 
-from changing import Changing
+from changing import Changing, is_master
 from council import NAME, Council, master
 from servers import eventually
 
@@ -66,5 +66,5 @@ class Setting(Changing):
         self.set(council, "down-after-milliseconds", "1s", "--yes")
         council.master.stop()
         began = time.monotonic()
-        eventually("a replica is the master", lambda: any(replica.command("ROLE")[0] == b"master" for replica in council.replicas), 30)
+        eventually("a replica is the master", lambda: any(map(is_master, council.replicas)), 30)
         self.assertLess(time.monotonic() - began, 30)
