@@ -1,5 +1,5 @@
 // Reading fields of JSON that others wrote, beside base/json_values.h: what is missing or of another type is empty,
-// nothing throws. Inside kube/ only.
+// nothing throws.
 #pragma once
 
 #include "base/json_values.h"

@@ -23,11 +23,10 @@ namespace {
 constexpr Millis writes_counted_for{500};
 constexpr int counts_of_writes = 3;
 
-std::optional<int64_t> info_number(Context& context, const fleet::Node& node, const char* section, const char* field) {
+// Empty where it cannot be read.
+redis::InfoFields info_section(Context& context, const fleet::Node& node, const char* section) {
     const Result<redis::Value> reply = ask_node(context, node, {"INFO", section});
-    if (!reply) return std::nullopt;
-    const Result<redis::InfoFields> info = redis::read_info(*reply, section);
-    return info ? redis::count_of(*info, field) : std::nullopt;
+    return reply ? redis::read_info(*reply, section).value_or(redis::InfoFields()) : redis::InfoFields();
 }
 
 std::optional<int64_t> foreign_clients(Context& context, const fleet::Node& master) {
@@ -40,7 +39,9 @@ std::optional<int64_t> foreign_clients(Context& context, const fleet::Node& mast
 
 // The counter goes back when a save ends: then it is counted again.
 Result<std::optional<int64_t>> writes_a_second(Context& context, const fleet::Node& master) {
-    const auto changes = [&] { return info_number(context, master, "persistence", "rdb_changes_since_last_save"); };
+    const auto changes = [&] {
+        return redis::count_of(info_section(context, master, "persistence"), "rdb_changes_since_last_save");
+    };
     for (int i = 0; i < counts_of_writes; i++) {
         const TimePoint began = SteadyClock::now();
         const std::optional<int64_t> before = changes();
@@ -54,9 +55,10 @@ Result<std::optional<int64_t>> writes_a_second(Context& context, const fleet::No
 }
 
 std::optional<int64_t> free_memory(Context& context, const fleet::Node& master) {
-    const int64_t limit = info_number(context, master, "memory", "maxmemory").value_or(0);
+    const redis::InfoFields memory = info_section(context, master, "memory");
+    const int64_t limit = redis::count_of(memory, "maxmemory").value_or(0);
     if (limit == 0) return std::nullopt;
-    return std::max<int64_t>(0, limit - info_number(context, master, "memory", "used_memory").value_or(0));
+    return std::max<int64_t>(0, limit - redis::count_of(memory, "used_memory").value_or(0));
 }
 
 std::optional<int64_t> backup_age(const std::string& folder, const std::string& instance) {

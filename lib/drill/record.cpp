@@ -2,6 +2,7 @@
 
 #include "backup/atomic_file.h"
 #include "base/json_values.h"
+#include "kube/json_fields.h"
 #include "operations/journal.h"
 
 #include <fmt/core.h>
@@ -16,6 +17,10 @@ namespace redisctl::drill {
 namespace {
 
 using Json = nlohmann::ordered_json;
+using kube::flag_at;
+using kube::list_at;
+using kube::member;
+using kube::texts_at;
 
 // The first one does not say so, and has no endedEarly, hosts and remedies.
 constexpr int64_t report_version = 2;
@@ -24,35 +29,13 @@ std::string folder_of(const Environment& environment) {
     return (std::filesystem::path(failover::journal_folder(environment)).parent_path() / "drills").string();
 }
 
-std::optional<int64_t> number_at(const Json& json, const char* name) {
-    const auto found = json.find(name);
-    return found != json.end() && found->is_number_integer() ? std::optional(found->get<int64_t>()) : std::nullopt;
-}
-
-Json list_at(const Json& json, const char* name) {
-    const auto found = json.find(name);
-    return found != json.end() && found->is_array() ? *found : Json::array();
-}
-
-std::vector<std::string> texts_in(const Json& json, const char* name) {
-    std::vector<std::string> texts;
-    for (const Json& one : list_at(json, name))
-        if (one.is_string()) texts.push_back(one.get<std::string>());
-    return texts;
-}
-
-Json object_at(const Json& json, const char* name) {
-    const auto found = json.find(name);
-    return found != json.end() && found->is_object() ? *found : Json::object();
-}
-
-bool flag_at(const Json& json, const char* name, bool otherwise) {
-    const auto found = json.find(name);
-    return found != json.end() && found->is_boolean() ? found->get<bool>() : otherwise;
+std::optional<int64_t> number_at(const nlohmann::json& json, const char* name) {
+    const nlohmann::json& number = member(json, name);
+    return number.is_number_integer() ? std::optional(number.get<int64_t>()) : std::nullopt;
 }
 
 // What is needed to list, show and compare it.
-Report report_of(const Json& json) {
+Report report_of(const nlohmann::json& json) {
     Report report;
     report.id = text_at(json, "id");
     report.fault = text_at(json, "fault");
@@ -68,11 +51,11 @@ Report report_of(const Json& json) {
     report.two_masters_ms = integer_at(json, "twoMastersMs");
     report.emptied = flag_at(json, "emptied", false);
     report.ended_early = text_at(json, "endedEarly");
-    report.hosts = texts_in(json, "hosts");
-    const Json remedies = object_at(json, "remedies");
+    report.hosts = texts_at(json, "hosts");
+    const nlohmann::json& remedies = member(json, "remedies");
     report.remedies = {text_at(remedies, "fence"), text_at(remedies, "save"), text_at(remedies, "follow"),
                        text_at(remedies, "pause")};
-    for (const Json& one : list_at(json, "clients")) {
+    for (const nlohmann::json& one : list_at(json, "clients")) {
         Felt felt;
         felt.client = text_at(one, "name");
         felt.writes_away_ms = number_at(one, "writesAwayMs");
@@ -81,20 +64,20 @@ Report report_of(const Json& json) {
         felt.lost = number_at(one, "lost");
         felt.follows = flag_at(one, "follows", true);
         felt.came_back = flag_at(one, "cameBack", true);
-        const Json refusals = object_at(one, "refusals");
-        for (const auto& [word, times] : refusals.items())
-            if (times.is_number_integer()) felt.refusals[word] = times.get<int>();
+        if (const nlohmann::json& refusals = member(one, "refusals"); refusals.is_object())
+            for (const auto& [word, times] : refusals.items())
+                if (times.is_number_integer()) felt.refusals[word] = times.get<int>();
         report.clients.push_back(std::move(felt));
     }
-    for (const Json& one : list_at(json, "events"))
+    for (const nlohmann::json& one : list_at(json, "events"))
         report.happened.push_back({integer_at(one, "afterMs"), text_at(one, "what")});
-    for (const Json& one : list_at(json, "expected"))
+    for (const nlohmann::json& one : list_at(json, "expected"))
         report.expected.push_back({text_at(one, "text"), flag_at(one, "holds", false)});
-    for (const Json& one : list_at(json, "problems"))
+    for (const nlohmann::json& one : list_at(json, "problems"))
         report.errors.push_back({ErrorCode::conflict, text_at(one, "message"), text_at(one, "cause"),
                                  text_at(one, "hint"), text_at(one, "code")});
-    report.worse = texts_in(json, "worse");
-    report.better = texts_in(json, "better");
+    report.worse = texts_at(json, "worse");
+    report.better = texts_at(json, "better");
     return report;
 }
 
@@ -181,7 +164,7 @@ std::vector<Report> read_all(const Environment& environment) {
     for (const auto& entry : std::filesystem::directory_iterator(folder_of(environment), failed)) {
         if (!entry.is_regular_file(failed)) continue;
         std::ifstream file(entry.path());
-        const Json json = Json::parse(file, nullptr, false);
+        const auto json = nlohmann::json::parse(file, nullptr, false);
         if (!text_at(json, "id").empty() && integer_at(json, "version") <= report_version)
             all.push_back(report_of(json));
     }
