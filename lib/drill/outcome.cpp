@@ -45,8 +45,9 @@ Result<Look> await_as_before(Context& context, Waiter& waiter, const topology::P
     }
 }
 
-// The numbers of its keys that the master has; and deletes them. Errors: they are not known.
-Result<std::set<int64_t>> take_keys(Context& context, const fleet::Node& master, const Client& client, bool& left) {
+// The numbers of its keys that the master has; and deletes them, or says in `left` why not. Errors: they are not known.
+Result<std::set<int64_t>> take_keys(Context& context, const fleet::Node& master, const Client& client,
+                                    std::string& left) {
     std::set<int64_t> there;
     for (int64_t first = 1; first <= client.last_number(); first += keys_at_once) {
         redis::Request get{"MGET"}, remove{"DEL"};
@@ -56,7 +57,7 @@ Result<std::set<int64_t>> take_keys(Context& context, const fleet::Node& master,
         TRY_ASSIGN(const redis::Value values, ask_node(context, master, std::move(get)));
         for (size_t i = 0; i < values.elements.size(); i++)
             if (!values.elements[i].text.empty()) there.insert(first + static_cast<int64_t>(i));
-        left |= !ask_node(context, master, std::move(remove));
+        if (const auto removed = ask_node(context, master, std::move(remove)); !removed) left = removed.error().message;
     }
     return there;
 }
@@ -84,20 +85,25 @@ void tell_times(const Suffered& suffered, const Client& client, Report& report) 
                                    fmt::format("the client '{}' writes again", felt.client)});
 }
 
-// False: keys are left.
-bool count_lost(Context& context, const fleet::Node& master, const Suffered& suffered, Report& report) {
-    bool left = false;
+// Gives why keys are left; empty: none is.
+std::string count_lost(Context& context, const fleet::Node& master, const Suffered& suffered, Report& report) {
+    std::string left;
     for (const auto& client : suffered.clients) {
         const std::vector<int64_t>& acknowledged = client->answers().numbers;
         if (client->does() == Client::Does::reads) continue;
         const Result<std::set<int64_t>> there = take_keys(context, master, *client, left);
-        if (!there) return false;
+        if (!there) {
+            report.errors.push_back({ErrorCode::conflict, "the writes of the drill could not be counted",
+                                     fmt::format("{}: {}", master.name, there.error().message), "redisctl status",
+                                     std::string(there.error().name())});
+            return there.error().message;
+        }
         felt_by(*client, report).lost = missing(acknowledged, *there);
         // Its first write was on all nodes for the whole baseline.
         if (client->way().name == "node" && !acknowledged.empty())
             report.emptied = !there->contains(acknowledged.front());
     }
-    return !left;
+    return left;
 }
 
 }  // namespace
@@ -109,11 +115,12 @@ void judge(Context& context, Waiter& waiter, const Suffered& suffered, Report& r
     const Result<Look> now = await_as_before(context, waiter, suffered.before);
     context.messages().progress({});
     report.errors = troubles(suffered.before, now);
-    for (Error& error : report.errors) error.hint = context.messages().hint(error.hint);
     const fleet::Node* master = now ? master_of(*now) : nullptr;
     if (master != nullptr) report.master = master->name;
-    if (master == nullptr || !count_lost(context, *master, suffered, report))
-        context.messages().note("keys of the drill are left, and go away by themselves within an hour");
+    const std::string left = master != nullptr ? count_lost(context, *master, suffered, report) : "no master is known";
+    if (!left.empty())
+        context.messages().note("keys of the drill are left, and go away by themselves within an hour: " + left);
+    for (Error& error : report.errors) error.hint = context.messages().hint(error.hint);
 }
 
 void expect(std::vector<Expectation> expected, Report& report) {

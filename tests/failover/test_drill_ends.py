@@ -74,6 +74,20 @@ class Ends(Drilled):
         self.assertEqual((report["endedEarly"], report["problems"]), ("there was no master for 2 s", []))
         self.assert_untouched(nodes)
 
+    def test_the_master_dies_while_the_writes_are_counted(self):
+        nodes, flags = self.marked()
+        # It has asked for the keys of its first client; those of the second come too late in any case.
+        words = [*flags, *BRIEFLY, *NO_FAULT, "--client", f"direct={nodes[0].address}"]
+        running = self.start("drill isolate", *words, env=dying.at_send("MGET")).until_stopped()
+        nodes[0].stop()
+        answer = running.go_on().finish()
+        self.assertEqual(answer.code, 9, answer)
+        report = answer.document["items"][0]
+        self.assertIsNone(report["clients"][1]["lost"], answer)
+        self.assertEqual(report["problems"][0]["message"], "the writes of the drill could not be counted")
+        self.assertIn(nodes[0].address, report["problems"][0]["cause"])
+        self.assertIn("redisctl status", report["problems"][0]["hint"])
+
     def test_a_killed_drill_ends_its_fault(self):
         council, flags = self.allowed()
         running = self.start("drill kill", *flags, *TIMES[:2], "--hold", "60s", *freezing(council.master))
