@@ -60,6 +60,7 @@ class Drilling(Switching):
         document = answer.document
         self.check_document(document, "DrillReport")
         report = self.only(document["items"])
+        self.assertEqual(answer.code, 9 if report["problems"] else 0 if all(one["holds"] for one in report["expected"]) else 1, answer)
         return report, self.by_name(report["clients"]), {finding["code"] for finding in document["findings"]}
 
     def assert_nothing_left(self) -> None:

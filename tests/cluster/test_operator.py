@@ -3,6 +3,7 @@ it stand still, a Sentinel that is gone and still known. It heals every 30 s; af
 import contextlib
 import json
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -130,8 +131,9 @@ class Operated(Switching):
             seen = self.seen()
             self.assertEqual((seen.roles, seen.labels, seen.named), (self.redis.settled(master), self.labelled(master), {master}))
             time.sleep(2)
-        # It also looks after the systems of other modules.
-        ours = "\n".join(line for line in operator_log()[began:].splitlines() if f"namespace={self.redis.namespace} " in line)
+        # It also looks after the systems of other modules. A line that names no namespace may be about ours.
+        others = re.compile(rf" namespace=(?!{re.escape(self.redis.namespace)} )")
+        ours = "\n".join(line for line in operator_log()[began:].splitlines() if not others.search(line))
         self.assertNotRegex(ours, "Slave not associated|not monitoring the correct|more than one master|No master")
 
     def status(self, code: int) -> dict:
