@@ -1,11 +1,30 @@
-# redisctl_folder(NAME [FAST] FOLDERS… LIBRARIES…): the static library of one folder, with all below it, linked only to the folders it may include.
-# It lies in lib/, or at the top. FAST: it reads data by the gigabyte. All else waits for servers, and is compiled for size: that takes less time, too.
-function(redisctl_folder name)
-  cmake_parse_arguments(arg "FAST" "" "FOLDERS;LIBRARIES" ${ARGN})
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${name}/*.cpp ${CMAKE_SOURCE_DIR}/lib/${name}/*.cpp)
-  list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
-  add_library(redisctl_${name} STATIC ${sources})
-  list(TRANSFORM arg_FOLDERS PREPEND redisctl_)
-  target_link_libraries(redisctl_${name} PUBLIC ${arg_FOLDERS} fmt::fmt PRIVATE ${arg_LIBRARIES} redisctl_settings)
-  target_compile_options(redisctl_${name} PRIVATE $<$<CONFIG:Release>:$<IF:$<BOOL:${arg_FAST}>,-O2,-Os>>)
+# The library `redisctl_code`: all sources but main.cpp. tests/check_includes.py enforces which folder may include which.
+add_library(redisctl_code STATIC)
+add_library(redisctl_libraries INTERFACE)
+target_link_libraries(redisctl_libraries INTERFACE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 CURL::libcurl OpenSSL::SSL OpenSSL::Crypto wslay
+                      PkgConfig::hiredis PkgConfig::libsodium ${YAML_CPP_TARGET})
+target_link_libraries(redisctl_code PUBLIC redisctl_libraries)
+
+option(REDISCTL_UNIT_PER_FOLDER "In a unity build, compile each folder separately: a slower first build, and faster rebuilds" OFF)
+
+# redisctl_unit(NAME OPTIMIZE LEVEL FOLDERS…): the folders that a unity build compiles as one translation unit.
+# Most of the compiler's time goes to instances of std::vector, tl::expected and nlohmann::json that every folder needs. A large unit compiles them once.
+function(redisctl_unit name)
+  cmake_parse_arguments(arg "" "OPTIMIZE" "FOLDERS" ${ARGN})
+  add_library(redisctl_${name} OBJECT)
+  foreach(folder ${arg_FOLDERS})
+    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${folder}/*.cpp ${CMAKE_SOURCE_DIR}/lib/${folder}/*.cpp)
+    list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
+    target_sources(redisctl_${name} PRIVATE ${sources})
+    set(group ${name})
+    if(REDISCTL_UNIT_PER_FOLDER)
+      set(group ${folder})
+    endif()
+    set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${group})
+  endforeach()
+  set_target_properties(redisctl_${name} PROPERTIES UNITY_BUILD_MODE GROUP)
+  target_include_directories(redisctl_${name} PRIVATE ${CMAKE_BINARY_DIR})
+  target_link_libraries(redisctl_${name} PRIVATE redisctl_libraries redisctl_settings)
+  target_compile_options(redisctl_${name} PRIVATE $<$<CONFIG:Release>:${arg_OPTIMIZE}>)
+  target_sources(redisctl_code PRIVATE $<TARGET_OBJECTS:redisctl_${name}>)
 endfunction()

@@ -10,10 +10,10 @@ if(NOT HIREDIS_ARCHIVE OR NOT YAML_CPP_ARCHIVE OR NOT SODIUM_ARCHIVE OR NOT WSLA
   return()
 endif()
 
-add_executable(redisctl_portable EXCLUDE_FROM_ALL cli/main.cpp packaging/portable/fmt.cpp)
+add_executable(redisctl_portable EXCLUDE_FROM_ALL ${REDISCTL_MAIN} packaging/portable/fmt.cpp)
 set_target_properties(redisctl_portable PROPERTIES OUTPUT_NAME redisctl RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/portable
                       BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/../lib/redisctl")
-target_link_libraries(redisctl_portable PRIVATE redisctl_cli redisctl_settings fmt::fmt)
+target_link_libraries(redisctl_portable PRIVATE redisctl_code redisctl_settings fmt::fmt)
 # They come first and whole, so that of the shared ones behind them nothing is needed: --as-needed leaves those out.
 target_link_options(redisctl_portable PRIVATE -static-libstdc++ -static-libgcc
                     -Wl,--whole-archive ${HIREDIS_ARCHIVE} ${YAML_CPP_ARCHIVE} ${SODIUM_ARCHIVE} -Wl,--no-whole-archive)

@@ -9,10 +9,14 @@ target_compile_options(redisctl_settings INTERFACE
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(redisctl_settings INTERFACE -Wno-maybe-uninitialized)
 endif()
-# Where the files of a folder are compiled together, each sees the names of those before it. That one hides another's, or has a type
+# Where files are compiled together, each sees the names of those before it. That one hides another's, or has a type
 # of its own in a class, is no mistake then; builds that compile each file by itself go on looking for both.
 if(CMAKE_UNITY_BUILD)
   target_compile_options(redisctl_settings INTERFACE -Wno-shadow -Wno-subobject-linkage)
+endif()
+# By default g++ starts to collect its garbage at 128 MB, and in a large unit it does so many times.
+if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  target_compile_options(redisctl_settings INTERFACE --param=ggc-min-heapsize=1048576)
 endif()
 # Only unreferenced sections are dropped; what is linked is what the program can reach.
 target_compile_options(redisctl_settings INTERFACE -ffunction-sections -fdata-sections)

@@ -1,11 +1,4 @@
-# Every parser that eats bytes from elsewhere has a target here: NAME_fuzz.cpp, with examples in corpus/NAME/ and its folder in this table.
-set(fuzzed_folders
-  resp:redis info:redis sentinel:redis monitor:redis rdb:redis commands:redis translation:redis
-  websocket:net
-  kubeconfig:kube credentials:kube objects:kube
-  haproxy:client_config
-  jsonpath:output)
-
+# Every parser that eats bytes from elsewhere has a target here: NAME_fuzz.cpp, with examples in corpus/NAME/.
 option(REDISCTL_FUZZ "Build the fuzz targets for libFuzzer (clang only) instead of the plain driver" OFF)
 if(REDISCTL_FUZZ)
   if(NOT CMAKE_CXX_COMPILER_ID MATCHES Clang)
@@ -24,13 +17,7 @@ file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cpp)
 foreach(source ${targets})
   cmake_path(GET source STEM target)
   string(REGEX REPLACE "_fuzz$" "" name ${target})
-  string(REGEX MATCH "(^|;)${name}:([a-z_]+)" found "${fuzzed_folders}")
-  if(NOT found)
-    message(FATAL_ERROR "tests/fuzz/CMakeLists.txt: name the folder that ${target}.cpp tests in the table fuzzed_folders")
-  endif()
-  set(folder ${CMAKE_MATCH_2})
-  add_executable(fuzz_${name} ${source})
-  target_link_libraries(fuzz_${name} PRIVATE redisctl_${folder} redisctl_settings)
+  redisctl_test_program(fuzz_${name} ${source})
   set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   if(REDISCTL_FUZZ)
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)

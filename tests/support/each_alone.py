@@ -21,10 +21,13 @@ from onenode.places import ROOT  # noqa: E402
 BUILD = ROOT / "build" / "dev"
 # From version 21 on it passes over the headers of libraries, which took most of its time.
 TIDY = "clang-tidy-22"
+CLANG = "clang++-22"
 # The steps that the analyzer follows in a function. With its own 225,000 the new files take an hour.
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000"]
 # Clang does not know all warnings of g++, and finds what is deprecated inside std::stable_sort of libstdc++ 12.
 LEFT_TO_GCC = ["-Wno-unknown-warning-option", "-Wno-deprecated-declarations"]
+# clang-tidy defines this macro, and refuses a header that was precompiled without it.
+AS_TIDY = ["-Xclang", "-setup-static-analyzer"]
 # Reading them is half of a file's time. They are precompiled, and a file is given only those that it includes anyway.
 LARGE_HEADERS = ("chrono", "fmt/format.h", "nlohmann/json.hpp", "tl/expected.hpp")
 
@@ -59,13 +62,14 @@ class Reader:
         with self.precompiling:
             if not header.exists():
                 header.write_text(text)
-                output(*compiler, "-x", "c++-header", str(header), cwd=BUILD)
+                output(*compiler, "-x", "c++-header", str(header), "-o", f"{header}.gch", cwd=BUILD)
         return header
 
     def reading(self, file: Path, included: list[Path]) -> list[str]:
         if self.tidy:
+            header = self.precompiled([CLANG, *self.compiler(file)[1:], *LEFT_TO_GCC, "-fpch-instantiate-templates", *AS_TIDY], included)
             return [TIDY, "-p", str(BUILD), "--quiet", "--checks=clang-diagnostic-*", f"--header-filter={self.tidy}",
-                    *(f"--extra-arg={word}" for word in [*LEFT_TO_GCC, *ANALYZER]), str(file)]
+                    *(f"--extra-arg={word}" for word in [*LEFT_TO_GCC, *ANALYZER, "-include-pch", f"{header}.gch"]), str(file)]
         compiler = [*self.compiler(file), "-g0"]
         return [*compiler, "-include", str(self.precompiled(compiler, included)), "-fsyntax-only", str(file)]
 

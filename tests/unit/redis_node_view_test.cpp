@@ -289,7 +289,7 @@ TEST_CASE("keys are counted by database") {
         "# Keyspace\r\ndb0:keys=12,expires=3,avg_ttl=0\r\ndb11:keys=1\r\ndb2:keys=many\r\ndbsize:9\r\nkeys:5\r\n");
     CHECK(keys_by_database(info) == std::map<std::string, int64_t>{{"db0", 12}, {"db11", 1}});
     CHECK(count_keys(info) == 13);
-    CHECK(count_keys({}) == 0);
+    CHECK(count_keys(InfoFields{}) == 0);
 }
 
 TEST_CASE("a section without a field is one without anything, and no nonsense") {
