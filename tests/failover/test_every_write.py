@@ -2,13 +2,14 @@
 
 None that was acknowledged is lost, or the plan said before that this cannot be promised."""
 from changing import Changing
-from versions import INSTALLED
+from versions import INSTALLED, VERSIONS
 from watched import Watched
 
 AT_ONCE = 2
-VERSIONS = ("6.0", INSTALLED, "8.0", "valkey-8.1", "valkey-9")
-# Their servers know no FAILOVER, and no functions.
+# Their servers know no FAILOVER.
 OLD = ("6.0",)
+# No functions, and no SENTINEL DEBUG, which the tests use to make Sentinels faster.
+BEFORE_7 = ("6.0", "6.2")
 # With Sentinels, where it is not the two that all others know.
 ENGINES = {"6.0": ("sentinel",), "valkey-9": ("sentinel-coordinated", "sentinel", "sentinel-ahead")}
 
@@ -17,7 +18,7 @@ class Through(Changing):
     def check_switch(self, nodes: list, version: str, engine: str) -> list:
         chosen = ["--engine", engine] if engine else []
         promised = self.plan("failover", "--promote", nodes[1].address, *chosen, nodes=nodes)["lossBoundBytes"] == 0
-        kinds = ("set", "transaction", "script") if version in OLD else ("set", "transaction", "script", "function")
+        kinds = ("set", "transaction", "script") if version in BEFORE_7 else ("set", "transaction", "script", "function")
         writers = {kind: self.writing(nodes, kind=kind, writers=1, rate=300) for kind in kinds}
         change = self.change("failover", "--promote", nodes[1].address, *chosen, "--yes", nodes=nodes)
         lost = {kind: writer.stop(master=nodes[1].address).lost for kind, writer in writers.items()}
@@ -31,17 +32,18 @@ class Through(Changing):
 
 class Alone(Through):
     def test_without_sentinels(self):
-        for version in VERSIONS:
-            nodes = self.system(version=version)
-            for engine in ("fenced",) if version in OLD else ("failover-command", "fenced"):
-                with self.subTest(version=version, engine=engine):
-                    nodes = self.check_switch(nodes, version, engine)
+        for version in (INSTALLED, *VERSIONS):
+            with self.subTest(version=version):
+                nodes = self.system(version=version)
+                for engine in ("fenced",) if version in OLD else ("failover-command", "fenced"):
+                    with self.subTest(engine=engine):
+                        nodes = self.check_switch(nodes, version, engine)
 
 
 class ByASentinel(Watched, Through):
     def test_with_sentinels(self):
-        for version in VERSIONS:
-            self.sentinel_versions = (INSTALLED if version in OLD else version,)
+        for version in (INSTALLED, *VERSIONS):
+            self.sentinel_versions = (INSTALLED if version in BEFORE_7 else version,)
             for engine in ENGINES.get(version, ("sentinel", "sentinel-ahead")):
                 with self.subTest(version=version, engine=engine):
                     self.check_switch(self.system(version=version), version, engine)

@@ -15,14 +15,9 @@ from program import REDISCTL, environment, redisctl
 from restoring import Restoring, debug
 from servers import Server, eventually
 from throttle import Throttle
-from versions import INSTALLED, VERSIONS, program
+from versions import INSTALLED, program
 
 BASE, INCR = "appendonly.aof.1.base.rdb", "appendonly.aof.1.incr.aof"
-
-
-def setUpModule():
-    for version in VERSIONS:
-        program(version)  # skips the module, with the reason, where one cannot be had
 
 
 class Aof(Restoring):

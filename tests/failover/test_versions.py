@@ -1,8 +1,7 @@
-"""A switch between servers of every version that can be had (protocols.md 7.9, row 34): 6.0 (Debian 11), 7.0 (12), 8.0 and Valkey 8.1 (13), Valkey 9 (the next one). No registry that we
-may use carries 5.0, 6.2, 7.2, 7.4 or Valkey 7.2: what is said of them rests on their source."""
+"""A switch between servers of every version that tests/support/versions.py provides. Redis 5.0, 7.2 and Valkey 7.2 are not tested."""
 from changing import Changing
 from servers import Server
-from versions import INSTALLED
+from versions import INSTALLED, VERSIONS
 
 AT_ONCE = 2
 # The servers that have no FAILOVER are fenced, whatever is asked for.
@@ -12,18 +11,22 @@ BEFORE_6_2 = ("6.0",)
 class Versions(Changing):
     def test_row_34_each_version_with_each_engine(self):
         """Row 34: there and back."""
-        for version in ("6.0", INSTALLED, "8.0", "valkey-8.1", "valkey-9"):
-            nodes = self.system(version=version)
-            for engine in ("fenced",) if version in BEFORE_6_2 else ("failover-command", "fenced"):
-                for _ in range(2):
-                    with self.subTest(version=version, engine=engine):
-                        writer = self.writing(nodes, writers=1)
-                        change = self.change("failover", "--promote", nodes[1].address, *([] if version in BEFORE_6_2 else ["--engine", engine]), "--yes", nodes=nodes)
-                        self.assertEqual((change.result["engine"], change.result["lostBytes"], change.result["proof"]["nothingLost"]), (engine, 0, True), change)
-                        self.assertEqual(set(change.result["proof"]["resyncs"].values()), {"partial"}, change)
-                        self.assert_one_master(nodes, nodes[1], seconds=5)
-                        self.assert_nothing_lost(writer, nodes[1])
-                        nodes = [nodes[1], nodes[0], *nodes[2:]]
+        for version in (INSTALLED, *VERSIONS):
+            with self.subTest(version=version):
+                self.there_and_back(version)
+
+    def there_and_back(self, version: str) -> None:
+        nodes = self.system(version=version)
+        for engine in ("fenced",) if version in BEFORE_6_2 else ("failover-command", "fenced"):
+            for _ in range(2):
+                with self.subTest(version=version, engine=engine):
+                    writer = self.writing(nodes, writers=1)
+                    change = self.change("failover", "--promote", nodes[1].address, *([] if version in BEFORE_6_2 else ["--engine", engine]), "--yes", nodes=nodes)
+                    self.assertEqual((change.result["engine"], change.result["lostBytes"], change.result["proof"]["nothingLost"]), (engine, 0, True), change)
+                    self.assertEqual(set(change.result["proof"]["resyncs"].values()), {"partial"}, change)
+                    self.assert_one_master(nodes, nodes[1], seconds=5)
+                    self.assert_nothing_lost(writer, nodes[1])
+                    nodes = [nodes[1], nodes[0], *nodes[2:]]
 
     def test_row_34_failover_where_there_is_none(self):
         """Row 34: asked for by name it is refused."""
@@ -35,7 +38,7 @@ class Versions(Changing):
     def test_row_34_to_a_newer_one(self):
         """Row 34: as in a rolling upgrade: the way there is open, the way back is not."""
         for old, new, engine in (("6.0", INSTALLED, "fenced"), (INSTALLED, "8.0", "failover-command"), (INSTALLED, "valkey-8.1", "failover-command"),
-                                 ("valkey-8.1", "valkey-9", "failover-command")):
+                                 ("valkey-8.1", "valkey-9", "failover-command"), ("6.2", "7.4", "failover-command"), ("7.4", "8.8", "failover-command")):
             with self.subTest(old=old, new=new):
                 master = self.enterContext(Server("repl-backlog-size 64mb", version=old))
                 target = self.enterContext(Server("repl-backlog-size 64mb", version=new, replica_of=master)).wait_linked()

@@ -3,15 +3,12 @@ import os
 import shutil
 import subprocess
 import unittest
-from pathlib import Path
 
 from api_server import Fake, listing
 from objects import pod
+from onenode.programs import built
 from packing import BUILD, SOURCE, folder, tool
 from program import environment
-
-# The cluster layer keeps the one that it builds.
-KEPT = Path(os.environ.get("REDISCTL_TEST_CACHE") or Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "redisctl-tests")
 
 
 class Plugin(unittest.TestCase):
@@ -42,9 +39,7 @@ class Plugin(unittest.TestCase):
         self.assertEqual(self.run_one("kubectl_complete-redisctl", "status", "-o", "ya"), "yaml\n:4\n")
 
     def test_the_real_kubectl_starts_and_completes_it(self):
-        kubectl = shutil.which("kubectl") or next((str(path) for path in sorted(KEPT.glob("programs/*/kubectl"))), None)
-        if not kubectl:
-            self.skipTest("there is no kubectl here, nor one that the cluster layer built")
+        kubectl = shutil.which("kubectl") or built("kube") / "kubectl"
         self.assertIn("kubectl redisctl role [flags]", self.run_one(kubectl, "redisctl", "role", "--help"))
         done = subprocess.run([kubectl, "__complete", "redisctl", "replica-l"], env=environment(PATH=f"{self.place / 'bin'}:{os.environ['PATH']}", HOME=str(self.place)),
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)

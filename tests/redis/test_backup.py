@@ -15,12 +15,7 @@ from datasets import fill
 from memory import measured
 from program import REDISCTL, environment, redisctl
 from servers import Sentinel, Server, eventually
-from versions import INSTALLED, VERSIONS, program
-
-
-def setUpModule():
-    for version in VERSIONS:
-        program(version)  # skips the module, with the reason, where one cannot be had
+from versions import INSTALLED
 
 
 def debug(version: str) -> list:

@@ -16,14 +16,9 @@ from datasets import fill
 from program import REDISCTL, environment
 from resp import ReplyError
 from servers import Server, eventually
-from versions import INSTALLED, VERSIONS, program
+from versions import INSTALLED, program
 
 BASE, INCR, LIST = "appendonly.aof.1.base.rdb", "appendonly.aof.1.incr.aof", "appendonly.aof.manifest"
-
-
-def setUpModule():
-    for version in VERSIONS:
-        program(version)  # skips the module, with the reason, where one cannot be had
 
 
 class Writing:

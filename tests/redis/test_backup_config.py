@@ -11,16 +11,11 @@ from pathlib import Path
 from asking import PASSWORD, Asking, said
 from program import REDISCTL, environment
 from servers import Server
-from versions import INSTALLED, VERSIONS, program
+from versions import INSTALLED
 
 OTHER = "pa55-of-another"
 # What a server makes of its own start: where it stands, and what it is started with.
 OWN = {"dir", "port", "logfile", "pidfile", "proc-title-template", "bind", "unixsocket"}
-
-
-def setUpModule():
-    for version in VERSIONS:
-        program(version)  # skips the module, with the reason, where one cannot be had
 
 
 class Backup(Asking):

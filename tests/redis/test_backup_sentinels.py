@@ -6,12 +6,7 @@ from pathlib import Path
 from asking import PASSWORD
 from servers import Sentinel, Server, eventually
 from test_backup_config import OTHER, Backup
-from versions import INSTALLED, VERSIONS, program
-
-
-def setUpModule():
-    for version in VERSIONS:
-        program(version)  # skips the module, with the reason, where one cannot be had
+from versions import INSTALLED
 
 
 class Watching(Sentinel):

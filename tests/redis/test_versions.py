@@ -1,14 +1,8 @@
-"""The same look at Redis 6.0 and 8.0 and Valkey 8.1 and 9 as at the installed one, and at a system in the middle of an upgrade."""
+"""The same look at Redis 6.0, 6.2, 7.4, 8.0 and 8.8 and Valkey 8.1 and 9 as at the installed one, and at a system in the middle of an upgrade."""
 from asking import PASSWORD, Asking, by_name, codes
 from servers import Sentinel, Server
-from versions import VERSIONS, program
 
 ENV = {"REDISCLI_AUTH": PASSWORD}
-
-
-def setUpModule():
-    for version in VERSIONS:
-        program(version)  # skips the module, with the reason, where one cannot be had
 
 
 class Looks:
@@ -53,8 +47,20 @@ class Redis60(Looks, Asking):
     version, kind, number = "6.0", "redis", "6.0."
 
 
+class Redis62(Looks, Asking):
+    version, kind, number = "6.2", "redis", "6.2."
+
+
+class Redis74(Looks, Asking):
+    version, kind, number = "7.4", "redis", "7.4."
+
+
 class Redis80(Looks, Asking):
     version, kind, number = "8.0", "redis", "8.0."
+
+
+class Redis88(Looks, Asking):
+    version, kind, number = "8.8", "redis", "8.8."
 
 
 class Valkey81(Looks, Asking):

@@ -8,27 +8,20 @@ Kubernetes itself refuses or deletes. The programs are those that tests/cluster 
 import json
 import subprocess
 import tempfile
-import unittest
 from pathlib import Path
 
+from failures import setting_up
 from servers import end_with_parent, eventually, free_port
 
-from onenode.places import CACHE  # noqa: E402, found by servers
-
-
-def program(folder: str, name: str) -> Path:
-    found = sorted((CACHE / "programs").glob(f"{folder}-*/{name}"), key=lambda path: path.stat().st_mtime)
-    if not found:
-        raise unittest.SkipTest(f"no {name} in {CACHE}: tests/cluster/cluster build makes it")
-    return found[-1]
+from onenode.programs import built  # noqa: E402, found by servers
 
 
 class RealApi:
     def __init__(self, *first: dict, controllers: str = ""):
         """first: objects that the controllers see at their start; of kinds that come later they hear half a minute later."""
         self.first, self.controllers, self.processes = first, controllers, []
-        self.etcd, self.apiserver, self.manager = program("etcd", "etcd"), program("kube", "apiserver"), program("kube", "controller-manager")
-        self.kubectl_program = program("kube", "kubectl")
+        self.etcd, self.apiserver, self.manager = built("etcd") / "etcd", built("kube") / "apiserver", built("kube") / "controller-manager"
+        self.kubectl_program = built("kube") / "kubectl"
 
     def __enter__(self) -> "RealApi":
         self.folder = tempfile.TemporaryDirectory(prefix="redisctl-api-")
@@ -51,7 +44,8 @@ class RealApi:
                        "--authorization-mode", "AlwaysAllow", "--disable-admission-plugins", "ServiceAccount", "--allow-privileged",
                        "--service-account-issuer", "https://kubernetes.default.svc",
                        "--service-account-key-file", home / "sa.key", "--service-account-signing-key-file", home / "sa.key")
-            eventually("the API server is ready", lambda: self.kubectl("get", "namespace", "default", check=False).returncode == 0, 90, 0.3)
+            with setting_up():
+                eventually("the API server is ready", lambda: self.kubectl("get", "namespace", "default", check=False).returncode == 0, 90, 0.3)
             if self.first:
                 self.apply(*self.first)
             if self.controllers:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Servers of other versions than the installed one, unpacked from Debian's packages and run through their own loader: no root needed to run.
+"""Servers of other versions than the installed one, from conda-forge, or unpacked from Debian's packages and run through their own loader.
 
 usage: tests/support/versions.py     fetches what is missing; prints each version with its program; exits 125 when one cannot be had
 
@@ -15,12 +15,12 @@ from pathlib import Path
 
 # The cluster layer makes its images out of the same packages, from the same mirror, and keeps them in the same way.
 sys.path.append(str(Path(__file__).resolve().parent.parent / "cluster"))
-from onenode import debian  # noqa: E402
+from onenode import conda, debian  # noqa: E402
 from onenode.cache import kept  # noqa: E402
 from onenode.places import Broken, CannotRun  # noqa: E402
 
 # version → Debian's suite and the program in it
-VERSIONS = {
+FROM_DEBIAN = {
     "6.0": ("bullseye", "redis-server"),
     "8.0": ("trixie", "redis-server"),
     "valkey-8.1": ("trixie", "valkey-server"),
@@ -29,6 +29,9 @@ VERSIONS = {
 PACKAGES = {"bullseye": "redis-server", "trixie": "redis-server,valkey-server", "forky": "valkey-server"}
 # Debian's next release is still in the making: its lists end after a week, and a mirror may be later than that. Signatures are verified all the same.
 SOURCE_OPTIONS = {"forky": "[check-valid-until=no]"}
+# version → conda-forge's redis-server. Debian has none of these.
+FROM_CONDA_FORGE = {"6.2": "6.2.6", "7.4": "7.4.7", "8.8": "8.8.0"}
+VERSIONS = (*FROM_DEBIAN, *FROM_CONDA_FORGE)
 INSTALLED = "installed"
 
 
@@ -48,6 +51,14 @@ def suite_root(suite: str) -> Path:
     return kept("servers", suite, [suite, PACKAGES[suite]], make) / "root"
 
 
+def conda_server(release: str) -> Path:
+    def make(folder: Path) -> None:
+        print(f"fetching redis-server {release} from conda-forge", file=sys.stderr, flush=True)
+        conda.install(folder / "root", f"redis-server={release}")
+
+    return kept("servers", f"redis-{release}", [release], make) / "root" / "bin" / "redis-server"
+
+
 def only(root: Path, *patterns: str) -> Path:
     found = sorted(path for pattern in patterns for path in root.glob(pattern))
     if not found:
@@ -64,8 +75,10 @@ def program(version: str = INSTALLED) -> list:
         return [path]
     if "/" in version:  # a program that the user has
         return [version]
-    suite, name = VERSIONS[version]
     try:
+        if version in FROM_CONDA_FORGE:
+            return [str(conda_server(FROM_CONDA_FORGE[version]))]
+        suite, name = FROM_DEBIAN[version]
         root = suite_root(suite)
     except CannotRun as reason:
         raise unittest.SkipTest(str(reason)) from None

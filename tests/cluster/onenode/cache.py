@@ -1,4 +1,5 @@
 """Slow builds, kept by what they were made from: a change of any input is a new name, never a stale hit."""
+import fcntl
 import hashlib
 import os
 import shutil
@@ -18,15 +19,16 @@ def kept(kind: str, name: str, inputs: list, make) -> Path:
     if place.is_dir():
         return place
     place.parent.mkdir(parents=True, exist_ok=True)
-    folder = Path(tempfile.mkdtemp(prefix=f".{name}.", dir=place.parent))
-    try:
-        make(folder)
-        folder.chmod(0o755)
+    # Concurrent tests that need the same build wait for the first one.
+    with (place.parent / f".{place.name}.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if place.is_dir():
+            return place
+        folder = Path(tempfile.mkdtemp(prefix=f".{name}.", dir=place.parent))
         try:
+            make(folder)
+            folder.chmod(0o755)
             os.rename(folder, place)  # at once whole: a build that is killed leaves no half of it under this name
-        except OSError:
-            if not place.is_dir():  # else another run was faster, and its build is as good as ours
-                raise
-    finally:
-        shutil.rmtree(folder, ignore_errors=True)
+        finally:
+            shutil.rmtree(folder, ignore_errors=True)
     return place
