@@ -52,6 +52,15 @@ class Migrating(Changing):
             self.assertEqual(self.settings(node), self.before[node])
         self.assert_journals_closed()
 
+    def take_the_relays_ports(self) -> None:
+        """They are always the same: one test at a time."""
+        fcntl.flock(self.enterContext(Path(__file__).open()), fcntl.LOCK_EX)
+
+    def relay(self, pair: tuple, *flags):
+        relay = self.enterContext(self.start("migrate relay", *self.places(pair), *flags))
+        eventually("both ports are open", lambda: len(relay.events()) == 2, 10)
+        self.assertEqual({event["node"] for event in relay.events()}, {server.address for server in pair})
+        return relay
 
     def password_files(self, pair: tuple) -> list:
         flags = []
@@ -174,16 +183,6 @@ class There(Migrating):
         self.assertEqual(sentinel.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "sessions"), [b"127.0.0.1", str(source.port).encode()])
         self.migrate("cancel", pair)
         self.assertEqual((target.command("DBSIZE"), is_master(target)), (0, True))
-
-    def take_the_relays_ports(self) -> None:
-        """They are always the same: one test at a time."""
-        fcntl.flock(self.enterContext(Path(__file__).open()), fcntl.LOCK_EX)
-
-    def relay(self, pair: tuple, *flags):
-        relay = self.enterContext(self.start("migrate relay", *self.places(pair), *flags))
-        eventually("both ports are open", lambda: len(relay.events()) == 2, 10)
-        self.assertEqual({event["node"] for event in relay.events()}, {server.address for server in pair})
-        return relay
 
     def test_each_system_keeps_its_replicas(self):
         source, target = pair = self.pair()

@@ -208,8 +208,8 @@ class Fake:
         behaviour(Socket(request.connection, request.rfile))
 
     @staticmethod
-    def accept_upgrade(request) -> None:
-        assert request.headers["Sec-WebSocket-Protocol"] == "v4.channel.k8s.io", request.headers
+    def accept_upgrade(request, offered: str = "v4.channel.k8s.io") -> None:
+        assert request.headers["Sec-WebSocket-Protocol"] == offered, request.headers
         accept = base64.b64encode(hashlib.sha1(request.headers["Sec-WebSocket-Key"].encode() + b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11").digest()).decode()
         request.connection.sendall((f"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {accept}\r\n"
                                     "Sec-WebSocket-Protocol: v4.channel.k8s.io\r\n\r\n").encode())

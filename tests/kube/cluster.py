@@ -27,7 +27,7 @@ PATH = re.compile(r"^/apis?(?:/(?P<group>[a-z0-9.]+\.k8s\.io|apps|policy))?/v1(?
 KINDS = {"pods": "Pod", "services": "Service", "endpointslices": "EndpointSlice", "leases": "Lease", "secrets": "Secret", "nodes": "Node",
          "statefulsets": "StatefulSet", "poddisruptionbudgets": "PodDisruptionBudget", "networkpolicies": "NetworkPolicy",
          "persistentvolumeclaims": "PersistentVolumeClaim", "persistentvolumes": "PersistentVolume", "volumesnapshots": "VolumeSnapshot",
-         "volumesnapshotclasses": "VolumeSnapshotClass", "events": "Event"}
+         "volumesnapshotclasses": "VolumeSnapshotClass", "events": "Event", "deployments": "Deployment"}
 
 
 # What a request can be answered with instead, each a function of it that says whether it is done with it.
@@ -68,7 +68,7 @@ def patched(thing: dict, operations: list) -> dict:
         *above, last = [part.replace("~1", "/").replace("~0", "~") for part in operation["path"].split("/")[1:]]
         place = thing
         for part in above:
-            place = place[part]
+            place = place[int(part) if isinstance(place, list) else part]
         if operation["op"] != "add" and last not in place:
             raise LookupError(operation["path"])
         if operation["op"] == "test" and place[last] != operation["value"]:

@@ -1,59 +1,19 @@
 """`restart` before a fake cluster whose StatefulSet makes deleted pods again, as the chart does: real servers that start empty, a writer that never stops."""
 import json
-import threading
 
 from changing import Change
-from cluster import NAME, Cluster
+from cluster import NAME
 from servers import eventually
 from switching import FIRST, SECOND, THIRD, Switching
+from workloads import Workloads
 
 LATE = ["--override", "latency", "--wait", "30s"]
-
-
-class Remade(Cluster):
-    """Pod 0 starts as the master, the others follow it; nothing was saved."""
-
-    def __init__(self, servers: list, authority=None):
-        super().__init__(servers, authority)
-        self.deleted, self.over = [], threading.Event()
-
-        def with_template(workload):
-            container = self.get("pods", FIRST)["spec"]["containers"][0]
-            workload["spec"]["template"] = {"spec": {"containers": [container]}}
-        self.change("statefulsets", NAME, with_template)
-        for name in self.names:
-            self.change("pods", name, lambda pod: pod["metadata"]["labels"].update({"controller-revision-hash": "a"}))
-
-    def delete(self, kind: str, name: str, options: dict):
-        answer = super().delete(kind, name, options)
-        if kind == "pods" and not self.get(kind, name):
-            self.deleted.append(name)
-            self.reconcile()
-            threading.Thread(target=self.make_again, args=[name], daemon=True).start()
-        return answer
-
-    def make_again(self, name: str) -> None:
-        server, ordinal = self.servers[name], self.names.index(name)
-        server.stop()
-        self.cut(name)
-        server.master = self.servers[FIRST] if ordinal else None
-        assert server.start(), "its port was taken meanwhile"
-        pod = self.pod_of(ordinal, server)
-        pod["metadata"]["uid"] += f"-{len(self.deleted)}"
-        pod["metadata"]["labels"]["controller-revision-hash"] = "a"
-        self.store("pods", pod)
-        self.reconcile()
-        self.over.wait()  # a server ends with the thread that started it
-
-    def __exit__(self, *why):
-        self.over.set()
-        return super().__exit__(*why)
 
 
 class Restart(Switching):
     def setUp(self):
         super().setUp()
-        self.cluster = self.enterContext(Remade(self.servers))
+        self.cluster = self.enterContext(Workloads(self.servers))
         self.config = self.cluster.kubeconfig()
 
     def restart(self, *arguments, code: int = 0, outcome: str = "done") -> Change:
