@@ -39,9 +39,8 @@ def setUpModule():
         raise unittest.SkipTest("the operator is started beside the tests' own cluster only")
     subprocess.run([SOURCE / "cluster", "operator"], check=True)
     systems.make_namespace(OUTSIDE)
-    for system in (OPERATED, BOOTSTRAPPED):
-        systems.begin(system)
-    eventually("the operator's pods are ready", lambda: sum(map(ready, pods(OPERATED.namespace).values())) == OPERATED.pods, 180)
+    systems.begin(BOOTSTRAPPED)
+    systems.need(OPERATED)
 
 
 def operator_log() -> str:

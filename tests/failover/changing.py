@@ -11,6 +11,8 @@ import unittest
 from pathlib import Path
 from typing import NamedTuple
 
+import command_coverage
+from failures import ProcessTimeout, setting_up
 from program import REDISCTL, Answer, environment, redisctl
 from servers import Server, eventually
 from versions import INSTALLED
@@ -68,7 +70,7 @@ class Running:
             inside, env = [*inside, "env", *(f"{name}={value}" for name, value in env.items() if name != "REDISCLI_AUTH")], {**env}
             del env["LD_PRELOAD"]
         self.command, self.since, self.lines = " ".join(["redisctl", *words[1:]]), time.monotonic(), []
-        self.error = tempfile.TemporaryFile("w+")
+        self.arguments, self.error = words[1:], tempfile.TemporaryFile("w+")
         self.process = subprocess.Popen([*inside, *words], env=env, stdin=subprocess.PIPE if input is not None else subprocess.DEVNULL, stdout=subprocess.PIPE,
                                         stderr=self.error, text=True)
         if input is not None:
@@ -121,7 +123,9 @@ class Running:
         self.reader.join()
         self.error.seek(0)
         answer = Answer(self.process.returncode, "".join(self.lines), self.error.read(), took, self.command)
-        assert not late, f"did not end within {seconds} s\n{answer}"
+        if late:
+            raise ProcessTimeout(f"did not end within {seconds} s\n{answer}")
+        command_coverage.record(self.arguments, answer.code, answer.out)
         return answer
 
     def __enter__(self) -> "Running":
@@ -153,8 +157,9 @@ class Changing(unittest.TestCase):
         options = ("repl-backlog-size 64mb", *options)
         master = self.enterContext(make(*options, version=version, **how))
         nodes = [master, *(self.enterContext(make(*options, version=version, replica_of=master, **how)) for _ in range(replicas))]
-        for replica in nodes[1:]:
-            replica.wait_linked()
+        with setting_up():
+            for replica in nodes[1:]:
+                replica.wait_linked()
         self.remember(*nodes)
         return nodes
 

@@ -5,6 +5,7 @@ import signal
 import time
 
 from changing import Changing
+from failures import setting_up
 from servers import Sentinel, eventually
 from versions import INSTALLED
 
@@ -22,8 +23,9 @@ class Watched(Changing):
         nodes = super().system(*options, **how)
         versions = itertools.islice(itertools.cycle(self.sentinel_versions), sentinels)
         self.sentinels = [self.sentinel(nodes, quorum, version) for version in versions]
-        for sentinel in self.sentinels:
-            self.await_seen(sentinel, nodes, sentinels)
+        with setting_up():
+            for sentinel in self.sentinels:
+                self.await_seen(sentinel, nodes, sentinels)
         return nodes
 
     def sentinel(self, nodes: list, quorum: int, version: str = INSTALLED) -> Sentinel:

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from api_server import Answer, Fake
 from cluster import Cluster
+from failures import SetupError
 from servers import Server
 
 DRIVER = "hostpath.csi.test"
@@ -81,7 +82,7 @@ class Storage(Cluster):
         status = {"phase": "Running", "podIP": "127.0.0.1", "containerStatuses": [{"name": "redis", "state": {"running": {}}}]}
         try:
             self.running[pod] = Loading(settings, copy).__enter__()
-        except AssertionError:
+        except SetupError:
             status = {"phase": "Failed", "containerStatuses": [{"name": "redis", "state": {"terminated": {"exitCode": 1, "reason": "Error"}}}]}
         with contextlib.suppress(TypeError):  # deleted meanwhile
             self.change("pods", pod, lambda made: made["status"].update(status))

@@ -1,6 +1,7 @@
 """Real Sentinels around a small replication system, as the tests of `redisctl sentinel` need them."""
 from contextlib import ExitStack
 
+from failures import setting_up
 from servers import Sentinel, Server, eventually
 
 NAME = "mymaster"
@@ -25,7 +26,7 @@ class Council:
         self.options = [f"sentinel down-after-milliseconds {NAME} {down_after}", f"sentinel failover-timeout {NAME} 20000", *options]
 
     def __enter__(self):
-        with ExitStack() as stack:
+        with ExitStack() as stack, setting_up():
             self.master = stack.enter_context(self.server(*self.master_options, password=self.password))
             self.replicas = [stack.enter_context(self.server(replica_of=self.master, password=self.password)) for _ in range(self.replica_count)]
             for replica in self.replicas:

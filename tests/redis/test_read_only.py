@@ -1,9 +1,9 @@
 """--read-only and REDISCTL_READ_ONLY: every command that changes something refuses, also one that is written tomorrow."""
-import re
 import unittest
 
 from asking import Asking
-from program import redisctl
+from command_coverage import changing_commands
+from program import REDISCTL
 from servers import Server
 
 # What a command needs to be understood; a new one that needs something is to be added here.
@@ -12,15 +12,9 @@ ARGUMENTS = {"config set": ["hz", "20"], "flush": ["--all"], "heal": ["--apply"]
              "scale replicas": ["3"], "scale sentinels": ["3"], "sentinel set": ["quorum", "2"], "upgrade run": ["--image", "redis:7"]}
 
 
-def changing() -> list:
-    """The commands that the help lists as changing something."""
-    section = redisctl("help", "all").out.partition("\nChange (")[2].partition("\n\n")[0]
-    return re.findall(r"^  (\S+(?: \S+)?)  +[A-Z]", section, re.MULTILINE)
-
-
 class ReadOnly(Asking):
     def test_every_changing_command_refuses(self):
-        commands = changing()
+        commands = changing_commands(REDISCTL)
         self.assertGreater(len(commands), 15)
         self.assertEqual(set(ARGUMENTS) - set(commands), set())
         with Server() as server:

@@ -8,6 +8,9 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
+import command_coverage
+from failures import ProcessTimeout
+
 REDISCTL = Path(os.environ.get("REDISCTL") or Path(__file__).resolve().parents[2] / "build" / "release" / "redisctl").absolute()
 HARD_TIMEOUT = 30
 STATE = tempfile.TemporaryDirectory(prefix="redisctl-test-state-")  # of this run's locks and journals
@@ -52,5 +55,6 @@ def redisctl(*arguments, env: dict = None, input: str = None, interrupt_after: f
     except subprocess.TimeoutExpired:
         process.kill()
         out, err = process.communicate()
-        raise AssertionError(f"did not end within {HARD_TIMEOUT} s: {command}\n{(out or '')[-2000:]}\n{err[-2000:]}") from None
+        raise ProcessTimeout(f"did not end within {HARD_TIMEOUT} s: {command}\n{(out or '')[-2000:]}\n{err[-2000:]}") from None
+    command_coverage.record(words[1:], process.returncode, out or "")
     return Answer(process.returncode, out or "", err, time.monotonic() - since, command)

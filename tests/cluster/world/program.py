@@ -17,6 +17,7 @@ from .systems import FOLDER
 
 sys.path.append(str(ROOT / "tests" / "support"))
 import memory  # noqa: E402
+from failures import ProcessTimeout  # noqa: E402
 
 REDISCTL = Path(os.environ.get("REDISCTL") or ROOT / "build" / "release" / "redisctl").absolute()
 
@@ -62,7 +63,7 @@ def finish(process: subprocess.Popen, since: float, timeout: float = 60) -> Answ
     except subprocess.TimeoutExpired:
         process.kill()
         out, err = process.communicate()
-        raise AssertionError(f"did not end within {timeout} s: {command}\n{out[-2000:]}\n{err[-2000:]}") from None
+        raise ProcessTimeout(f"did not end within {timeout} s: {command}\n{out[-2000:]}\n{err[-2000:]}") from None
     return Answer(command, process.returncode, out, err, time.monotonic() - since)
 
 

@@ -6,6 +6,7 @@ import os
 import re
 import secrets
 import shutil
+import sys
 import tempfile
 import unittest
 from dataclasses import dataclass, field
@@ -15,6 +16,9 @@ from onenode import keys
 from onenode.places import ROOT, SOURCE
 
 from .kubectl import OWN, eventually, kubectl, pods, ready
+
+sys.path.append(str(ROOT / "tests" / "support"))
+from failures import setting_up  # noqa: E402
 
 # The suite names the module. On a cluster that others use too the names must not meet theirs either.
 SUFFIX = os.environ.get("REDISCTL_TEST_SUFFIX", "") + ("" if OWN else "-" + secrets.token_hex(3))
@@ -109,9 +113,10 @@ def need(system: System) -> System:
     """Starts the system where that is its first need, and waits until it is as its tests expect it."""
     if system.own_only and not OWN:
         raise unittest.SkipTest("needs images of several Redis versions, or the pods' own network: only the tests' own cluster has them")
-    if system not in _begun:
-        begin(system)
-    eventually(f"{system.pods} pods ready in {system.namespace}", lambda: sum(map(ready, pods(system.namespace).values())) == system.pods, 180)
+    with setting_up():
+        if system not in _begun:
+            begin(system)
+        eventually(f"{system.pods} pods ready in {system.namespace}", lambda: sum(map(ready, pods(system.namespace).values())) == system.pods, 180)
     return system
 
 

@@ -1,0 +1,96 @@
+"""The runner retries a failed set-up or a timeout once and names it. It retries nothing else."""
+import os
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+from pathlib import Path
+
+SUPPORT = Path(__file__).resolve().parents[1] / "support"
+PRELUDE = """
+import os, subprocess, unittest
+from pathlib import Path
+from failures import ProcessTimeout, SetupError, setting_up
+from servers import eventually
+
+def first_time():
+    with open("attempts", "a") as file:
+        file.write("x")
+    return Path("attempts").read_text() == "x"
+
+class Sample(unittest.TestCase):
+"""
+
+
+class Retries(unittest.TestCase):
+    def run_sample(self, methods, name="sample"):
+        """(exit code, attempts, output)"""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "sample.py").write_text(PRELUDE + textwrap.indent(textwrap.dedent(methods), "    "))
+        (folder / "attempts").touch()
+        script = f"import runner, sys; sys.exit(runner.run_jobs(runner.jobs_of({name!r})))"
+        done = subprocess.run([sys.executable, "-B", "-c", script], cwd=folder, env=os.environ | {"PYTHONPATH": f"{folder}:{SUPPORT}"},
+                              capture_output=True, text=True, timeout=120)
+        return done.returncode, len((folder / "attempts").read_text()), done.stderr
+
+    def failing_once(self, statements, method="test_it"):
+        body = textwrap.indent(statements, " " * 8)
+        decorator = "@classmethod\n" if method.endswith("Class") else ""
+        return self.run_sample(f"def test_it(self): pass\n{decorator}def {method}(self):\n    if first_time():\n{body}\n")
+
+    def test_a_result_is_never_retried(self):
+        for method, statements in [
+            ("test_it", "self.assertEqual(3, 0, 'lost writes')"),
+            ("test_it", "eventually('one master', lambda: False, 0)"),
+            ("test_it", "raise TimeoutError('the master takes no write')"),
+            ("test_it", "{}['outcome']"),
+            ("test_it", "os._exit(0)"),
+            ("test_it", "try: self.fail('lost writes')\nfinally: raise ProcessTimeout('clean-up')"),
+            ("test_it", "try: self.fail('lost writes')\nfinally:\n  with setting_up(): assert False"),
+            ("test_it", "with self.subTest(): raise ProcessTimeout()\nwith self.subTest(): self.fail('two masters')"),
+            ("test_it", "with self.subTest(): self.fail('two masters')\nraise ProcessTimeout()"),
+            ("test_it", "self.addCleanup(self.fail, 'two masters')\nraise SetupError()"),
+            ("setUp", "self.assertEqual('rolled-back', 'done')"),
+            ("tearDownClass", "raise ProcessTimeout()"),
+        ]:
+            with self.subTest(statements):
+                code, attempts, output = self.failing_once(statements, method)
+                self.assertEqual((code, attempts), (1, 1), output)
+                self.assertRegex(output, r" passed, 1 failed\n$")
+
+    def test_a_set_up_or_a_timeout_is_retried_and_named(self):
+        for method, statements in [
+            ("test_it", "raise ProcessTimeout('the cause')"),
+            ("test_it", "subprocess.run(['sh', '-c', 'exec sleep 9', 'the cause'], timeout=0.01)"),
+            ("test_it", "with setting_up(): eventually('the cause', lambda: False, 0)"),
+            ("setUp", "raise OSError('the cause')"),
+            ("setUpClass", "raise OSError('the cause')"),
+        ]:
+            with self.subTest(statements):
+                code, attempts, output = self.failing_once(statements, method)
+                self.assertEqual((code, attempts), (0, 2), output)
+                self.assertRegex(output, r"retried once.*:\n  sample.Sample.test_it: .*the cause.*\n1 passed, 0 failed\n$")
+
+    def test_there_is_no_second_retry(self):
+        code, attempts, output = self.run_sample("def test_it(self):\n    first_time()\n    raise ProcessTimeout()")
+        self.assertEqual((code, attempts), (1, 2), output)
+
+    def test_a_retry_does_not_rerun_its_neighbour(self):
+        code, attempts, output = self.run_sample("def test_a(self): self.assertFalse(first_time())\ndef test_b(self): raise SetupError()")
+        self.assertEqual((code, attempts), (1, 1), output)
+        self.assertRegex(output, r"0 passed, 2 failed\n$")
+
+    def test_a_skip_in_the_retry_is_still_a_failure(self):
+        code, _, output = self.run_sample("def test_it(self):\n    if first_time(): raise SetupError()\n    self.skipTest('gone')")
+        self.assertEqual(code, 1, output)
+
+    def test_skips_are_named(self):
+        code, _, output = self.run_sample("def test_a(self): self.skipTest('no IPv6')\ndef test_b(self):\n    with self.subTest(): self.skipTest('no 8.8')")
+        self.assertEqual(code, 0, output)
+        self.assertIn("skipped:\n  sample.Sample.test_a: no IPv6\npartly skipped:\n  sample.Sample.test_b: no 8.8\n", output)
+
+    def test_a_name_without_a_test_fails(self):
+        for name in ("sample.Sample.test_renamed", "sample.Sample", "missing"):
+            with self.subTest(name):
+                self.assertEqual(self.run_sample("pass", name)[0], 1)

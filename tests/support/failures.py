@@ -1,0 +1,47 @@
+"""Decides which test failures may be retried: a failed set-up or a process that exceeded its time limit, and nothing else.
+
+A failed assertion is never retried. That includes `eventually`: "no single master within 30 s" is a result, not a timeout.
+"""
+import contextlib
+import subprocess
+import traceback
+from collections.abc import Iterator
+
+SETUP_FUNCTIONS = ("setUp", "setUpClass", "setUpModule")
+
+
+class SetupError(Exception):
+    """A fixture, such as a server or a pod, did not become ready."""
+
+
+class ProcessTimeout(Exception):
+    """A process was killed because it exceeded its time limit."""
+
+
+@contextlib.contextmanager
+def setting_up() -> Iterator[None]:
+    """Reports a failed wait as a SetupError. Only for code that builds a fixture without running redisctl."""
+    try:
+        yield
+    except AssertionError as error:
+        raise SetupError(str(error)) from error
+
+
+def exceptions_of(error: BaseException) -> list[BaseException]:
+    """The exception and those it replaced: a clean-up that times out must not hide the assertion that failed before it."""
+    found: list[BaseException] = []
+    current: BaseException | None = error
+    while current is not None:
+        found.append(current)
+        wraps_a_wait = isinstance(current, SetupError) and current.__cause__ is not None
+        current = (current.__cause__ if wraps_a_wait else current).__context__
+    return found
+
+
+def is_retryable(error: BaseException) -> bool:
+    exceptions = exceptions_of(error)
+    if any(isinstance(each, AssertionError) for each in exceptions):
+        return False
+    if any(frame.f_code.co_name in SETUP_FUNCTIONS for frame, _ in traceback.walk_tb(error.__traceback__)):
+        return True
+    return all(isinstance(each, (SetupError, ProcessTimeout, subprocess.TimeoutExpired)) for each in exceptions)

@@ -1,0 +1,96 @@
+"""Runs Python tests in this process for runner.py, and appends each result to a file as soon as it is known.
+
+usage: worker.py FILE NAME…
+"""
+import re
+import signal
+import sys
+import time
+import unittest
+from pathlib import Path
+from types import TracebackType
+
+import results
+from failures import is_retryable
+from results import Result
+
+ErrorInfo = tuple[type[BaseException], BaseException, TracebackType]
+
+
+def tests_of(suite: unittest.TestSuite) -> list[unittest.TestCase]:
+    return [test for each in suite for test in (tests_of(each) if isinstance(each, unittest.TestSuite) else [each])]
+
+
+class Recorder(unittest.TextTestResult):
+    file: Path
+    planned: list[str]
+    current: Result | None = None
+
+    def startTest(self, test: unittest.TestCase) -> None:
+        self.current, self.started = Result(test.id(), "passed"), time.monotonic()
+        super().startTest(test)
+
+    def stopTest(self, test: unittest.TestCase) -> None:
+        super().stopTest(test)
+        self.current.seconds = round(time.monotonic() - self.started, 1)
+        self.stream.writeln(f"    {self.current.seconds} s")
+        # unittest also calls this while SystemExit or KeyboardInterrupt ends the process. That test has not passed.
+        if sys.exception() is None:
+            results.append(self.file, self.current)
+        self.current = None
+
+    def addError(self, test: unittest.TestCase, err: ErrorInfo) -> None:
+        self.record_error(test, err[1])
+        super().addError(test, err)
+
+    def addFailure(self, test: unittest.TestCase, err: ErrorInfo) -> None:
+        self.record_error(test, err[1])
+        super().addFailure(test, err)
+
+    def addSubTest(self, test: unittest.TestCase, subtest: unittest.TestCase, err: ErrorInfo | None) -> None:
+        if err:
+            self.record_error(test, err[1])
+        super().addSubTest(test, subtest, err)
+
+    def addUnexpectedSuccess(self, test: unittest.TestCase) -> None:
+        self.record_error(test, AssertionError("passed, but is marked as an expected failure"))
+        super().addUnexpectedSuccess(test)
+
+    def addSkip(self, test: unittest.TestCase, reason: str) -> None:
+        if self.current is None:
+            results.append(self.file, *(Result(name, "skipped", reason) for name in self.affected_by(test)))
+        elif self.current.status != "failed":
+            self.current.reason = reason
+            if test.id() == self.current.name:  # otherwise only a subtest was skipped
+                self.current.status = "skipped"
+        super().addSkip(test, reason)
+
+    def record_error(self, test: unittest.TestCase, error: BaseException) -> None:
+        reason, retryable = results.shortened(f"{type(error).__name__}: {error}"), is_retryable(error)
+        if isinstance(error, SystemExit):  # unittest catches the exception that SIGTERM raises, and would go on with the next test
+            self.stop()
+        if self.current is None:
+            names = self.affected_by(test)
+            results.append(self.file, *(Result(name, "failed", reason, retryable and name in self.planned) for name in names))
+        elif self.current.status != "failed" or (self.current.retryable and not retryable):
+            # Of several failures in one test, the first that forbids a retry decides.
+            self.current.status, self.current.reason, self.current.retryable = "failed", reason, retryable
+
+    def affected_by(self, fixture: unittest.TestCase) -> list[str]:
+        """The tests that a failed or skipped "setUpClass (module.Class)" kept from running. A tear-down is reported under its own name."""
+        setup = re.fullmatch(r"setUp\w+ \((.+)\)", fixture.id())
+        return [name for name in self.planned if name.startswith(f"{setup[1]}.")] if setup else [fixture.id()]
+
+
+def main(file: Path, names: list[str]) -> int:
+    # As an exception, the signal lets the context managers stop their servers.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    suite = unittest.defaultTestLoader.loadTestsFromNames(names)
+    Recorder.file, Recorder.planned = file, [test.id() for test in tests_of(suite)]
+    # Each test counts as failed until it has a result, so that a crash cannot hide it.
+    results.append(file, *(Result(name, "failed", "the test process ended before this test had a result") for name in Recorder.planned))
+    return 0 if unittest.TextTestRunner(verbosity=2, resultclass=Recorder).run(suite).wasSuccessful() else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main(Path(sys.argv[1]), sys.argv[2:]))
