@@ -34,7 +34,7 @@ bool listed(const std::vector<std::string>& names, std::string_view name) {
     return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-std::string bytes(int64_t count) {
+std::string sized(int64_t count) {
     return human_bytes(static_cast<uint64_t>(std::max<int64_t>(0, count)));
 }
 
@@ -166,7 +166,7 @@ class Scores {
         const int64_t priority = view.priority.value_or(default_priority);
         give(score, 1000 - 10 * std::min(priority, default_priority), fmt::format("priority {}", priority));
         if (const auto gap = gap_of(facts_, score.node))
-            give(score, 100 - std::min<int64_t>(100, gap->later >> 14), fmt::format("{} behind", bytes(gap->later)));
+            give(score, 100 - std::min<int64_t>(100, gap->later >> 14), fmt::format("{} behind", sized(gap->later)));
         else
             give(score, 0, "offset gap unknown");
         const auto* line = line_of(facts_, score.node);
@@ -201,9 +201,9 @@ class Scores {
         const int64_t behind = furthest_ - *view.applied_offset;
         score.points = -behind;
         score.reasons.push_back(behind == 0 ? fmt::format("it has the most data (offset {})", *view.applied_offset)
-                                            : fmt::format("{} behind the replica with the most data", bytes(behind)));
+                                            : fmt::format("{} behind the replica with the most data", sized(behind)));
         if (const int64_t read = read_of(i) - *view.applied_offset; view.read_offset && read > 0)
-            score.reasons.push_back(fmt::format("{} received but not yet applied", bytes(read)));
+            score.reasons.push_back(fmt::format("{} received but not yet applied", sized(read)));
         score.reasons.push_back(fmt::format("priority {}", view.priority.value_or(default_priority)));
         if (!reachable(i))
             score.reasons.emplace_back("Services do not route to it: its pod or its Kubernetes node is not Ready");
