@@ -48,6 +48,11 @@ foreach(layer ${layers})
   foreach(module ${modules})
     cmake_path(GET module STEM name)
     redisctl_python_test(${layer}/${name} ${layer} ${layer} ${name})
+    # A module that runs several tests at a time takes as many of ctest's slots. An overloaded machine fails tests, and nothing retries those.
+    file(STRINGS ${module} at_once REGEX "^AT_ONCE = ")
+    if(at_once MATCHES "[0-9]+")
+      set_tests_properties(${layer}/${name} PROPERTIES PROCESSORS ${CMAKE_MATCH_0})
+    endif()
   endforeach()
 endforeach()
 # The cluster's modules share one Kubernetes, so they are one entry.

@@ -52,12 +52,13 @@ class Retries(unittest.TestCase):
             ("test_it", "with self.subTest(): self.fail('two masters')\nraise ProcessTimeout()"),
             ("test_it", "self.addCleanup(self.fail, 'two masters')\nraise SetupError()"),
             ("setUp", "self.assertEqual('rolled-back', 'done')"),
+            ("setUp", "__import__('json').loads('{\"outcome\": ')"),
             ("tearDownClass", "raise ProcessTimeout()"),
         ]:
             with self.subTest(statements):
                 code, attempts, output = self.failing_once(statements, method)
                 self.assertEqual((code, attempts), (1, 1), output)
-                self.assertRegex(output, r" passed, 1 failed\n$")
+                self.assertRegex(output, r" passed, [12] failed\n$")
 
     def test_a_set_up_or_a_timeout_is_retried_and_named(self):
         for method, statements in [
@@ -71,6 +72,11 @@ class Retries(unittest.TestCase):
                 code, attempts, output = self.failing_once(statements, method)
                 self.assertEqual((code, attempts), (0, 2), output)
                 self.assertRegex(output, r"retried once.*:\n  sample.Sample.test_it: .*the cause.*\n1 passed, 0 failed\n$")
+
+    def test_a_crash_beside_a_retry_is_reported(self):
+        code, _, output = self.run_sample("def test_it(self):\n    if first_time():\n        self.addClassCleanup(os._exit, 9)\n        raise SetupError()")
+        self.assertEqual(code, 1, output)
+        self.assertIn("exited with 9", output)
 
     def test_there_is_no_second_retry(self):
         code, attempts, output = self.run_sample("def test_it(self):\n    first_time()\n    raise ProcessTimeout()")

@@ -38,10 +38,13 @@ def exceptions_of(error: BaseException) -> list[BaseException]:
     return found
 
 
+def failed_assertion(error: BaseException) -> AssertionError | None:
+    return next((each for each in reversed(exceptions_of(error)) if isinstance(each, AssertionError)), None)
+
+
 def is_retryable(error: BaseException) -> bool:
-    exceptions = exceptions_of(error)
-    if any(isinstance(each, AssertionError) for each in exceptions):
-        return False
+    retryable: tuple[type[Exception], ...] = (SetupError, ProcessTimeout, subprocess.TimeoutExpired)
     if any(frame.f_code.co_name in SETUP_FUNCTIONS for frame, _ in traceback.walk_tb(error.__traceback__)):
-        return True
-    return all(isinstance(each, (SetupError, ProcessTimeout, subprocess.TimeoutExpired)) for each in exceptions)
+        # Only errors of the machine. Some set-ups run redisctl, and output of it that cannot be parsed is a result.
+        retryable += (OSError, subprocess.CalledProcessError)
+    return all(isinstance(each, retryable) for each in exceptions_of(error))

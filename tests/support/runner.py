@@ -52,8 +52,9 @@ class Worker:
                 self.log.seek(0)
                 print(f"\n== {name}: {time.monotonic() - self.started:.0f} s\n{self.log.read()}", end="", file=sys.stderr, flush=True)
         found = results.read(self.file)
-        if self.process.returncode != 0 and not any(result.status == "failed" for result in found):
-            return [*found, Result(name, "failed", f"the test process exited with {self.process.returncode}")]
+        expected = int(any(result.status == "failed" for result in found))
+        if self.process.returncode != expected:
+            return [*found, Result(f"process of {name}", "failed", f"the test process exited with {self.process.returncode}")]
         return found or [Result(name, "failed", "no test has this name")]
 
 

@@ -1,15 +1,15 @@
 # The steps that tests/run, tests/all and .ci/run share. Each step records its results; `summarize` ends the run.
 say() { printf '[%d:%02d] %s\n' $(((EPOCHSECONDS - REDISCTL_TEST_STARTED) / 60)) $(((EPOCHSECONDS - REDISCTL_TEST_STARTED) % 60)) "$1"; }
 
-# A script that another one calls adds to its caller's results, and leaves the summary to it.
+# A script that another one calls adds to its caller's results, and leaves the summary to it. They stay in build/results, with each test's duration.
 outermost=
-if [ -z "${REDISCTL_TEST_RESULTS:-}" ]; then
+if [ -z "${REDISCTL_TEST_STARTED:-}" ]; then
     outermost=1
-    REDISCTL_TEST_RESULTS=$(mktemp -d)
-    export REDISCTL_TEST_RESULTS REDISCTL_TEST_STARTED=$EPOCHSECONDS
+    export REDISCTL_TEST_RESULTS=$PWD/build/results REDISCTL_TEST_STARTED=$EPOCHSECONDS
+    rm -rf "$REDISCTL_TEST_RESULTS"
+    mkdir -p "$REDISCTL_TEST_RESULTS"
 fi
-: "${REDISCTL_TEST_STARTED:=$EPOCHSECONDS}"
-trap 'kill $(jobs -p) 2>/dev/null || true; [ -z "$outermost" ] || rm -rf "$REDISCTL_TEST_RESULTS"' EXIT
+trap 'kill $(jobs -p) 2>/dev/null || true' EXIT
 export PYTHONDONTWRITEBYTECODE=1
 
 # In the directory of tests/demo and with its flags, so that the program is not compiled again.

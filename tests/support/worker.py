@@ -11,7 +11,7 @@ from pathlib import Path
 from types import TracebackType
 
 import results
-from failures import is_retryable
+from failures import failed_assertion, is_retryable
 from results import Result
 
 ErrorInfo = tuple[type[BaseException], BaseException, TracebackType]
@@ -66,7 +66,8 @@ class Recorder(unittest.TextTestResult):
         super().addSkip(test, reason)
 
     def record_error(self, test: unittest.TestCase, error: BaseException) -> None:
-        reason, retryable = results.shortened(f"{type(error).__name__}: {error}"), is_retryable(error)
+        shown = failed_assertion(error) or error
+        reason, retryable = results.shortened(f"{type(shown).__name__}: {shown}"), is_retryable(error)
         if isinstance(error, SystemExit):  # unittest catches the exception that SIGTERM raises, and would go on with the next test
             self.stop()
         if self.current is None:

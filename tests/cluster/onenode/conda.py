@@ -3,7 +3,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from .places import CannotRun
+from .places import Broken, CannotRun
 
 
 def install(prefix: Path, *packages: str) -> None:
@@ -13,4 +13,4 @@ def install(prefix: Path, *packages: str) -> None:
     command = [micromamba, "create", "--yes", "--quiet", "--prefix", str(prefix), "--override-channels", "--channel", "conda-forge", *packages]
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     if done.returncode != 0:
-        raise CannotRun(f"conda-forge did not provide {', '.join(packages)}: {(done.stderr or done.stdout).strip()[-500:]}")
+        raise Broken(f"conda-forge did not provide {', '.join(packages)}: {(done.stderr or done.stdout).strip()[-500:]}")

@@ -83,7 +83,7 @@ def from_conda_forge(version: str, folder: Path) -> bool:
         prefix = Path(scratch) / "environment"
         try:
             conda.install(prefix, f"kubernetes-server={version}", f"kubernetes-client={version}")
-        except CannotRun as reason:
+        except (Broken, CannotRun) as reason:
             print(f"cluster: compiling Kubernetes {version}, because {reason}", flush=True)
             return False
         for name in KUBE_NAMES:
