@@ -75,7 +75,8 @@ class Examples(unittest.TestCase):
         (self.folder / "redisctl").chmod(0o755)
         os.link(self.folder / "redisctl", self.folder / "kubectl-redisctl")
         # In a network namespace of its own nothing leaves this machine, whatever addresses an example names.
-        self.apart = ["unshare", "--net", "--map-root-user"]
+        # Root needs no user namespace for that, and gets none in a chroot.
+        self.apart = ["unshare", "--net", *(["--map-root-user"] if os.geteuid() else [])]
         self.assertIsNotNone(shutil.which("unshare"))
 
     def run_apart(self, number: int, command: str) -> tuple:
