@@ -1,1 +1,1 @@
-// The precompiled header of the unit tests is made for this file.
+// The precompiled header of the test programs is made for this file.
