@@ -1,0 +1,141 @@
+"""Derives the combinations from the plans that redisctl prints, so that a new step or command is covered without a change here."""
+import itertools
+import random
+import re
+import unittest
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from typing import NamedTuple
+
+from faults import FAULTS
+from lab import Lab, Setup, with_host_names
+from namespaces import SENTINELS, SERVERS
+from pods import API
+from uplink import Request
+
+SETUPS = {setup.name: setup for setup in (
+    Setup("failover-command", ("--engine", "failover-command")),
+    Setup("fenced", ("--engine", "fenced"), version="6.0"),
+    Setup("sentinel-ahead", ("--engine", "sentinel-ahead"), sentinels=True),
+    Setup("sentinel", ("--engine", "sentinel"), sentinels=True),
+    Setup("sentinel-hold", ("--engine", "sentinel", "--hold"), sentinels=True, version="6.2"),
+    Setup("sentinel-coordinated", ("--engine", "sentinel-coordinated"), sentinels=True, version="valkey-9"),
+    Setup("failover-command+port-forward", ("--engine", "failover-command"), port_forward=True),
+    Setup("sentinel-ahead+port-forward", ("--engine", "sentinel-ahead"), sentinels=True, port_forward=True))}
+
+ANY_REQUEST = "first-request"
+# A step without commands only reads. For a read it makes no difference whether it is lost, late or unanswered.
+FAULTS_OF_WAITING = ("reply-lost", "operator-cut", "killed", "nodes-cut", "sentinel-cut")
+# The route makes no difference to a cut between nodes.
+FAULTS_OF_PORT_FORWARD = ("reply-lost", "request-delayed", "operator-cut", "killed")
+COMMAND_LINE = re.compile(rf"\b({'|'.join((*SERVERS, *SENTINELS))})> (.+)")
+KUBECTL_METHODS = {"patch": "PATCH", "label": "PATCH", "annotate": "PATCH", "delete": "DELETE"}
+
+
+def signature(node: str, words: list[str]) -> str:
+    """Names a command without the arguments that vary between runs, e.g. master:CONFIG-SET-min-replicas-to-write. All Sentinels count as one node."""
+    if node == API:
+        return f"{API}:{words[0]}"
+    keywords = [words[0], *itertools.takewhile(re.compile("[A-Z]+").fullmatch, words[1:3])]
+    if keywords == ["CONFIG", "SET"]:
+        keywords += words[2:3]
+    return f"{'sentinel' if node in SENTINELS else node}:{'-'.join(keywords)}"
+
+
+def signatures_in(lines: list[str]) -> Iterator[str]:
+    for line in map(with_host_names, lines):
+        if command := COMMAND_LINE.search(line):
+            words = [word.rstrip(",;:") for word in command[2].split()]
+            # These travel in one packet with the commands between them.
+            if words[0] not in ("MULTI", "EXEC"):
+                yield signature(command[1], words)
+        elif line.startswith("kubectl "):
+            yield signature(API, [KUBECTL_METHODS[line.split()[1]]])
+
+
+class Point(NamedTuple):
+    """The moment of a fault: the first request with this signature after the step has begun."""
+
+    step: str
+    request: str
+
+    def matches(self, lab: Lab, request: Request) -> bool:
+        run = lab.runs[-1]
+        if self.request == ANY_REQUEST:
+            return run.has_reached(self.step)
+        return run.current_step() == self.step and f"{signature(request.node, request.words)}-".startswith(f"{self.request}-")
+
+
+def points_of(step: dict) -> list[Point]:
+    """One for each distinct command. Of one that goes to several nodes, the old master's is taken: it holds the temporary settings."""
+    requests: dict[str, str] = {}
+    for request in signatures_in(step["action"]["commands"]):
+        node, _, command = request.partition(":")
+        if command not in requests or node == "master":
+            requests[command] = request
+    return [Point(with_host_names(step["id"]), request) for request in requests.values() or [ANY_REQUEST]]
+
+
+def commit_step(plan: dict) -> dict:
+    return next(step for step in plan["steps"] if step["pointOfNoReturn"])
+
+
+class Combination(NamedTuple):
+    setup: Setup
+    point: Point
+    fault: str
+
+    def __str__(self) -> str:
+        return "/".join((self.setup.name, *self.point, self.fault))
+
+    @staticmethod
+    def named(name: str) -> "Combination":
+        parts = name.split("/")
+        if len(parts) != 4 or parts[0] not in SETUPS or parts[3] not in FAULTS:
+            raise ValueError(f"{name} is not SETUP/STEP/REQUEST/FAULT with a setup of {list(SETUPS)} and a fault of {list(FAULTS)}")
+        return Combination(SETUPS[parts[0]], Point(*parts[1:3]), parts[3])
+
+    def is_distinct(self) -> bool:
+        """False if the fault cannot happen here, or another combination has the same effect."""
+        return ((self.fault != "sentinel-cut" or self.setup.sentinels)
+                and (self.point.request != ANY_REQUEST or self.fault in FAULTS_OF_WAITING)
+                and (not self.setup.port_forward or self.fault in FAULTS_OF_PORT_FORWARD))
+
+
+def plan_of(setup: Setup) -> dict | None:
+    try:
+        with Lab(setup, f"the plan of {setup.name}", writers=False) as lab:
+            return lab.plan()
+    except unittest.SkipTest:
+        return None
+
+
+def combinations_by_plan() -> list[tuple[dict | None, list[Combination]]]:
+    """A setup that cannot run on this machine gets one stand-in, which reports the reason when it is skipped."""
+    with ThreadPoolExecutor(len(SETUPS)) as pool:
+        plans = list(pool.map(plan_of, SETUPS.values()))
+    found = []
+    for setup, plan in zip(SETUPS.values(), plans, strict=True):
+        if plan is None:
+            found.append((None, [Combination(setup, Point("every-step", ANY_REQUEST), "killed")]))
+            continue
+        combinations = (Combination(setup, point, fault) for step in plan["steps"] for point in points_of(step) for fault in FAULTS)
+        found.append((plan, list(filter(Combination.is_distinct, combinations))))
+    return found
+
+
+def all_combinations() -> list[Combination]:
+    return [combination for _, combinations in combinations_by_plan() for combination in combinations]
+
+
+def sample(size: int, seed: int) -> list[Combination]:
+    """Takes the setups in turn and prefers the faults taken least. The first of each setup is at its commit, where most can go wrong."""
+    generator, chosen = random.Random(seed), []
+    by_plan = combinations_by_plan()
+    for turn, (plan, combinations) in zip(range(size), itertools.cycle(by_plan)):
+        if plan and turn < len(by_plan):
+            combinations = [each for each in combinations if each.point in points_of(commit_step(plan))]
+        if candidates := [each for each in combinations if each not in chosen]:
+            generator.shuffle(candidates)
+            chosen.append(min(candidates, key=lambda each: sum(taken.fault == each.fault for taken in chosen)))
+    return chosen

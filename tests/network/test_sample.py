@@ -1,0 +1,16 @@
+"""A seeded sample of test_matrix for CI: every engine and every fault at least once."""
+import os
+import unittest
+
+from combinations import sample
+from trial import NamedByCombination, suite_of
+
+AT_ONCE = 12
+
+
+class Sample(unittest.TestCase, metaclass=NamedByCombination):
+    pass
+
+
+def load_tests(*_):
+    return suite_of(Sample, sample(AT_ONCE, int(os.environ.get("REDISCTL_NETWORK_SEED", 1))))
