@@ -76,6 +76,12 @@ def points_of(step: dict) -> list[Point]:
     return [Point(with_host_names(step["id"]), request) for request in requests.values() or [ANY_REQUEST]]
 
 
+def unconditional_points_of(step: dict) -> list[Point]:
+    """Without lines such as "after 1500 ms: NODE> …", whose command a switch without trouble never sends."""
+    lines = [line for line in step["action"]["commands"] if COMMAND_LINE.match(with_host_names(line)) or line.startswith("kubectl ")]
+    return points_of(step | {"action": {"commands": lines}})
+
+
 def commit_step(plan: dict) -> dict:
     return next(step for step in plan["steps"] if step["pointOfNoReturn"])
 
@@ -133,8 +139,9 @@ def sample(size: int, seed: int) -> list[Combination]:
     generator, chosen = random.Random(seed), []
     by_plan = combinations_by_plan()
     for turn, (plan, combinations) in zip(range(size), itertools.cycle(by_plan)):
-        if plan and turn < len(by_plan):
-            combinations = [each for each in combinations if each.point in points_of(commit_step(plan))]
+        if plan:
+            points = [point for step in ([commit_step(plan)] if turn < len(by_plan) else plan["steps"]) for point in unconditional_points_of(step)]
+            combinations = [each for each in combinations if each.point in points]
         if candidates := [each for each in combinations if each not in chosen]:
             generator.shuffle(candidates)
             chosen.append(min(candidates, key=lambda each: sum(taken.fault == each.fault for taken in chosen)))

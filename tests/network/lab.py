@@ -29,7 +29,7 @@ from uplink import Request, Uplink
 DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS = 5000, 10000  # the Spotahome operator's values
 LONGEST_RUN = 120
 # Seconds between the starts of two labs. A lab needs the processor mostly at its start, and a starved Sentinel suspects healthy servers.
-START_INTERVAL = 1.2
+START_INTERVAL = 1.0
 ADDRESS = re.compile("|".join([*(rf"{re.escape(ip)}(?::\d+)?" for ip in HOST_AT), *HOST_OF_POD]))
 
 
@@ -117,8 +117,8 @@ class Run:
 class Lab:
     """Inside `with`, the calling thread is on the router, from where it reaches every node whatever is cut."""
 
-    def __init__(self, setup: Setup, title: str, writers: bool = True, server_config: tuple[str, ...] = ()):
-        self.setup, self.title, self.wants_writers, self.server_config = setup, title, writers, server_config
+    def __init__(self, setup: Setup, title: str, writers: bool = True):
+        self.setup, self.title, self.wants_writers = setup, title, writers
         self.sentinels = SENTINELS if setup.sentinels else ()
         self.pods: Pods | None = None
         self.runs: list[Run] = []
@@ -202,7 +202,7 @@ class Lab:
 
     def start_servers(self) -> None:
         master, *replicas = SERVERS
-        common = ['save ""', "repl-diskless-sync no", *self.server_config]
+        common = ['save ""', "repl-diskless-sync no", "hz 4"]  # idle timers are most of a waiting lab's load
         self.start_node(master, common)
         wait_in_setup("the master answers", lambda: ask(master, "PING"))
         for replica in replicas:

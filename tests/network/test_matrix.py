@@ -6,7 +6,7 @@ from combinations import all_combinations
 from trial import NamedByCombination, suite_of
 
 # A lab waits most of its time.
-AT_ONCE = 32
+AT_ONCE = 22
 
 
 class Matrix(unittest.TestCase, metaclass=NamedByCombination):
