@@ -26,6 +26,20 @@ def connect(host: str, timeout: float = 10) -> Client:
 
 
 def ask(host: str, *words: object) -> object:
+    """Tries again if redisctl or a Sentinel closes the node's clients at this moment, or the node is loading a full resync."""
+    for _ in range(5):
+        try:
+            return ask_once(host, *words)
+        except ConnectionRefusedError:
+            raise
+        except (ConnectionError, ReplyError) as error:
+            if isinstance(error, ReplyError) and error.word != "LOADING":
+                raise
+            time.sleep(0.2)
+    return ask_once(host, *words)
+
+
+def ask_once(host: str, *words: object) -> object:
     with connect(host) as client:
         return client.command(*words)
 

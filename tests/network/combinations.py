@@ -3,7 +3,7 @@ import itertools
 import random
 import re
 import unittest
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
@@ -63,7 +63,10 @@ class Point(NamedTuple):
         run = lab.runs[-1]
         if self.request == ANY_REQUEST:
             return run.has_reached(self.step)
-        return run.current_step() == self.step and f"{signature(request.node, request.words)}-".startswith(f"{self.request}-")
+        return self.is_command(run.current_step(), request)
+
+    def is_command(self, step: str, request: Request) -> bool:
+        return step == self.step and f"{signature(request.node, request.words)}-".startswith(f"{self.request}-")
 
 
 def points_of(step: dict) -> list[Point]:
@@ -74,12 +77,6 @@ def points_of(step: dict) -> list[Point]:
         if command not in requests or node == "master":
             requests[command] = request
     return [Point(with_host_names(step["id"]), request) for request in requests.values() or [ANY_REQUEST]]
-
-
-def unconditional_points_of(step: dict) -> list[Point]:
-    """Without lines such as "after 1500 ms: NODE> …", whose command a switch without trouble never sends."""
-    lines = [line for line in step["action"]["commands"] if COMMAND_LINE.match(with_host_names(line)) or line.startswith("kubectl ")]
-    return points_of(step | {"action": {"commands": lines}})
 
 
 def commit_step(plan: dict) -> dict:
@@ -108,41 +105,53 @@ class Combination(NamedTuple):
                 and (not self.setup.port_forward or self.fault in FAULTS_OF_PORT_FORWARD))
 
 
-def plan_of(setup: Setup) -> dict | None:
+class Rehearsal(NamedTuple):
+    """What a switch without a fault shows. A plan also lists commands that are sent only when something is amiss."""
+
+    setup: Setup
+    points: list[Point]
+    reached: list[Point]
+    commit: str
+
+    def combinations(self, points: Iterable[Point]) -> list[Combination]:
+        return list(filter(Combination.is_distinct, (Combination(self.setup, point, fault) for point in points for fault in FAULTS)))
+
+
+def rehearse(setup: Setup) -> Rehearsal:
     try:
-        with Lab(setup, f"the plan of {setup.name}", writers=False) as lab:
-            return lab.plan()
+        with Lab(setup, f"the rehearsal of {setup.name}") as lab:
+            plan = lab.plan()
+            answer = lab.start_switch("--yes", "--json").finish()
+            assert answer.code == 0, f"the switch failed without a fault\n{answer}"
     except unittest.SkipTest:
-        return None
+        # The tests of this stand-in are skipped for the same reason, and report it.
+        stand_in = Point("every-step", ANY_REQUEST)
+        return Rehearsal(setup, [stand_in], [stand_in], stand_in.step)
+    points, reached = [], []
+    for step in plan["steps"]:
+        listed = points_of(step)
+        # A step that sent none of its commands was a waiting step this time.
+        sent = [point for point in listed if any(point.is_command(*each) for each in lab.requests)] or [listed[0]._replace(request=ANY_REQUEST)]
+        points += dict.fromkeys(listed + sent)
+        reached += sent
+    return Rehearsal(setup, points, reached, with_host_names(commit_step(plan)["id"]))
 
 
-def combinations_by_plan() -> list[tuple[dict | None, list[Combination]]]:
-    """A setup that cannot run on this machine gets one stand-in, which reports the reason when it is skipped."""
+def rehearse_all() -> list[Rehearsal]:
     with ThreadPoolExecutor(len(SETUPS)) as pool:
-        plans = list(pool.map(plan_of, SETUPS.values()))
-    found = []
-    for setup, plan in zip(SETUPS.values(), plans, strict=True):
-        if plan is None:
-            found.append((None, [Combination(setup, Point("every-step", ANY_REQUEST), "killed")]))
-            continue
-        combinations = (Combination(setup, point, fault) for step in plan["steps"] for point in points_of(step) for fault in FAULTS)
-        found.append((plan, list(filter(Combination.is_distinct, combinations))))
-    return found
+        return list(pool.map(rehearse, SETUPS.values()))
 
 
 def all_combinations() -> list[Combination]:
-    return [combination for _, combinations in combinations_by_plan() for combination in combinations]
+    return [combination for rehearsal in rehearse_all() for combination in rehearsal.combinations(rehearsal.points)]
 
 
 def sample(size: int, seed: int) -> list[Combination]:
     """Takes the setups in turn and prefers the faults taken least. The first of each setup is at its commit, where most can go wrong."""
     generator, chosen = random.Random(seed), []
-    by_plan = combinations_by_plan()
-    for turn, (plan, combinations) in zip(range(size), itertools.cycle(by_plan)):
-        if plan:
-            points = [point for step in ([commit_step(plan)] if turn < len(by_plan) else plan["steps"]) for point in unconditional_points_of(step)]
-            combinations = [each for each in combinations if each.point in points]
-        if candidates := [each for each in combinations if each not in chosen]:
-            generator.shuffle(candidates)
-            chosen.append(min(candidates, key=lambda each: sum(taken.fault == each.fault for taken in chosen)))
+    for turn, rehearsal in zip(range(size), itertools.cycle(rehearse_all())):
+        points = [point for point in rehearsal.reached if turn >= len(SETUPS) or point.step == rehearsal.commit]
+        candidates = [each for each in rehearsal.combinations(points) if each not in chosen]
+        generator.shuffle(candidates)
+        chosen.append(min(candidates, key=lambda each: sum(taken.fault == each.fault for taken in chosen)))
     return chosen

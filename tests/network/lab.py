@@ -18,7 +18,7 @@ from pathlib import Path
 
 import command_coverage
 import versions
-from clients import MASTER_NAME, Writers, ask, port_of
+from clients import MASTER_NAME, Writers, ask, connect, port_of
 from failures import SetupError
 from namespaces import COLLEAGUE, HOST_AT, IP, OPERATOR, ROUTER, SENTINELS, SERVERS, Network, require_namespaces
 from pods import HOST_OF_POD, POD, Pods
@@ -146,6 +146,8 @@ class Lab:
             if self.wants_writers:
                 self.writers = Writers(self.sentinels)
                 self.cleanup.callback(self.writers.stop)
+                # A switch sends additional commands for a client that is blocked.
+                self.cleanup.enter_context(connect("master")).send("BLPOP", "queue", 0)
                 wait_in_setup("a write is acknowledged", lambda: self.writers.writes)
             self.cleanup.callback(self.end_background)
             self.cleanup = self.cleanup.pop_all()

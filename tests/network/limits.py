@@ -12,7 +12,12 @@ class Limit(NamedTuple):
     reason: str
 
 
-LIMITS: tuple[Limit, ...] = ()
+LIMITS = (
+    Limit(r"sentinel-ahead(\+port-forward)?/hand-over/(master:(CLIENT-KILL-ID|FAILOVER-TO)|target:(REPLCONF-GETACK|SET))/killed", "lost-writes",
+          r"killed, but other lacks \d+ acknowledged by target \(writer target\), from",
+          "redisctl and its watchdog died between FAILOVER and the hello. A Sentinel never adopts a master that it did not choose or hear of: it promotes "
+          "another replica, and the target accepts writes from its connected clients until it is demoted"),
+)
 
 
 def limit_for(combination: str, violation: Violation) -> Limit | None:
