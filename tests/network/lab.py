@@ -28,8 +28,10 @@ from uplink import Request, Uplink
 
 DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS = 5000, 10000  # the Spotahome operator's values
 LONGEST_RUN = 120
-# Seconds between the starts of two labs. A lab needs the processor mostly at its start, and a starved Sentinel suspects healthy servers.
-START_INTERVAL = 1.0
+# A lab needs the processor mostly at its start, and on a starved machine healthy nodes miss their deadlines. So labs start one at a time,
+# each after a second with a short run queue, or after this many seconds without one.
+LONGEST_WAIT_FOR_TURN = 8
+RUNNABLE_PER_PROCESSOR = 12
 ADDRESS = re.compile("|".join([*(rf"{re.escape(ip)}(?::\d+)?" for ip in HOST_AT), *HOST_OF_POD]))
 
 
@@ -69,10 +71,18 @@ def wait_in_setup(what: str, condition: Callable[[], object], seconds: float = 3
         raise SetupError(f"not within {seconds} s: {what}")
 
 
+def is_calm_for_a_second() -> bool:
+    runnable = []
+    for _ in range(10):
+        time.sleep(0.1)
+        runnable.append(int(Path("/proc/loadavg").read_text().split()[3].partition("/")[0]))
+    return sum(runnable) / len(runnable) <= RUNNABLE_PER_PROCESSOR * os.cpu_count()
+
+
 def wait_for_turn() -> None:
     with open(__file__) as shared:
         fcntl.flock(shared, fcntl.LOCK_EX)
-        time.sleep(START_INTERVAL)
+        wait_until(is_calm_for_a_second, LONGEST_WAIT_FOR_TURN, every=0)
 
 
 class Run:

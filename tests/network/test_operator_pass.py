@@ -56,7 +56,7 @@ class Moments:
             trigger = arm(lab, point, operator_pass(lab))
             run = lab.start_switch("--yes", "--json")
             violations = Verification(lab, run).verify()
-            self.assertTrue(trigger.fired, point)
+            self.assertTrue(trigger.fired, f"the switch never reached {point}: {run.result['errors']}")
             failovers = [step for step, sent in lab.requests if sent.words[:2] == ["SENTINEL", "FAILOVER"]]
             self.assertIn(failovers, ([], [from_commit[0]["id"]]), "SENTINEL FAILOVER was sent after the commit")
             assert_no_violations(lab, violations)
