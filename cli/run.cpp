@@ -100,6 +100,7 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     // The tools wait for nothing, so Ctrl-C may end them as it ends any program.
     if (command.uses == Uses::target) interrupt::install();
     Context context(command.name, invocation.flags.globals, output, environment);
+    if (command.group == Group::change) context.track_changes();
     // An operation that is taken up again knows its target only when its journal is read.
     output.complete_hints_by([&](std::string_view hint) {
         return aimed(whole_line(hint, command, context.globals().own_typed), aim_flags(context.globals()),

@@ -5,6 +5,9 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <set>
 
 namespace redisctl::fleet {
@@ -36,6 +39,11 @@ std::string key_of(const Node& node) {
 }
 
 }  // namespace
+
+bool is_refused(const Error& error) {
+    return error.reason == "PORT_REFUSED" || error.reason == "NOT_RUNNING" ||
+           error.cause == std::strerror(ECONNREFUSED);
+}
 
 Fleet::Fleet(Dialer& dialer, Keyring& keyring, std::string client_name)
     : dialer_(dialer), keyring_(keyring), client_name_(std::move(client_name)) {}
@@ -70,6 +78,35 @@ std::unique_ptr<Link> Fleet::link_for(const Call& call, Deadline deadline) {
     }
     return std::make_unique<Link>(*call.node, dialer_, keyring_, client_name_,
                                   Deadline::after(dialer_.connect_timeout(*call.node)).earlier(deadline), call.login);
+}
+
+bool Fleet::has_abandoned_change(const Node& node) const {
+    return abandoned_.has(key_of(node));
+}
+
+Micros Fleet::round_trip(const Node& node) const {
+    const auto found = round_trips_.find(key_of(node));
+    return found == round_trips_.end() ? Micros(0) : found->second;
+}
+
+// Records what an exchange shows about the node, and removes the replies to `kills`.
+Outcome Fleet::conclude(const Node& node, const Link* link, std::span<const redis::Request> kills, Outcome outcome) {
+    if (!track_) return outcome;
+    const std::string key = key_of(node);
+    if (outcome.replies) {
+        Micros& fastest = round_trips_.try_emplace(key, outcome.took).first->second;
+        fastest = std::min(fastest, outcome.took);
+        abandoned_.confirm(key, kills, *outcome.replies);
+        outcome.replies->erase(outcome.replies->begin(), outcome.replies->begin() + std::ssize(kills));
+    } else if (const std::optional<int64_t> id = link ? link->abandoned_id() : std::nullopt) {
+        abandoned_.add(key, *id);
+    } else if (Error& error = outcome.replies.error(); is_refused(error)) {
+        if (dialer_.forwards(node) && error.reason.empty())
+            error.cause = "API server: " + error.cause;
+        else
+            abandoned_.forget(key);
+    }
+    return outcome;
 }
 
 void Fleet::put_away(const Call& call, std::unique_ptr<Link> link) {
@@ -111,12 +148,14 @@ std::vector<Outcome> Fleet::exec(std::span<const Call> calls, Deadline deadline)
 std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline deadline) {
     std::vector<std::unique_ptr<Link>> links(calls.size());
     std::vector<std::optional<Outcome>> outcomes(calls.size());
+    std::vector<std::vector<redis::Request>> kills(calls.size());
     std::vector<size_t> active;
     size_t next = 0;
     const auto progress = [&] {
         std::erase_if(active, [&](size_t i) {
             if (!links[i]->done()) return false;
-            outcomes[i] = Outcome{links[i]->take(), links[i]->took(), links[i]->sent()};
+            outcomes[i] = conclude(*calls[i].node, links[i].get(), kills[i],
+                                   {links[i]->take(), links[i]->took(), links[i]->sent()});
             put_away(calls[i], std::move(links[i]));
             return true;
         });
@@ -126,7 +165,14 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
                 continue;
             }
             links[next] = link_for(calls[next], deadline);
-            links[next]->ask(calls[next].requests);
+            if (track_ && !calls[next].login) kills[next] = abandoned_.kills(key_of(*calls[next].node));
+            if (kills[next].empty()) {
+                links[next]->ask(calls[next].requests, track_);
+            } else {
+                std::vector<redis::Request> batch = kills[next];
+                batch.insert(batch.end(), calls[next].requests.begin(), calls[next].requests.end());
+                links[next]->ask(batch, track_);
+            }
             active.push_back(next);
         }
         return active.empty() && next == calls.size();
@@ -141,6 +187,7 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
             const bool late = link != nullptr && link->done();
             outcomes[i] = late ? Outcome{links[i]->take(), link->took(), link->sent()}
                                : Outcome{fail(unfinished(run, link, *calls[i].node)), {}, link != nullptr && link->sent()};
+            outcomes[i] = conclude(*calls[i].node, link, kills[i], std::move(*outcomes[i]));
         }
         result.push_back(std::move(*outcomes[i]));
     }

@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "fleet/abandoned.h"
 #include "fleet/dialer.h"
 #include "fleet/keyring.h"
 #include "fleet/node.h"
@@ -39,6 +40,10 @@ struct Outcome {
     bool sent = false;  // false: no byte of the requests has left, so the node certainly did none of them
 };
 
+// The node's machine answered that nothing listens on the port, so the process has ended. Other failures to connect,
+// such as "no route to host", say nothing about it.
+bool is_refused(const Error& error);
+
 class Fleet {
   public:
     // client_name: what CLIENT LIST shows for our connections.
@@ -48,6 +53,12 @@ class Fleet {
     // From now on connections stay open for the next exec(); a change asks the same few nodes again and again. One that
     // was closed meanwhile is made anew; one that breaks under a request is an outcome, never a silent second try.
     void keep_connections() { keep_ = true; }
+    // From now on a changing command that is given up cannot run after a later batch to its node (abandoned.h).
+    void track_changes() { track_ = true; }
+    // Whether such a command may still run there, because the node has not answered since.
+    bool has_abandoned_change(const Node& node) const;
+    // The fastest answer of this node so far; zero before the first.
+    Micros round_trip(const Node& node) const;
     // What CLIENT LIST shows for connections made from now on.
     void rename(std::string client_name);
 
@@ -80,13 +91,16 @@ class Fleet {
   private:
     std::vector<Outcome> exec_once(std::span<const Call> calls, Deadline deadline);
     std::unique_ptr<Link> link_for(const Call& call, Deadline deadline);
+    Outcome conclude(const Node& node, const Link* link, std::span<const redis::Request> kills, Outcome outcome);
     void put_away(const Call& call, std::unique_ptr<Link> link);
     void close_idle();
 
     Dialer& dialer_;
     Keyring& keyring_;
     std::string client_name_;
-    bool keep_ = false;
+    bool keep_ = false, track_ = false;
+    AbandonedConnections abandoned_;
+    std::map<std::string, Micros> round_trips_;
     std::map<std::string, std::vector<std::unique_ptr<Link>>> idle_;  // by the node's namespace, name and address
 };
 

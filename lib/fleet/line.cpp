@@ -1,6 +1,7 @@
 #include "fleet/line.h"
 
 #include <fmt/core.h>
+#include <sys/socket.h>
 
 namespace redisctl::fleet {
 
@@ -37,6 +38,12 @@ Result<void> Line::pump(std::span<const redis::Request> questions) {
         if (connection_) connection_->ask(questions, out);
     }
     return stream_->pump(out, in);
+}
+
+void Line::reset_on_close(bool on) {
+    if (on == resets_ || !connected()) return;
+    const linger option{on ? 1 : 0, 0};
+    if (::setsockopt(stream_->interest(false).fd, SOL_SOCKET, SO_LINGER, &option, sizeof option) == 0) resets_ = on;
 }
 
 Error Line::not_connected_in_time() const {

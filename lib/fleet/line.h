@@ -28,6 +28,9 @@ class Line {
     // Errors: the keyring's, the dialer's, and the connection's; what came before is in `in` all the same.
     Result<void> pump(std::span<const redis::Request> questions = {});
     void close() { stream_.reset(); }
+    // While this is on, closing the socket or the death of the process resets the connection. After an ordinary close
+    // the kernel would go on retransmitting what was sent.
+    void reset_on_close(bool on);
 
     bool connected() const { return stream_ && stream_->connected(); }
     bool encrypted() const { return encrypted_; }
@@ -51,7 +54,7 @@ class Line {
     std::optional<redis::Login> login_;
     std::unique_ptr<net::Stream> stream_;
     std::optional<redis::Connection> connection_;
-    bool encrypted_ = false;
+    bool encrypted_ = false, resets_ = false;
 };
 
 }  // namespace redisctl::fleet

@@ -1,5 +1,8 @@
 #include "fleet/link.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace redisctl::fleet {
 
 Link::Link(const Node& node, Dialer& dialer, Keyring& keyring, const std::string& client_name,
@@ -12,9 +15,17 @@ Link::~Link() {
     dialer_.loop().remove(*this);
 }
 
-void Link::ask(std::span<const redis::Request> requests) {
+void Link::ask(std::span<const redis::Request> requests, bool identify) {
     result_.reset();
     sent_ = false;
+    changes_ = std::ranges::any_of(requests, redis::may_change);
+    if (!changes_ || !identify || identified_) return send(requests);
+    deferred_.assign(requests.begin(), requests.end());
+    send(std::vector<redis::Request>{{"CLIENT", "ID"}});
+}
+
+void Link::send(std::span<const redis::Request> requests) {
+    line_.reset_on_close(changes_);
     if (auto& connection = line_.connection()) {
         started_ = SteadyClock::now();
         connection->ask(requests, line_.out);
@@ -54,7 +65,9 @@ void Link::finish(Result<std::vector<redis::Value>> result) {
     result_ = std::move(result);
     took_ = std::chrono::duration_cast<Micros>(SteadyClock::now() - started_);
     node_ = nullptr;
-    if (broken_) line_.close();
+    if (broken_) return line_.close();
+    changes_ = false;
+    line_.reset_on_close(false);
 }
 
 void Link::advance() {
@@ -68,14 +81,21 @@ void Link::advance() {
         return;
     }
     if (Result<void> moved = move(); !moved) return finish(fail(std::move(moved).error()));
-    if (auto& connection = line_.connection(); connection && connection->complete()) return finish(connection->take());
+    if (auto& connection = line_.connection(); connection && connection->complete()) {
+        std::vector<redis::Value> replies = connection->take();
+        if (deferred_.empty()) return finish(std::move(replies));
+        identified_ = true;
+        if (replies.front().type == redis::Value::Type::integer) id_ = replies.front().integer;
+        return send(std::exchange(deferred_, {}));
+    }
     if (!connected() && line_.connect_deadline().passed()) finish(fail(line_.not_connected_in_time()));
 }
 
 Result<void> Link::move() {
     const Result<void> pumped = line_.pump(waiting_);
     heard_ = heard_ || !line_.in.empty();
-    sent_ = sent_ || (connected() && line_.connection());
+    line_.reset_on_close(changes_);
+    sent_ = sent_ || (connected() && line_.connection() && deferred_.empty());
     auto& connection = line_.connection();
     // What came before the end of the stream counts: an -ERR and a close, for one.
     if (connection && !line_.in.empty()) TRY(connection->feed(line_.in));

@@ -19,8 +19,11 @@ class Link final : public net::Task {
          const std::optional<redis::Login>& login);
     ~Link() override;
 
-    // Asks; not before the batch before it is done.
-    void ask(std::span<const redis::Request> requests);
+    // Sends a batch; the previous one must be done. With `identify`, a batch that may change something is sent only
+    // when the connection's CLIENT ID is known, so that the connection can be killed on the server later.
+    void ask(std::span<const redis::Request> requests, bool identify);
+    // The CLIENT ID, if a batch that may change something was sent and not answered.
+    std::optional<int64_t> abandoned_id() const { return changes_ && sent_ ? id_ : std::nullopt; }
 
     bool done() const { return result_.has_value(); }
     // The replies, or why there are none: Fleet::exec says which errors. Only when done().
@@ -39,6 +42,7 @@ class Link final : public net::Task {
     net::Interest interest() const override;
     Deadline deadline() const override;
     void advance() override;
+    void send(std::span<const redis::Request> requests);
     Result<void> move();
     void finish(Result<std::vector<redis::Value>> result);
 
@@ -46,6 +50,10 @@ class Link final : public net::Task {
     Dialer& dialer_;
     Line line_;
     std::vector<redis::Request> waiting_;  // for the login
+    std::vector<redis::Request> deferred_;  // until CLIENT ID is answered
+    std::optional<int64_t> id_;             // stays empty where an ACL denies CLIENT ID
+    bool identified_ = false;
+    bool changes_ = false;  // the batch may change something, and has no replies yet
     TimePoint started_ = SteadyClock::now();
     bool heard_ = false;  // a first byte came
     bool sent_ = false;

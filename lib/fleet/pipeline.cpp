@@ -58,6 +58,7 @@ Result<void> Pipeline::greet() {
     if (const redis::Value reply = connection->take().front(); reply.is_error() && reply.error_word() != "NOPERM")
         return fail(redis::reply_error(reply, "PING"));
     logged_in_ = true;
+    line_.reset_on_close(true);
     line_.out += std::exchange(put_before_, {});
     return line_.pump();
 }

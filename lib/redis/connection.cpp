@@ -2,10 +2,51 @@
 
 #include "redis/reply_error.h"
 
+#include <algorithm>
+#include <array>
+
 namespace redisctl::redis {
 
 bool is_answered(const Request& request) {
     return request.size() < 2 || request[0] != "REPLCONF" || (request[1] != "GETACK" && request[1] != "ACK");
+}
+
+bool may_change(const Request& request) {
+    static constexpr std::array<std::string_view, 29> harmless{"ACL DRYRUN",
+                                                               "ACL GETUSER",
+                                                               "ACL WHOAMI",
+                                                               "CLIENT LIST",
+                                                               "COMMAND",
+                                                               "CONFIG GET",
+                                                               "DBSIZE",
+                                                               "DISCARD",
+                                                               "EXISTS",
+                                                               "GET",
+                                                               "INFO",
+                                                               "LASTSAVE",
+                                                               "MODULE LIST",
+                                                               "MULTI",
+                                                               "PING",
+                                                               "PUBSUB",
+                                                               "REPLCONF",
+                                                               "ROLE",
+                                                               "SCAN",
+                                                               "SENTINEL CKQUORUM",
+                                                               "SENTINEL MASTER",
+                                                               "SENTINEL MASTERS",
+                                                               "SENTINEL MYID",
+                                                               "SENTINEL INFO-CACHE",
+                                                               "SENTINEL SLAVES",
+                                                               "SENTINEL SENTINELS",
+                                                               "SENTINEL REPLICAS",
+                                                               "TIME",
+                                                               "WAIT"};
+    if (request.empty()) return false;
+    const std::string two_words = request.size() > 1 ? request[0] + ' ' + request[1].substr(0, 32) : std::string();
+    if (two_words.starts_with("SET redisctl:probe:")) return false;
+    if (two_words == "CLIENT KILL" && request.size() == 4 && request[2] == "ID") return false;
+    return std::ranges::none_of(harmless,
+                                [&](std::string_view name) { return name == request[0] || name == two_words; });
 }
 
 void Connection::ask(std::span<const Request> requests, std::string& out) {

@@ -26,6 +26,10 @@ struct Login {
 // that hears GETACK from anyone acknowledges its offset to its master at once.
 bool is_answered(const Request& request);
 
+// Whether it matters if the server runs this request after its sender has given up. True unless the request is known to
+// only read, or to write a probe key.
+bool may_change(const Request& request);
+
 class Connection {
   public:
     // name: for CLIENT SETNAME, without blanks ("redisctl:role").

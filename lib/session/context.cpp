@@ -96,7 +96,9 @@ Context::Context(std::string_view command, Globals globals, output::Output& outp
       deadline_(Deadline::after(globals_.timeout.value_or(looking_timeout))) {}
 
 Context::Context(std::string_view command, Globals globals, const Context& beside)
-    : Context(command, std::move(globals), beside.output_, beside.environment_) {}
+    : Context(command, std::move(globals), beside.output_, beside.environment_) {
+    tracks_changes_ = beside.tracks_changes_;
+}
 
 output::Messages& Context::messages() {
     return output_;
@@ -152,6 +154,7 @@ Result<void> Context::wire() {
     wiring->dialer.emplace(wiring->loop, client, globals_.via, wiring->others);
     wiring->fleet.emplace(*wiring->dialer, *wiring->keyring, connection_name());
     if (!operation_.empty()) wiring->fleet->keep_connections();
+    if (tracks_changes_) wiring->fleet->track_changes();
     wiring_ = std::move(wiring);
     return {};
 }

@@ -71,6 +71,11 @@ class Context {
     // Before find(), by a command that changes: connections stay open and are called redisctl:<operation>.
     void begin_operation(const std::string& operation) { operation_ = operation; }
 
+    // Before find(), for every changing command: see fleet::Fleet::track_changes.
+    void track_changes() { tracks_changes_ = true; }
+    // What CLIENT LIST shows for this command's connections.
+    std::string connection_name() const;
+
     // Before find(), by a command that looks again and again until then: no look goes on for longer, and none takes
     // more than a single one may.
     void look_until(Deadline end) { end_ = end; }
@@ -117,8 +122,6 @@ class Context {
     Result<void> wire();
     Result<void> find_other(fleet::Found& found);
 
-    std::string connection_name() const;
-
     std::string command_, operation_;
     Globals globals_;
     output::Output& output_;
@@ -127,7 +130,7 @@ class Context {
     bool asked_ = false;  // since find()
     std::string kube_context_;
     fleet::OtherSystem other_;
-    bool two_systems_ = false;
+    bool two_systems_ = false, tracks_changes_ = false;
     Secret from_stdin_;
     std::unique_ptr<Wiring> wiring_;
     std::optional<Deadline> end_;
