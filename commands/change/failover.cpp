@@ -36,7 +36,7 @@ std::vector<Option> switch_options(SwitchFlags& flags) {
          "node"},
         {"--engine",
          "ENGINE",
-         "How to switch (default: chosen for the system; sentinel-ahead only if named)",
+         "How to switch (default: FAILOVER where the servers have it)",
          &flags.options.engine,
          {"failover-command", "fenced", "sentinel", "sentinel-coordinated", "sentinel-ahead"}},
         {"--hold", "",

@@ -98,6 +98,7 @@ Json result_document(const OperationResult& result) {
     json["to"] = text_or_null(result.to);
     json["replica"] = text_or_null(result.replica);
     json["writeOutageMs"] = value_or_null(result.outage_ms);
+    json["writeOutageIsBound"] = result.outage_is_bound;
     json["lostBytes"] = value_or_null(result.lost_bytes);
     json["lostIsBound"] = result.lost_is_bound;
     json["lostReason"] = text_or_null(result.lost_reason);

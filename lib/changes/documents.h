@@ -43,6 +43,7 @@ struct OperationResult {
     nlohmann::ordered_json own_proof = {};            // of a change that moves no master; null: none
     std::map<std::string, failover::Resync> resyncs;  // by replica, how it came to follow
     std::optional<int64_t> outage_ms;                 // from the fence or FAILOVER to the first acknowledged write
+    bool outage_is_bound = false;                     // the end of the outage was not observed: it was at most so long
     std::optional<int64_t> lost_bytes;                // nullopt: unknown, then lost_reason says why
     bool lost_is_bound = false;                       // lost_bytes is no exact figure but an upper bound
     std::string lost_reason;

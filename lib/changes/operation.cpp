@@ -3,10 +3,11 @@
 #include "backup/backup_save.h"
 #include "base/interrupt.h"
 #include "base/text.h"
+#include "changes/final_state.h"
 #include "changes/guardian.h"
 #include "changes/unfinished.h"
 #include "locks/lease_lock.h"
-#include "operations/conditions.h"
+#include "operations/clients.h"
 #include "operations/divergent_writes.h"
 #include "operations/instance_lock.h"
 #include "operations/live_instance_client.h"
@@ -18,6 +19,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <set>
 #include <utility>
@@ -43,6 +45,7 @@ class Teller final : public failover::Observer {
             what = longest ? fmt::format("{} (up to {} s): {}", step.id, (longest->count() + 999) / 1000, step.why)
                            : fmt::format("{}: {}", step.id, step.why);
         observer_.step(operation_, ++seq_, report, what);
+        if (step.commits && report.status == StepStatus::done && after_commit) after_commit();
     }
 
     bool may_go_on(const failover::Step& step) override {
@@ -51,57 +54,21 @@ class Teller final : public failover::Observer {
         return observer_.may_go_on(what).has_value();
     }
 
+    std::function<void()> after_commit;
+
   private:
     ChangeObserver& observer_;
     const std::string operation_;
     int seq_ = 0;
 };
 
-std::optional<int64_t> outage_of(const failover::Readings& readings) {
-    if (!readings.window_opened || !readings.first_write || readings.first_write_unseen) return std::nullopt;
-    return std::chrono::ceil<Millis>(*readings.first_write - *readings.window_opened).count();
-}
-
-// Two masters are worse than a failed step: nobody else would say so.
-void look_for_second_master(failover::InstanceClient& world, OperationResult& result) {
-    // An abort that came too late left everything as it was.
-    if (result.report.outcome == Outcome::refused) return;
-    const std::vector<std::string> nodes{result.from, result.to};
-    const auto views = failover::look_at(world, nodes, Deadline::after(Millis(2'000)));
-    const auto is_master = [&](const std::string& node) {
-        const auto& view = views.at(node);
-        return view && view->role == redis::Role::master;
-    };
-    if (result.from == result.to || !is_master(result.from) || !is_master(result.to)) return;
-    result.report.outcome = Outcome::incomplete;
-    result.report.errors.insert(
-        result.report.errors.begin(),
-        Error{ErrorCode::conflict, fmt::format("{} and {} are both masters", result.from, result.to),
-              "the old master was restarted as a master, or something else promoted it again", "redisctl heal",
-              "TWO_MASTERS"});
-}
-
-// Who was the master before is to be it again; one that was restarted meanwhile may be none.
-void look_for_old_master(failover::InstanceClient& world, const Plan& plan, OperationResult& result) {
-    const bool planned = plan.mode == failover::Mode::planned && !plan.from.empty();
-    if (result.report.outcome != Outcome::rolled_back || !planned) return;
-    const interrupt::Patience patience(2);  // an interrupted switch was undone too
-    const auto look_at = [&](const std::vector<std::string>& nodes) {
-        return failover::look_at(world, nodes, Deadline::after(Millis(2'000)));
-    };
-    // Of one that does not answer nothing else is known than that each step was undone.
-    if (const auto view = look_at({plan.from}).at(plan.from); !view || view->role == redis::Role::master) return;
-    std::vector<std::string> others{plan.to}, masters;
-    others.insert(others.end(), plan.others.begin(), plan.others.end());
-    for (const auto& [node, view] : look_at(others))
-        if (view && view->role == redis::Role::master) masters.push_back(node);
-    result.report.outcome = Outcome::incomplete;
-    result.report.errors.push_back(Error{
-        ErrorCode::conflict, masters.empty() ? "no node is a master" : fmt::format("{} is the master", masters.front()),
-        fmt::format("all steps were undone, but {} is not the master again: it was restarted, or something else "
-                    "changed its role",
-                    plan.from),
-        masters.empty() ? "redisctl heal" : "redisctl status", "NO_MASTER"});
+// The time is a measurement only if writes were seen blocked shortly before they were seen accepted.
+void measure_outage(const failover::Readings& readings, OperationResult& result) {
+    constexpr Millis resolution{100};
+    if (!readings.window_opened || !readings.first_write) return;
+    result.outage_ms = std::chrono::ceil<Millis>(*readings.first_write - *readings.window_opened).count();
+    result.outage_is_bound =
+        *readings.first_write - readings.last_blocked.value_or(*readings.window_opened) > resolution;
 }
 
 std::string kept_of(const failover::DivergentWrites& one) {
@@ -125,10 +92,24 @@ void count_given_up(const Plan& plan, OperationResult& result) {
     }
 }
 
-void measure(failover::InstanceClient& world, const Plan& plan, OperationResult& result) {
+// No other node knows the old master any more, so on plain hosts the line has to name it.
+std::string heal_with_all_nodes(const Plan& plan) {
+    std::string line = "redisctl heal";
+    if (!plan.ns.empty()) return line;
+    line += fmt::format(" --host {} --host {}", plan.from, plan.to);
+    for (const std::string& node : plan.others) line += " --host " + node;
+    return line;
+}
+
+void measure(failover::InstanceClient& world, const Plan& plan, const FinalState& state, OperationResult& result) {
     const failover::Report& report = result.report;
-    result.outage_ms = outage_of(report.readings);
+    measure_outage(report.readings, result);
     const bool emergency = plan.mode == failover::Mode::emergency;
+    const bool planned_switch = !plan.engine.empty() && !emergency;
+    if (planned_switch && !report.committed && report.outcome != Outcome::refused && !state.confirmed) {
+        result.lost_reason = fmt::format("it is not confirmed that {} has stayed the only master", plan.from);
+        return;
+    }
     // The pod of the dead master is gone, and nobody else can be asked. Where masters are brought together they were
     // read.
     if (report.committed && plan.from.empty() && emergency && plan.unshared.empty()) {
@@ -153,14 +134,19 @@ void measure(failover::InstanceClient& world, const Plan& plan, OperationResult&
                                                          "does not follow the new one by a partial resync";
     for (const failover::DivergentWrites& one : report.readings.saved)
         if (one.writes != 0) result.lost_reason = kept_of(one);
-    look_for_second_master(world, result);
+    if (planned_switch && !state.confirmed && report.outcome != Outcome::refused && result.lost_bytes == 0) {
+        result.lost_bytes.reset();
+        result.lost_reason = state.two_masters
+                                 ? "two masters accept writes"
+                                 : fmt::format("it is not confirmed that {} is the master for all clients", plan.to);
+    }
     if (emergency && result.proof->resyncs[plan.from] == failover::Resync::none)
         result.report.warnings.push_back(
             Error{ErrorCode::refused, fmt::format("{} may be a second master when it comes back", plan.from),
                   plan.sentinels.empty()
                       ? "its own configuration decides its role, and two masters must not both accept writes"
                       : "the Sentinels demote it after about 10 s, and writes that it accepts until then are lost",
-                  plan.sentinels.empty() ? "redisctl heal" : "redisctl status", "OLD_MASTER_AWAY"});
+                  plan.sentinels.empty() ? heal_with_all_nodes(plan) : "redisctl status", "OLD_MASTER_AWAY"});
 }
 
 std::vector<std::string> achieved_by(const Plan& plan, const failover::Report& report) {
@@ -178,6 +164,7 @@ failover::Takeover takeover_of(Context& context, const Operation& operation) {
     failover::Takeover takeover = takeover_of_dead(context);
     for (const failover::Recorded& one : operation.proposal.supersedes)
         takeover.dead.insert(one.holders.begin(), one.holders.end());
+    if (operation.abandoned) takeover.operation = operation.abandoned->operation();
     if (!operation.recorded) return takeover;
     takeover.dead.insert(operation.recorded->holders.begin(), operation.recorded->holders.end());
     takeover.any = true;
@@ -220,6 +207,13 @@ void tell_other_choice(const Plan& plan, OperationResult& result) {
                                          fmt::format("the Sentinel promoted {}, not {}", plan.to, plan.wanted),
                                          "something changed replica-priority, which kept the Sentinel from choosing it",
                                          "redisctl switchover --promote " + plan.wanted, "OTHER_MASTER"});
+}
+
+std::vector<std::string> names_in(const fleet::Instance& instance) {
+    std::vector<std::string> names;
+    for (const std::vector<fleet::Node>* nodes : {&instance.nodes, &instance.sentinels})
+        for (const fleet::Node& node : *nodes) names.push_back(node.name);
+    return names;
 }
 
 // The guardian of such a one may be at it, and is waited for; as long as we hold its journal it does nothing.
@@ -350,6 +344,11 @@ Result<Ended> carry_out(Context& context, Operation operation, ChangeObserver& o
     }
     failover::Lock* lock = own ? own.get() : operation.lock;
     world.hold(lock);
+    // A command that an earlier run has sent must not arrive in the middle of this one.
+    if (operation.recorded || operation.abandoned)
+        failover::close_connections_named(
+            world, names_in(*operation.instance),
+            operation.abandoned ? operation.abandoned->connection : context.connection_name());
     if (!journal) {
         auto created = failover::Journal::create(context.environment(), operation.id, operation.plan);
         if (!created) return refused(created.error());
@@ -358,28 +357,47 @@ Result<Ended> carry_out(Context& context, Operation operation, ChangeObserver& o
 
     OperationResult result = result_for(operation);
     result.journal = journal->path();
+    const Plan& plan = operation.plan;
+    const bool is_switch = !plan.engine.empty();
     Teller teller(observer, operation.id);
+    FinalState state;
+    bool undone = false;
     {
         // The first Ctrl-C stops at the next safe point; the second leaves, and the journal says where.
         const interrupt::Patience patience(2);
+        const auto store_record = [&](const std::string& master) {
+            failover::store_switch_record(world, master, plan, context.connection_name());
+        };
+        if (is_switch && !operation.recorded && plan.mode == failover::Mode::planned) store_record(plan.from);
+        if (is_switch && !operation.recorded && plan.mode == failover::Mode::emergency)
+            teller.after_commit = [&] { store_record(plan.to); };
         const std::set<std::string> begun = operation.recorded ? operation.recorded->intended : std::set<std::string>{};
         const auto final_offset = operation.recorded ? operation.recorded->final_offset : std::nullopt;
         result.report =
             operation.how == Continue::backward
-                ? failover::undo(world, *journal, teller, operation.plan, begun)
+                ? failover::undo(world, *journal, teller, plan, begun)
                 : failover::execute_with_choice(world, *journal, teller, operation.plan, begun, final_offset);
-        result.to = operation.plan.to;
-        measure(world, operation.plan, result);
-        result.achieved = achieved_by(operation.plan, result.report);
+        result.to = plan.to;
+        undone = result.report.outcome == Outcome::rolled_back;
+        if (is_switch) state = observe_final_state(world, plan, result.report);
+        measure(world, plan, state, result);
+        result.achieved = achieved_by(plan, result.report);
     }
-    // An abort that comes too late leaves the operation to resume.
+    // An abort that comes too late leaves the operation to resume. One whose steps are all undone has nothing left to
+    // do, whatever else has happened to the system.
     const bool too_late = operation.how == Continue::backward && result.report.committed;
-    const bool over =
-        !too_late && result.report.outcome != Outcome::incomplete && result.report.outcome != Outcome::unknown;
-    look_for_old_master(world, operation.plan, result);
-    // Who cannot wait any more has not asked for what becomes of it; and a fence that could not be taken back now may
-    // be as soon as the server answers.
-    if (guardian && !over && (interrupt::count() > 1 || !result.report.committed)) {
+    const bool over = undone || (!too_late && result.report.outcome != Outcome::incomplete &&
+                                 result.report.outcome != Outcome::unknown);
+    if (over) {
+        const interrupt::Patience patience(3);
+        if (is_switch && (result.report.committed || plan.mode == failover::Mode::planned))
+            failover::remove_switch_record(world, result.report.committed ? plan.to : plan.from,
+                                           context.connection_name());
+        if (operation.abandoned && result.report.outcome == Outcome::done)
+            (void)world.ask_one({plan.to, {{"DEL", failover::switch_record_key}}}, Millis(1'000));
+    }
+    // The watchdog continues as soon as the servers answer again, or if the user did not want to wait.
+    if (guardian && !over && (interrupt::count() > 1 || !result.report.committed || state.urgent)) {
         guardian->take_over();
         context.messages().note("the background process of this change continues it: redisctl history");
     }

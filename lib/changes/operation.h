@@ -8,6 +8,7 @@
 #include "locks/lock.h"
 #include "operations/journal.h"
 #include "operations/plan.h"
+#include "operations/switch_record.h"
 #include "session/context.h"
 
 #include <optional>
@@ -55,6 +56,9 @@ struct Operation {
     std::optional<failover::Recorded> recorded = {};  // with forward and backward: its plan is not shown again
     // Of a larger change that this is a part of: it has the instance's lock and keeps it. nullptr: this takes its own.
     failover::Lock* lock = nullptr;
+    // A switch whose run has vanished, and which this change cleans up after: its connections are killed, and its lock
+    // is taken over.
+    std::optional<failover::SwitchRecord> abandoned = {};
 };
 
 // Errors: output's own.

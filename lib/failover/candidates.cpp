@@ -1,6 +1,7 @@
 #include "failover/candidates.h"
 
 #include "base/text.h"
+#include "failover/pre_checks_parts.h"
 #include "topology/lag.h"
 
 #include <fmt/format.h>
@@ -32,10 +33,6 @@ constexpr int64_t default_priority = 100;
 
 bool listed(const std::vector<std::string>& names, std::string_view name) {
     return std::find(names.begin(), names.end(), name) != names.end();
-}
-
-std::string sized(int64_t count) {
-    return human_bytes(static_cast<uint64_t>(std::max<int64_t>(0, count)));
 }
 
 class Scores {
@@ -77,14 +74,20 @@ class Scores {
             if (reachable(a) != reachable(b)) return reachable(a);
             if (!facts_.sentinels.empty()) return before_for_sentinels(view(a), view(b));
         }
+        if (x.eligible && view(a).priority != view(b).priority) return priority_rank(view(a)) < priority_rank(view(b));
         return natural_less(x.node, y.node);
     }
 
   private:
+    // Priority 0 is eligible only by an override, and then last.
+    static int64_t priority_rank(const NodeView& view) {
+        return view.priority == 0 ? INT64_MAX : view.priority.value_or(default_priority);
+    }
+
     // Among equals as a Sentinel chooses, so that nobody has to be kept from it first.
     static bool before_for_sentinels(const NodeView& a, const NodeView& b) {
         const auto rank = [](const NodeView& view) {
-            return std::pair(view.priority.value_or(default_priority), std::string_view(view.run_id));
+            return std::pair(priority_rank(view), std::string_view(view.run_id));
         };
         return rank(a) < rank(b);
     }
@@ -166,7 +169,7 @@ class Scores {
         const int64_t priority = view.priority.value_or(default_priority);
         give(score, 1000 - 10 * std::min(priority, default_priority), fmt::format("priority {}", priority));
         if (const auto gap = gap_of(facts_, score.node))
-            give(score, 100 - std::min<int64_t>(100, gap->later >> 14), fmt::format("{} behind", sized(gap->later)));
+            give(score, 100 - std::min<int64_t>(100, gap->later >> 14), fmt::format("{} behind", bytes(gap->later)));
         else
             give(score, 0, "offset gap unknown");
         const auto* line = line_of(facts_, score.node);
@@ -201,9 +204,9 @@ class Scores {
         const int64_t behind = furthest_ - *view.applied_offset;
         score.points = -behind;
         score.reasons.push_back(behind == 0 ? fmt::format("it has the most data (offset {})", *view.applied_offset)
-                                            : fmt::format("{} behind the replica with the most data", sized(behind)));
+                                            : fmt::format("{} behind the replica with the most data", bytes(behind)));
         if (const int64_t read = read_of(i) - *view.applied_offset; view.read_offset && read > 0)
-            score.reasons.push_back(fmt::format("{} received but not yet applied", sized(read)));
+            score.reasons.push_back(fmt::format("{} received but not yet applied", bytes(read)));
         score.reasons.push_back(fmt::format("priority {}", view.priority.value_or(default_priority)));
         if (!reachable(i))
             score.reasons.emplace_back("Services do not route to it: its pod or its Kubernetes node is not Ready");
@@ -267,7 +270,8 @@ Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const
 }  // namespace
 
 History history_of(const Facts& facts) {
-    if (const NodeView* master = facts.view_of(facts.master); master != nullptr && master->role == Role::master)
+    if (const NodeView* master = facts.view_of(facts.master);
+        master != nullptr && master->role == Role::master && master->loading != true)
         return master->replid.empty() ? History{{}, "the master did not report its replication history"}
                                       : History{master->replid, {}};
     // Whoever followed it has its history's name; one that was cut off while it changed still has the name before.

@@ -78,6 +78,8 @@ std::optional<Evidence> of_replica(const Facts& facts, size_t i) {
     const std::string &name = facts.instance.nodes[i].name, &followed = facts.picture.nodes[i].master_node;
     if (!view || view->role != Role::replica || name == facts.master) return std::nullopt;
     if (!followed.empty() && followed != facts.master) return std::nullopt;
+    // In a circle of replicas the links stay up.
+    if (facts.lost_role && view->link_up == true) return Evidence{name, SaysDead::yes, "it follows a replica"};
     if (view->link_up == false)
         return Evidence{name, SaysDead::yes,
                         view->link_down_seconds
@@ -105,6 +107,8 @@ Evidence of_sentinel(const Facts& facts, const topology::SentinelPicture& sentin
     if (flags.find("_down") != flags.npos) return say(SaysDead::yes, fmt::format("it reports {}", flags));
     if (facts.lost_role)
         return say(SaysDead::unknown, fmt::format("it reaches the process, but that is not a master: {}", flags));
+    if (const NodeView* master = facts.view_of(facts.master); master != nullptr && master->loading == true)
+        return say(SaysDead::unknown, "it accepts LOADING as a sign of life");
     if (redis::has_flag(flags, "disconnected")) return say(SaysDead::unknown, fmt::format("it reports {}", flags));
     // In tilt it calls nobody down, whatever it hears.
     const std::optional<int64_t> silent = sentinel.master->ping_age_ms;
@@ -160,6 +164,9 @@ void judge_evidence(const Facts& facts, Checks& out) {
         if (one.says_dead == SaysDead::no) alive.push_back(fmt::format("{}: {}", one.witness, one.sentence));
         if (one.says_dead == SaysDead::yes && one.witness != "redisctl") dead.push_back(one.witness);
     }
+    if (const std::optional<OpenLink> link = open_link(facts); link && alive.empty())
+        alive.push_back(fmt::format("{}: its link is up, and it heard from the master {} s ago", link->replica,
+                                    link->silent_for.count() / 1'000));
     Verdicts(out, "witness-alive", {}, "none",
              master != nullptr && !master->view && master->view.error().code == ErrorCode::server
                  ? master->view.error().hint
@@ -209,6 +216,17 @@ void check_other_replicas(const Facts& facts, const SwitchOptions& options, cons
              "name the others too, or a Sentinel: --host HOST:PORT, --sentinel HOST:PORT")
         .good_if(others,
                  others ? "others are known" : fmt::format("only {} is known, and others may have more data", target));
+}
+
+// From the minority side of a partition, the master and its other replicas look dead.
+void check_majority(const Facts& facts, Checks& out) {
+    const auto answering = static_cast<size_t>(
+        std::ranges::count_if(facts.nodes, [](const NodeFacts& node) { return node.view.has_value(); }));
+    const size_t known = facts.nodes.size() + (facts.find(facts.master) == nullptr ? 1 : 0);
+    if (2 * answering >= known) return;
+    Verdicts(out, "other-nodes", {}, "at least half of the nodes answer",
+             "this machine may be cut off from a running master: try from another one")
+        .block(fmt::format("{} of {} answer", answering, known));
 }
 
 // An emergency sets it lower where it has to; who reads the plan should know.
@@ -265,6 +283,22 @@ std::string_view says_dead_name(SaysDead says) {
     return "unknown";
 }
 
+std::optional<OpenLink> open_link(const Facts& facts) {
+    constexpr int64_t default_ping_period = 10;
+    std::optional<OpenLink> newest;
+    for (size_t i = 0; i < facts.nodes.size() && !facts.lost_role; i++) {
+        const Result<NodeView>& view = facts.nodes[i].view;
+        if (!of_replica(facts, i) || view->link_up != true || !view->last_io_seconds) continue;
+        // The master cannot be asked for its period, so the replica's stands for it. Both clocks count whole seconds.
+        const std::chrono::seconds period(
+            setting_count(facts.nodes[i], "repl-ping-replica-period").value_or(default_ping_period));
+        const OpenLink link{facts.instance.nodes[i].name, std::chrono::seconds(*view->last_io_seconds),
+                            period + Millis(2'000)};
+        if (link.silent_for < link.limit && (!newest || link.silent_for < newest->silent_for)) newest = link;
+    }
+    return newest;
+}
+
 std::vector<Evidence> hear_evidence(const Facts& facts) {
     if (facts.master.empty()) return {};
     std::vector<Evidence> evidence = {of_ourselves(facts)};
@@ -290,6 +324,8 @@ Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOpti
     check_priority(target, pair.target, checks);
     check_min_replicas(facts, target, pair.target, checks);
     check_other_replicas(facts, options, target, checks);
+    check_majority(facts, checks);
+    if (facts.nodes.size() > 2 || !facts.sentinels.empty()) check_address(facts, target, checks);
     check_commands(pair, checks, Mode::emergency);
     check_other_operations(facts, checks);
     check_sentinels_in_emergency(facts, options, target, checks);

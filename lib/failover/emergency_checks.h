@@ -29,4 +29,11 @@ std::vector<Evidence> hear_evidence(const Facts& facts);
 Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOptions& options,
                                             const std::string& target);
 
+// A replica whose link to the silent master is up, and has not yet missed a replication ping.
+struct OpenLink {
+    std::string replica;
+    Millis silent_for{}, limit{};
+};
+std::optional<OpenLink> open_link(const Facts& facts);
+
 }  // namespace redisctl::failover

@@ -43,6 +43,12 @@ std::string why_no_failover_command(const Facts& facts, std::string_view target,
     return {};
 }
 
+std::string why_no_hello(const Facts& facts) {
+    for (const SentinelFacts& sentinel : facts.sentinels)
+        if (!sentinel.hello_refusal.empty()) return fmt::format("{}: {}", sentinel.name, sentinel.hello_refusal);
+    return {};
+}
+
 bool speak_of_coordination(const Facts& facts) {
     return std::any_of(facts.sentinels.begin(), facts.sentinels.end(), [](const SentinelFacts& sentinel) {
         return sentinel.word && sentinel.word->server == "valkey" && at_least(sentinel.word->version, "9.0") == true;

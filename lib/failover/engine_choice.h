@@ -14,6 +14,9 @@ namespace redisctl::failover {
 std::string why_no_failover_command(const Facts& facts, std::string_view target,
                                     const std::vector<std::string>& overrides = {});
 
+// Why a Sentinel accepts no hello from redisctl; empty when all do.
+std::string why_no_hello(const Facts& facts);
+
 // Why SENTINEL FAILOVER … COORDINATED cannot be used; empty when it can. The Sentinels must be Valkey 9 or later (not
 // 9.1.0, which crashes when its connection to the old master ends: valkey issue 4066), and their user needs rights that
 // it did not need before.

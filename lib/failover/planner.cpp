@@ -10,66 +10,58 @@ namespace redisctl::failover {
 
 namespace {
 
+// A Sentinel considers a master down that has called itself a replica for down-after-milliseconds and two INFO periods
+// (redis src/sentinel.c sentinelCheckSubjectivelyDown).
+constexpr int64_t two_info_periods_ms = 20'000;
+
 class Planner : SwitchSteps {
   public:
     Planner(const SwitchInput& input, const SwitchOptions& options) : SwitchSteps(input, options) {}
 
+    // The default sequence. With Sentinels the engine is called sentinel-ahead.
     Plan failover_command() {
-        plan_.engine = "failover-command";
-        plan_.expected_outage = "writes wait for a few milliseconds, then clients reconnect to the new master";
-        plan_.loss_bound = 0;
+        const bool watched = cast_.watch.has_value();
+        plan_.engine = watched ? "sentinel-ahead" : "failover-command";
+        const int64_t nearby_ms = (watched ? 100 : 0) + 2 * cast_.proxy_interval_ms;
+        expect_outage("writes wait",
+                      nearby_ms == 0 ? "a few milliseconds" : fmt::format("up to about {} ms", nearby_ms),
+                      watched ? 5 : 3,
+                      watched ? ", then all clients reconnect to the new master, also those that ask Sentinels"
+                              : ", then clients reconnect to the new master");
+        if (watched)
+            plan_.notes.push_back(fmt::format(
+                "if redisctl is killed after hand-over, its background process finishes the switch; without "
+                "that the Sentinels would promote another node {} s later",
+                (cast_.watch->down_after_ms + two_info_periods_ms) / 1'000));
         ready_to_follow();
         probe_before();
+        try_hello();
         route_services();
         await_endpoints(options_.settle.count());
-        last_look("Check that roles, processes and links are still as planned.").already = {
-            HandsOver{cast_.old.name, true}};
+        last_look().already = {HandsOver{cast_.old.name, true}};
         hand_over();
-        move_labels();
-        kill_clients();
+        redirect_clients();
         finish();
         return std::move(plan_);
     }
 
     Plan fenced() {
         plan_.engine = "fenced";
-        plan_.expected_outage =
-            "writes are refused for a few milliseconds (NOREPLICAS, then READONLY), then clients reconnect to the new "
-            "master";
-        plan_.loss_bound = 0;
+        expect_outage("writes are refused", "a few milliseconds", 15,
+                      " (NOREPLICAS, then READONLY), then clients reconnect to the new master");
         const std::string& old = cast_.old.name;
         const std::string& target = cast_.target.name;
         ready_to_follow();
         probe_before();
         route_services();
         await_endpoints(options_.settle.count());
-        last_look("Check that roles, processes and links are still as planned.").already = {
-            FollowsAddress{old, redis::parking_host, redis::parking_port}};
-        fence();
-        Step& catch_up =
-            add_step(plan_, "catch-up", fmt::format("Wait until {} has received everything from {}.", target, old),
-                     target, CatchUp{old, target, options_.timeout.count(), true});
-        catch_up.already = {FollowsAddress{old, redis::parking_host, redis::parking_port}};
-        Step& park = add_step(
-            plan_, "park",
-            fmt::format("Demote {}: it follows an address that does not exist, until the new master is there.", old),
-            old, send_to(old, {replicaof(redis::parking_host, redis::parking_port)}));
-        park.before = {SameProcess{old, cast_.old.run_id}};
-        park.already = park.after = {FollowsAddress{old, redis::parking_host, redis::parking_port}};
-        park.undo = {send_to(old, {{"REPLICAOF", "NO", "ONE"}})};
-        park.undone = {RoleIs{old, "master"}};
-        add_step(plan_, "drain", fmt::format("Wait until {} has the last byte; no new writes can arrive.", target),
-                 target, CatchUp{old, target, options_.timeout.count()});
-        Step& step = promote();
-        step.before = {FollowsAddress{old, redis::parking_host, redis::parking_port},
-                       SameProcess{target, cast_.target.run_id}, RoleIs{target, "replica"}};
-        Step& demote = add_step(plan_, "demote",
-                                fmt::format("Make {} a replica of the new master, and restore its settings.", old), old,
-                                send_to(old, unfence_and_follow()));
-        demote.already = demote.after = {Follows{old, target, false},
-                                         SettingIs{old, "min-replicas-to-write", cast_.old.min_replicas}};
-        move_labels();
-        kill_clients();
+        last_look().already = {FollowsAddress{old, redis::parking_host, redis::parking_port}};
+        fence(fenced_engine_pauses());
+        detach_old_master();
+        promote().before = {FollowsAddress{old, redis::parking_host, redis::parking_port},
+                            SameProcess{target, cast_.target.run_id}, RoleIs{target, "replica"}};
+        demote();
+        redirect_clients();
         finish();
         return std::move(plan_);
     }
@@ -93,6 +85,37 @@ class Planner : SwitchSteps {
         annotate();
         persist();
         return std::move(plan_);
+    }
+
+  private:
+    // A hello in the current epoch changes nothing, and fails before any change if a Sentinel has become unreachable.
+    void try_hello() {
+        if (!cast_.watch) return;
+        const SentinelWatch& watch = *cast_.watch;
+        TellSentinels current{watch.words, watch.master, cast_.old.name, watch.epoch, true, 2'000, cast_.old.addresses};
+        for (TellSentinels::Word& word : current.words) {
+            word.host = word.by_id.empty() ? "" : word.from_host;
+            word.port = word.from_port;
+            current.addresses.push_back(fmt::format("{}:{}", word.from_host, word.from_port));
+        }
+        add_step(plan_, "sentinels-listen",
+                 "Check that each Sentinel accepts messages from redisctl, with facts that it already knows.", "",
+                 std::move(current))
+            .already = {RoleIs{cast_.target.name, "master"}};
+    }
+
+    void name_to_sentinels() {
+        if (!cast_.watch) return;
+        const TellSentinels all = sentinel_notice(*cast_.watch, cast_.target);
+        for (const TellSentinels::Word& word : all.words) {
+            TellSentinels one = all;
+            one.words = {word};
+            one.all = true;
+            add_step(plan_, "name-to-" + word.sentinel,
+                     fmt::format("Notify Sentinel {} that {} is the master; it keeps its settings and its login.",
+                                 word.sentinel, cast_.target.name),
+                     word.sentinel, std::move(one));
+        }
     }
 };
 

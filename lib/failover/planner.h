@@ -1,7 +1,5 @@
-// Facts, chosen candidate and wish → a plan. Pure. Which engine: FAILOVER where every server knows it (6.2+) and it is
-// not renamed, denied or dangerous (modules that write in pauses crash the server: valkey issues 1921, 3645), else the
-// fence; where Sentinels watch the master one of them promotes, by FAILOVER where they are Valkey 9, or, when asked
-// for, FAILOVER does and they are told at once; an emergency when the master is dead.
+// The participants of a switch and its options → a plan. Pure. switching.cpp chooses the engine: FAILOVER inside a
+// pause wherever the servers have it; otherwise a fence, and a promotion by redisctl or by a Sentinel.
 #pragma once
 
 #include "failover/switch_options.h"
@@ -26,7 +24,6 @@ struct SentinelWatch {
     std::vector<std::string> mistaken;
     // The others get replica-priority 0 meanwhile: a Sentinel chooses by itself, and the next one may choose again.
     bool keep_others_out = true;
-    std::vector<std::map<std::string, std::string>> settings;  // of each: its quorum and times
     // For an engine that promotes without them: what each is told then, in whose name, and in which epoch they are.
     std::vector<TellSentinels::Word> words;
     int64_t epoch = 0;
@@ -55,13 +52,18 @@ struct SwitchInput {
     Baseline baseline;
     std::vector<std::string> notes;
     std::string operation;
+    int64_t round_trip_ms = 0;      // between redisctl and the two nodes
+    int64_t proxy_interval_ms = 0;  // between a proxy's health checks; 0: none was seen
+    bool has_operator = false;      // it may overwrite the Sentinels' master and the labels with what it read earlier
 };
+
+// The hellos that make each Sentinel name the node as the master.
+TellSentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& master);
 
 Plan plan_failover_command(const SwitchInput& input, const SwitchOptions& options);
 Plan plan_fenced(const SwitchInput& input, const SwitchOptions& options);
 Plan plan_sentinel(const SwitchInput& input, const SwitchOptions& options);              // with cast.watch
 Plan plan_sentinel_coordinated(const SwitchInput& input, const SwitchOptions& options);  // with cast.watch
-Plan plan_sentinel_ahead(const SwitchInput& input, const SwitchOptions& options);        // with cast.watch
 Plan plan_emergency(const SwitchInput& input,
                     const SwitchOptions& options);  // by hand; then it is named to Sentinels that watch
 Plan plan_emergency_by_sentinel(const SwitchInput& input,

@@ -66,6 +66,8 @@ void check_kubernetes(const Pair& pair, Checks& out);
 
 // Single ones that an emergency needs too.
 void check_commands(const Pair& pair, Checks& out, Mode mode);
+// Adds a check only if the other servers cannot be given an address of this node (node_address.h).
+void check_address(const Facts& facts, const std::string& node, Checks& out);
 void check_other_operations(const Facts& facts, Checks& out);
 void check_cluster_mode(const Facts& facts, Checks& out);
 void check_sentinels(const Pair& pair, Checks& out);

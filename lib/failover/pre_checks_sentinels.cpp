@@ -1,3 +1,4 @@
+#include "failover/engine_choice.h"
 #include "failover/pre_checks_parts.h"
 #include "topology/addresses.h"
 
@@ -112,10 +113,12 @@ void check_ghosts(const Facts& facts, Checks& out) {
     ghosts.warn_unless(most <= there, fmt::format("{} known, {} answer", most, there));
 }
 
-// Only the word of one that it knows does a Sentinel believe, and one that hears nothing keeps to what it knew.
+// A Sentinel that redisctl cannot notify learns of the switch from the new master's hello channel.
 void check_reachable(const Facts& facts, Checks& out) {
-    Verdicts reachable(out, "sentinel-peers", {}, "each knows all others, and all answer",
-                       "omit --engine: then a Sentinel makes the switch, and tells the others");
+    const std::string refusal = why_no_hello(facts);
+    Verdicts reachable(out, "sentinel-peers", {}, "each accepts a hello, and knows all others",
+                       refusal.empty() ? "redisctl sentinel check" : "omit --engine: then a Sentinel makes the switch");
+    if (!refusal.empty()) return reachable.block(refusal);
     std::map<std::string, std::string> names;  // by id
     std::vector<std::string> troubles;
     for (const SentinelFacts& sentinel : facts.sentinels) {
@@ -127,7 +130,6 @@ void check_reachable(const Facts& facts, Checks& out) {
         else
             names[sentinel.word->memory->my_id] = sentinel.name;
     }
-    if (facts.sentinels.size() < 2) troubles.push_back("there is only one Sentinel, so no other one can tell it");
     for (const SentinelFacts& sentinel : facts.sentinels) {
         if (!sentinel.word || !sentinel.word->memory) continue;
         std::set<std::string> known{sentinel.word->memory->my_id};
@@ -140,8 +142,8 @@ void check_reachable(const Facts& facts, Checks& out) {
         for (const auto& [id, name] : names)
             if (!known.contains(id)) troubles.push_back(fmt::format("{} does not know {}", sentinel.name, name));
     }
-    reachable.good_if(troubles.empty(), troubles.empty() ? fmt::format("{}", names.size())
-                                                         : fmt::format("{}", fmt::join(troubles, "; ")));
+    reachable.warn_unless(troubles.empty(), troubles.empty() ? fmt::format("{}", names.size())
+                                                             : fmt::format("{}", fmt::join(troubles, "; ")));
 }
 
 void check_promotable(const Pair& pair, Checks& out) {
@@ -225,12 +227,6 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
 }
 
 }  // namespace
-
-std::optional<Millis> pause_that_fits(const Facts& facts, Millis wished) {
-    const std::optional<int64_t> down_after = shortest_down_after(facts);
-    const Millis pause = std::min(wished, Millis(down_after.value_or(0) - pause_margin_ms));
-    return pause < Millis(shortest_pause_ms) ? std::nullopt : std::optional(pause);
-}
 
 bool watched_by_sentinels(const Facts& facts) {
     return std::any_of(facts.sentinels.begin(), facts.sentinels.end(),

@@ -129,6 +129,7 @@ void check_cluster_mode(const Facts& facts, Checks& out) {
 void check_surroundings(const Pair& pair, Checks& out) {
     check_commands(pair, out, Mode::planned);
     check_other_nodes(pair, out);
+    check_address(pair.facts, pair.target_name, out);
     check_other_operations(pair.facts, out);
     check_sentinels(pair, out);
     check_cluster_mode(pair.facts, out);

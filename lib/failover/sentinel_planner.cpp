@@ -17,81 +17,55 @@ constexpr int64_t seen_within_ms = 15'000;
 class SentinelPlanner : SwitchSteps {
   public:
     SentinelPlanner(const SwitchInput& input, const SwitchOptions& options)
-        : SwitchSteps(input, options), watch_(*input.watch) {
-        plan_.sentinels = watch_.sentinels;
-    }
+        : SwitchSteps(input, options), watch_(*input.watch) {}
 
     Plan plan() {
         const std::string& old = cast_.old.name;
         const std::string& target = cast_.target.name;
         plan_.engine = "sentinel";
-        plan_.expected_outage =
-            options_.hold
-                ? "writes wait for 0.2 to 0.4 s until the Sentinel has promoted, and the old master then refuses "
-                  "them (READONLY); clients that ask Sentinels need about a second"
-                : "writes are refused for 0.2 to 0.4 s (NOREPLICAS, then READONLY) until the Sentinel has "
-                  "promoted; clients that ask Sentinels need about a second";
-        plan_.loss_bound = 0;
+        expect_outage(options_.hold ? "writes wait" : "writes are refused", "0.2 to 0.4 s", 12,
+                      options_.hold ? " until the Sentinel has promoted"
+                                    : " (NOREPLICAS, then READONLY) until the Sentinel has promoted");
         ready_to_follow();
         probe_before();
         prefer();
         known_as_replica();
         verify();
-        // Scripts that go on writing leave no two readings that are the same.
-        const bool leaks = !options_.hold && writes_pass_fence(cast_.old.version);
+        // Without a pause only a demotion stops PUBLISH, and on old servers scripts too.
+        const bool stays_master = options_.hold || (cast_.old.can_pause && !writes_pass_fence(cast_.old.version));
         if (options_.hold) {
             hold();
             plan_.notes.push_back(fmt::format(
-                "writes are paused for at most {} ms. If redisctl is killed in that time, its background process "
-                "blocks them and finishes the switch; if both are killed, two masters accept writes until the "
-                "Sentinels demote the old one after about 10 s",
-                options_.timeout.count()));
+                "writes are paused for at most {} ms; after that {} accepts them only while all its replicas follow",
+                options_.timeout.count(), old));
         } else {
-            if (leaks) promise_less();
-            fence();
+            fence(cast_.old.can_pause);
         }
-        // Half of the pause is for catching up and being promoted; a third of that at most for the first.
-        const int64_t patience = options_.hold ? options_.timeout.count() / 6 : options_.timeout.count();
-        Step& catch_up =
+        if (stays_master) {
+            // Half of a hold is for catching up and being promoted; a third of that at most for the first.
+            const int64_t timeout = options_.hold ? options_.timeout.count() / 6 : options_.timeout.count();
             add_step(plan_, "catch-up", fmt::format("Wait until {} has received everything from {}.", target, old),
-                     target, CatchUp{old, target, patience, leaks});
-        catch_up.already = {RoleIs{target, "master"}};
+                     target, CatchUp{old, target, timeout})
+                .already = {RoleIs{target, "master"}};
+        } else {
+            detach_old_master();
+        }
         promote_by_sentinel();
-        Step& demote = add_step(plan_, "demote",
-                                fmt::format("Make {} a replica of the new master at once, and restore its settings; "
-                                            "the Sentinels would do that 10 s later.",
-                                            old),
-                                old, send_to(old, unfence_and_follow()));
-        demote.already = demote.after = {Follows{old, target, false},
-                                         SettingIs{old, "min-replicas-to-write", cast_.old.min_replicas}};
-        for (const MovedLabel& label : cast_.labels) move_label(label);
-        kill_clients();
+        demote();
         return finished();
     }
 
     // The Sentinel makes the master hold its writes and hand over, so nothing is fenced, and nothing to be demoted. It
     // lets go of the clients when it has heard of it, up to a second later: done here at once.
     Plan coordinated() {
-        const std::string& old = cast_.old.name;
         plan_.engine = "sentinel-coordinated";
-        plan_.expected_outage =
-            "writes wait for a few milliseconds, then clients reconnect to the new master; clients that ask Sentinels "
-            "need about a second";
-        plan_.loss_bound = 0;
+        expect_outage("writes wait", "a few milliseconds", 7, ", then clients reconnect to the new master");
         ready_to_follow();
         probe_before();
         prefer();
         known_as_replica();
         verify();
         promote_by_sentinel();
-        for (const MovedLabel& label : cast_.labels) move_label(label);
-        std::vector<Words> release = close_clients();
-        release.push_back({"CLIENT", "UNPAUSE"});
-        add_step(plan_, "move-clients",
-                 "Disconnect clients from the old master, so that they do not wait up to a second for the Sentinel to "
-                 "release them.",
-                 old, send_to(old, std::move(release)))
-            .essential = false;
         return finished();
     }
 
@@ -104,78 +78,52 @@ class SentinelPlanner : SwitchSteps {
             if (!label.services.empty()) move_label(label);
         delete_old_pod();
         promote_by_sentinel();
+        tell_sentinels();
+        route_selectors(false);
         move_labels();
         lower_minimum();
         repoint_others();
+        give_back_priorities();
         await_others();
         await_old();
         probe_after();
         await_endpoints(0);
-        spread();
-        name_to_sentinels();
-        give_back_priorities();
+        confirm_redirection();
         persist();
         return std::move(plan_);
     }
 
   private:
-    // What follows once a Sentinel has handed over, and all can be led to the new master.
     Plan finished() {
-        repoint_others();
-        await_others();
-        await_old();
-        probe_after();
-        spread();
+        redirect_clients();
         give_back_priorities();
-        persist();
+        finish();
         return std::move(plan_);
     }
 
     struct Borrowed {
-        std::string node, before, now;
+        const SwitchNode* node;
+        std::string before, now;
     };
-
-    void promise_less() {
-        plan_.loss_bound.reset();
-        plan_.loss_reason = fmt::format(
-            "in Redis {} scripts (EVAL) and queued transactions can still write while writes are blocked: what they "
-            "write during the promotion can be lost",
-            cast_.old.version);
-        plan_.notes.push_back(plan_.loss_reason +
-                              "; to avoid that, stop such clients first, or upgrade to 6.0.17, 6.2.7 or newer");
-    }
 
     // A run that goes on where another was killed finds the Sentinel at it, or the replica promoted, and then does not
     // come here.
-    void verify() {
-        Step& step = last_look("Check that roles, processes, links and Sentinels are still as planned.");
-        step.before.push_back(all_name(cast_.old.name));
-        step.already = {SentinelAtIt{watch_.leader, watch_.master}};
-    }
-
-    Condition all_name(const std::string& node) const {
-        return SentinelsName{watch_.sentinels, watch_.master, node, static_cast<int64_t>(watch_.sentinels.size())};
-    }
-
-    Condition most_name(const std::string& node) const {
-        return SentinelsName{watch_.sentinels, watch_.master, node,
-                             static_cast<int64_t>(watch_.sentinels.size() / 2 + 1)};
-    }
+    void verify() { last_look().already = {SentinelAtIt{watch_.leader, watch_.master}}; }
 
     // Whom a Sentinel promotes is its own choice: it is left only one.
     std::vector<Borrowed> borrowed() const {
         std::vector<Borrowed> all;
         if (!watch_.keep_others_out) return all;
         for (const SwitchNode& other : cast_.others)
-            if (other.priority != 0) all.push_back({other.name, std::to_string(other.priority), "0"});
+            if (other.priority != 0) all.push_back({&other, std::to_string(other.priority), "0"});
         if (cast_.target.priority == 0)
-            all.push_back({cast_.target.name, std::to_string(cast_.target.priority), std::to_string(usual_priority)});
+            all.push_back({&cast_.target, std::to_string(cast_.target.priority), std::to_string(usual_priority)});
         return all;
     }
 
     static Send keep(const std::vector<Borrowed>& changed) {
         Send set;
-        for (const Borrowed& one : changed) set.to.push_back({one.node, {config_set(priority_setting, one.now)}});
+        for (const Borrowed& one : changed) set.to.push_back({one.node->name, {config_set(priority_setting, one.now)}});
         return set;
     }
 
@@ -185,9 +133,9 @@ class SentinelPlanner : SwitchSteps {
         Send back;
         Step step;
         for (const Borrowed& one : changed) {
-            back.to.push_back({one.node, {config_set(priority_setting, one.before)}});
-            step.after.push_back(SettingIs{one.node, priority_setting, one.now});
-            step.undone.push_back(SettingIs{one.node, priority_setting, one.before});
+            back.to.push_back({one.node->name, with_rewrite(*one.node, {config_set(priority_setting, one.before)})});
+            step.after.push_back(SettingIs{one.node->name, priority_setting, one.now});
+            step.undone.push_back(SettingIs{one.node->name, priority_setting, one.before});
         }
         step.id = "prefer";
         step.why =
@@ -201,7 +149,7 @@ class SentinelPlanner : SwitchSteps {
             add_step(plan_, "preferred", fmt::format("Wait until Sentinel {} has read the priorities.", watch_.leader),
                      "", Wait{});
         for (const Borrowed& one : changed)
-            seen.after.push_back(SentinelSees{watch_.leader, watch_.master, one.node, std::stoll(one.now)});
+            seen.after.push_back(SentinelSees{watch_.leader, watch_.master, one.node->name, std::stoll(one.now)});
         seen.already = {RoleIs{cast_.target.name, "master"}};
         seen.patience_ms = seen_within_ms;
         preferred_by_all(changed);
@@ -216,7 +164,7 @@ class SentinelPlanner : SwitchSteps {
         for (const std::string& sentinel : watch_.sentinels)
             for (const Borrowed& one : changed)
                 if (sentinel != watch_.leader)
-                    all.after.push_back(SentinelSees{sentinel, watch_.master, one.node, std::stoll(one.now)});
+                    all.after.push_back(SentinelSees{sentinel, watch_.master, one.node->name, std::stoll(one.now)});
         all.already = {RoleIs{cast_.target.name, "master"}};
         all.patience_ms = seen_within_ms;
         all.essential = false;
@@ -240,14 +188,6 @@ class SentinelPlanner : SwitchSteps {
         known.essential = plan_.mode == Mode::planned;
     }
 
-    void spread() {
-        const std::string& target = cast_.target.name;
-        Step& agree =
-            add_step(plan_, "sentinels-agree", fmt::format("Wait until most Sentinels name {} as the master.", target),
-                     "", SentinelsAgree{watch_.sentinels, watch_.master, target, plan_.addresses.at(target)});
-        agree.already = {all_name(target)};
-    }
-
     void promote_by_sentinel() {
         std::vector<std::string> others;
         for (const SwitchNode& other : cast_.others) others.push_back(other.name);
@@ -257,7 +197,7 @@ class SentinelPlanner : SwitchSteps {
         SentinelFailover failover{watch_.leader,  watch_.master, planned ? cast_.old.name : "", target, others,
                                   second_probe(), coordinated};
         if (planned) failover.held_ms = options_.timeout.count();
-        if (held) failover.held_ms = options_.timeout.count() / 2, failover.refuse = refuse_writes();
+        if (held) failover.held_ms = options_.timeout.count() / 2, failover.refuse = refuse_writes(true);
         failover.keep = keep(borrowed());
         Step& step = add_step(
             plan_, "sentinel-failover",
@@ -286,11 +226,11 @@ class SentinelPlanner : SwitchSteps {
         Send back;
         Step step;
         for (const Borrowed& one : changed) {
-            back.to.push_back({one.node, {config_set(priority_setting, one.before)}});
-            step.after.push_back(SettingIs{one.node, priority_setting, one.before});
+            back.to.push_back({one.node->name, with_rewrite(*one.node, {config_set(priority_setting, one.before)})});
+            step.after.push_back(SettingIs{one.node->name, priority_setting, one.before});
         }
         step.already = step.after;
-        step.before = {most_name(cast_.target.name)};
+        step.before = {sentinels_name(cast_.target.name, false)};
         step.id = "give-back-priorities";
         step.why = "Restore replica-priority, so that the Sentinels can promote the other replicas again.";
         step.action = std::move(back);

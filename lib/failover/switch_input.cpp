@@ -1,7 +1,8 @@
 #include "failover/switch_input.h"
 
+#include "base/text.h"
+#include "failover/node_address.h"
 #include "kube/managed_by.h"
-#include "operations/sentinel_conditions.h"
 #include "topology/addresses.h"
 #include "topology/home.h"
 #include "topology/role_labels.h"
@@ -84,6 +85,13 @@ SwitchNode switch_node_for(const Facts& facts, size_t index) {
             player.port = player.listed_port = line->port;
         }
     if (!known.view) return player;
+    if (const auto usable = address_for_others(facts, index, {player.host, static_cast<uint16_t>(player.port)})) {
+        player.host = usable->host, player.port = usable->port;
+        add_once(player.addresses, joined(player.host, player.port));
+    }
+    player.online_replicas = std::ranges::count(known.view->replicas, "online", &redis::AttachedReplica::state);
+    player.can_pause = at_least(known.view->version, "6.2") == true && ability(known, "client|pause") == Ability::yes &&
+                       known.modules && known.modules->empty();
     player.run_id = known.view->run_id;
     player.version = known.view->version;
     player.followed_host = known.view->master_host;
@@ -112,6 +120,21 @@ void follow_by_name(const Facts& facts, const SwitchNode& old, SwitchNode& targe
     }
 }
 
+// Plain hosts whose replicas follow the master by a name. That the user calls the master by the same name shows that
+// the user's names are also valid on the servers.
+void keep_host_name(const Facts& facts, size_t old, size_t target, SwitchNode& node) {
+    const auto is_name = [](const std::string& host) {
+        return host.find(':') == host.npos && host.find_first_not_of("0123456789.") != host.npos &&
+               !topology::is_loopback(host);
+    };
+    const fleet::Node &master = facts.instance.nodes[old], &replica = facts.instance.nodes[target];
+    if (!replica.pod.empty() || is_name(node.host) || !is_name(replica.address.host) || !is_name(node.followed_host) ||
+        lower(node.followed_host) != lower(master.address.host))
+        return;
+    node.host = replica.address.host;
+    add_once(node.addresses, joined(node.host, node.port));
+}
+
 // The one that is told to promote needs nobody's vote for it, so any that is not in tilt will do.
 std::optional<SentinelWatch> watch_of(const Facts& facts, size_t target) {
     SentinelWatch watch;
@@ -128,7 +151,10 @@ std::optional<SentinelWatch> watch_of(const Facts& facts, size_t target) {
         word.from_host = said.host;
         word.from_port = said.port.value_or(0);
         if (const auto& memory = sentinel.word->memory; memory && !memory->sentinels.empty()) {
-            const redis::Remembered& by = memory->sentinels.front();
+            const auto up = std::ranges::find_if(memory->sentinels, [](const redis::Remembered& peer) {
+                return !redis::has_flag(peer.flags, "s_down") && !redis::has_flag(peer.flags, "disconnected");
+            });
+            const redis::Remembered& by = up == memory->sentinels.end() ? memory->sentinels.front() : *up;
             word.by_host = by.host;
             word.by_port = by.port.value_or(0);
             word.by_id = by.id;
@@ -141,7 +167,6 @@ std::optional<SentinelWatch> watch_of(const Facts& facts, size_t target) {
         }
         watch.words.push_back(std::move(word));
         watch.sentinels.push_back(sentinel.name);
-        watch.settings.push_back(settings_of(sentinel.word->master));
         watch.master = sentinel.word->master.name;
         if (watch.leader.empty() && sentinel.word->tilt != true) watch.leader = sentinel.name;
     }
@@ -244,10 +269,19 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
         if (const auto& view = facts.nodes[*target].view) input.baseline.replid = view->replid;
     if (target) input.watch = watch_of(facts, *target);
     input.old_lost_role = facts.lost_role;
+    input.has_operator = facts.picture.traits().has_operator();
     if (old && target) {
         input.old.lacks_tls_to_follow = lacks_tls_to_follow(facts.nodes[*old], facts.nodes[*target]);
         // Sentinels send the others to the address that they know.
         if (!input.watch) follow_by_name(facts, input.old, input.target);
+        if (!input.watch) keep_host_name(facts, *old, *target, input.target);
+        for (const NodeFacts* node : {&facts.nodes[*old], &facts.nodes[*target]})
+            if (node->latency)
+                input.round_trip_ms =
+                    std::max(input.round_trip_ms, std::chrono::floor<Millis>(node->latency->fastest).count());
+        // A proxy checks every node; applications that end with QUIT rarely do.
+        if (facts.nodes[*old].health_check_interval)
+            input.proxy_interval_ms = facts.nodes[*target].health_check_interval.value_or(Millis(0)).count();
         if (const auto& view = facts.nodes[*old].view; view && !facts.lost_role) input.baseline.replid = view->replid;
         input.labels = labels_to_move(facts, *old, *target);
     }
@@ -274,8 +308,10 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
     return input;
 }
 
-net::HostPort address_to_follow(const Facts& facts, const std::string& node) {
-    const size_t index = *facts.index_of(node);
+namespace {
+
+net::HostPort customary_address(const Facts& facts, size_t index) {
+    const std::string& node = facts.instance.nodes[index].name;
     const fleet::Node& self = facts.instance.nodes[index];
     const std::string& pod = self.pod;
     // What its own replicas call it may mean nothing in the other system's namespace, and no name of a
@@ -301,6 +337,14 @@ net::HostPort address_to_follow(const Facts& facts, const std::string& node) {
     // An IP is gone with the pod's next restart; this chart's pods have names.
     if (facts.picture.traits().follows_names && !self.dns_name.empty()) return {self.dns_name, self.address.port};
     return self.address;
+}
+
+}  // namespace
+
+net::HostPort address_to_follow(const Facts& facts, const std::string& node) {
+    const size_t index = *facts.index_of(node);
+    const net::HostPort address = customary_address(facts, index);
+    return address_for_others(facts, index, address).value_or(address);
 }
 
 Plan begin_plan(const Facts& facts, std::string command, const std::string& to) {

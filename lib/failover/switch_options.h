@@ -10,6 +10,8 @@
 namespace redisctl::failover {
 
 struct SwitchOptions {
+    static constexpr Millis default_timeout{3'000};  // the planner adds the network's share to it
+
     std::string promote;                 // a node's name; empty: the best candidate
     std::vector<std::string> avoid;      // nodes' names, or "k8s-node/NAME"
     std::string from;                    // guard for CI: the master must be this node; empty: any
@@ -29,7 +31,7 @@ struct SwitchOptions {
     bool one_host = false;    // one Redis was named, and nobody else: a dead master's other replicas may be unknown
     bool only_plan = false;   // a dry run: nobody waits for what Sentinels are at
     bool waited = false;      // it was waited for already
-    Millis timeout{3'000};    // of the hand-over itself: FAILOVER … TIMEOUT, or the wait for equal offsets
+    Millis timeout = default_timeout;  // of the hand-over itself: FAILOVER … TIMEOUT, or the wait for equal offsets
     Millis settle{1'200};     // after the endpoints moved, for kube-proxy on other nodes
 };
 

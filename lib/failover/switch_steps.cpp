@@ -6,6 +6,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <set>
 #include <utility>
 
 namespace redisctl::failover {
@@ -13,8 +15,27 @@ namespace redisctl::failover {
 namespace {
 
 constexpr int64_t last_gap = 64 << 10;  // bytes behind, right before the switch
+constexpr int64_t far_away_ms = 10;     // a shorter round trip does not show in the outage
+constexpr int64_t round_trips_in_timeout = 12;
+constexpr int64_t drain_ms = 50;
+// Three checks of the slowest proxy that the survey can recognize.
+constexpr int64_t proxy_notices_ms = 450;
+// A client may have got the old master's address just before the switch, and connect just after it.
+constexpr int64_t late_clients_ms = 500;
+// A pass of an operator that began before the switch has ended by then.
+constexpr int64_t operator_pass_ms = 3'000;
+// Each Sentinel publishes its hello every two seconds (redis src/sentinel.c SENTINEL_PUBLISH_PERIOD).
+constexpr int64_t three_hellos_ms = 6'000;
 
 }  // namespace
+
+TellSentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& master) {
+    TellSentinels tell{watch.words, watch.master, master.name, watch.epoch + 1};
+    tell.addresses = master.addresses;
+    for (TellSentinels::Word& word : tell.words)
+        if (word.host.empty()) word.host = master.host, word.port = master.port;
+    return tell;
+}
 
 SwitchSteps::SwitchSteps(const SwitchInput& input, const SwitchOptions& options) : cast_(input), options_(options) {
     plan_.command = input.command;
@@ -31,6 +52,36 @@ SwitchSteps::SwitchSteps(const SwitchInput& input, const SwitchOptions& options)
         plan_.addresses[other.name] = other.addresses;
     }
     if (options.probe) plan_.probe_key = fmt::format("redisctl:probe:{}", input.operation);
+    if (input.watch) plan_.sentinels = input.watch->sentinels;
+    if (options.timeout != SwitchOptions::default_timeout) return;
+    if (input.round_trip_ms >= far_away_ms) options_.timeout += round_trips_in_timeout * Millis(input.round_trip_ms);
+    if (options.hold) options_.timeout = longest_pause();
+}
+
+void SwitchSteps::expect_outage(std::string_view verb, std::string_view nearby, int64_t round_trips,
+                                std::string_view rest) {
+    plan_.loss_bound = 0;
+    plan_.expected_outage = fmt::format("{} for {}{}", verb, nearby, rest);
+    if (cast_.round_trip_ms < far_away_ms) return;
+    plan_.expected_outage = fmt::format("{} for {} plus about {} ms, because a round trip from here takes {} ms{}",
+                                        verb, nearby, round_trips * cast_.round_trip_ms, cast_.round_trip_ms, rest);
+}
+
+Millis SwitchSteps::longest_pause() const {
+    const Millis down_after(cast_.watch ? cast_.watch->down_after_ms : 0);
+    if (down_after <= Millis(0)) return options_.timeout;
+    return std::min(options_.timeout, std::max(down_after - Millis(500), down_after / 2));
+}
+
+std::vector<Words> SwitchSteps::with_rewrite(const SwitchNode& node, std::vector<Words> commands) const {
+    if (cast_.watch && node.has_config_file) commands.push_back({"CONFIG", "REWRITE"});
+    return commands;
+}
+
+Condition SwitchSteps::sentinels_name(const std::string& node, bool all) const {
+    const SentinelWatch& watch = *cast_.watch;
+    const int64_t count = std::ssize(watch.sentinels);
+    return SentinelsName{watch.sentinels, watch.master, node, all ? count : count / 2 + 1};
 }
 
 std::string SwitchSteps::second_probe() const {
@@ -62,14 +113,18 @@ void SwitchSteps::ready_to_follow() {
         fmt::format("{} of {} is set to yes: set it back when its disk is writable again", ignore_disk_errors, old));
 }
 
-void SwitchSteps::route_services() {
+void SwitchSteps::route_selectors(bool before_promotion) {
     for (const MovedService& service : cast_.services) {
         Step& step = add_route(plan_, service, cast_.target.name);
         // Somebody may have thought for a while before saying yes.
-        if (plan_.mode != Mode::planned) continue;
+        if (plan_.mode != Mode::planned || !before_promotion) continue;
         for (Condition& condition : as_planned()) step.before.push_back(std::move(condition));
         step.before.push_back(nearly_caught_up());
     }
+}
+
+void SwitchSteps::route_services() {
+    route_selectors(true);
     for (const MovedLabel& label : cast_.labels)
         if (!label.services.empty()) move_label(label);
 }
@@ -89,9 +144,13 @@ Condition SwitchSteps::nearly_caught_up() const {
     return OffsetGapAtMost{cast_.old.name, cast_.target.name, last_gap};
 }
 
-Step& SwitchSteps::last_look(std::string why) {
-    Step& step = add_step(plan_, "verify", std::move(why), cast_.old.name, Wait{});
+Step& SwitchSteps::last_look() {
+    Step& step = add_step(plan_, "verify",
+                          cast_.watch ? "Check that roles, processes, links and Sentinels are still as planned."
+                                      : "Check that roles, processes and links are still as planned.",
+                          cast_.old.name, Wait{});
     step.before = as_planned();
+    if (cast_.watch) step.before.push_back(sentinels_name(cast_.old.name, true));
     step.after = {nearly_caught_up()};
     return step;
 }
@@ -103,10 +162,10 @@ void SwitchSteps::move_labels() {
 }
 
 // Nobody is better than two: a Service with two masters behind it sends writes to the wrong one.
-void SwitchSteps::move_label(const MovedLabel& label) {
-    const auto set = [&](std::string id, std::string why, const std::string& pod, const std::string& from,
+void SwitchSteps::move_label(const MovedLabel& label, const std::string& id_suffix) {
+    const auto set = [&](const std::string& id, std::string why, const std::string& pod, const std::string& from,
                          const std::string& to) {
-        Step& step = add_step(plan_, std::move(id), std::move(why), "", PatchLabel{pod, label.key, from, to});
+        Step& step = add_step(plan_, id + id_suffix, std::move(why), "", PatchLabel{pod, label.key, from, to});
         step.already = step.after = {LabelIs{pod, label.key, to}};
         if (label.services.empty()) return;
         step.undo = {PatchLabel{pod, label.key, to, from}};
@@ -194,28 +253,59 @@ void SwitchSteps::lower_minimum() {
                     cast_.target.name, cast_.target.min_replicas, left));
 }
 
-void SwitchSteps::name_to_sentinels() {
+void SwitchSteps::tell_sentinels() {
     if (!cast_.watch) return;
-    const SentinelWatch& watch = *cast_.watch;
-    const SwitchNode& target = cast_.target;
-    plan_.sentinels = watch.sentinels;
-    for (size_t i = 0; i < watch.sentinels.size(); i++) {
-        const std::string& name = watch.sentinels[i];
-        Step& step = add_step(
-            plan_, "name-to-" + name, fmt::format("Tell Sentinel {} to watch {} as the master.", name, target.name),
-            name,
-            Monitor{name, {watch.master}, watch.master, target.host, target.port, watch.settings[i], target.name});
-        step.already = step.after = {SentinelsName{{name}, watch.master, target.name, 1}};
-        // Where one of them has promoted it the others hear it from that one.
-        step.essential = plan_.engine != "sentinel";
-    }
+    TellSentinels tell = sentinel_notice(*cast_.watch, cast_.target);
+    // Where they refuse the hello, the Sentinel that promoted has to finish its failover first.
+    if (sentinel_failover_of(plan_) != nullptr) tell.timeout_ms *= 3;
+    add_step(plan_, "tell-sentinels",
+             fmt::format("Notify each Sentinel, as another Sentinel would, that {} is the master; their settings stay.",
+                         cast_.target.name),
+             "", std::move(tell))
+        .already = {sentinels_name(cast_.target.name, true)};
 }
 
-void SwitchSteps::kill_clients() {
+void SwitchSteps::redirect_clients() {
+    tell_sentinels();
+    const bool routed = sentinel_failover_of(plan_) == nullptr;
+    if (!routed) route_selectors(false);
+    for (const MovedLabel& label : cast_.labels) {
+        if (label.services.empty() || !routed)
+            move_label(label);
+        else if (cast_.has_operator)
+            move_label(label, "-check");
+    }
+    if (!routed) await_endpoints(options_.settle.count());
+    const bool paused = plan_.engine == "fenced" ? fenced_engine_pauses()
+                                                 : cast_.old.can_pause || options_.hold || plan_.engine != "sentinel";
     Step& step = add_step(plan_, "move-clients",
                           "Disconnect clients from the old master, so that they reconnect to the new one.",
-                          cast_.old.name, Send{{{cast_.old.name, close_clients()}}});
+                          cast_.old.name, send_to(cast_.old.name, paused ? release_clients() : close_clients()));
+    if (cast_.watch) step.before = {sentinels_name(cast_.target.name, false)};
     step.essential = false;
+}
+
+void SwitchSteps::confirm_redirection() {
+    const bool planned = plan_.mode == Mode::planned;
+    if (cast_.watch) {
+        TellSentinels tell = sentinel_notice(*cast_.watch, cast_.target);
+        tell.stable_ms = cast_.has_operator ? operator_pass_ms : late_clients_ms;
+        Step& agree = add_step(plan_, "sentinels-agree",
+                               "Check that all Sentinels keep naming the new master, and correct those that do not.",
+                               "", std::move(tell));
+        if (planned) agree.after = {sentinels_name(cast_.target.name, true)};
+        agree.patience_ms = three_hellos_ms;
+        agree.essential = false;
+    }
+    if (!planned) return;
+    if (cast_.has_operator)
+        for (const MovedLabel& label : cast_.labels) move_label(label, "-again");
+    if (!cast_.watch && cast_.proxy_interval_ms == 0 && services_that_lead().empty()) return;
+    Step& late = add_step(plan_, "move-late-clients",
+                          "Disconnect applications that have still reached the old master during the switch.",
+                          cast_.old.name, CloseClients{cast_.old.name, cast_.watch ? 0 : late_clients_ms});
+    if (cast_.watch) late.before = {sentinels_name(cast_.target.name, false)};
+    late.essential = false;
 }
 
 void SwitchSteps::repoint_others() {
@@ -298,72 +388,127 @@ void SwitchSteps::finish() {
     await_others();
     await_old();
     probe_after();
+    confirm_redirection();
     annotate();
     persist();
 }
 
-void SwitchSteps::fence() {
+void SwitchSteps::fence(bool pause) {
     const std::string& old = cast_.old.name;
     Step& step =
         add_step(plan_, "fence", fmt::format("Block all writes on {}; they stay blocked if redisctl is killed.", old),
-                 old, send_to(old, refuse_writes()));
+                 old, send_to(old, refuse_writes(pause)));
+    std::vector<Words> release = unfence(cast_.old);
+    if (pause) release.push_back({"CLIENT", "UNPAUSE"});
     step.before = {SameProcess{old, cast_.old.run_id}};
     step.after = {WritesRefused{old}};
-    step.undo = {send_to(old, unfence(cast_.old))};
+    step.undo = {send_to(old, with_rewrite(cast_.old, std::move(release)))};
     step.undone = {SettingIs{old, "min-replicas-to-write", cast_.old.min_replicas}};
     step.opens_window = true;
 }
 
 void SwitchSteps::hold() {
     const std::string& old = cast_.old.name;
+    // If the pause runs out after the promotion, the missing replica keeps the old master from accepting writes.
+    std::vector<Words> commands = require_all_replicas(cast_.old);
+    commands.push_back(pause_writes(options_.timeout));
     Step& step = add_step(plan_, "hold",
                           fmt::format("Pause all writes on {} for at most {} ms; if the promotion takes more than half "
                                       "of that, they are blocked.",
                                       old, options_.timeout.count()),
-                          old, send_to(old, {pause_writes(options_.timeout)}));
+                          old, send_to(old, std::move(commands)));
     step.before = {SameProcess{old, cast_.old.run_id}, RoleIs{old, "master"}};
     // What goes on with a killed run has made it a fence first.
     step.already = {WritesRefused{old}};
     std::vector<Words> release = unfence(cast_.old);
     release.push_back({"CLIENT", "UNPAUSE"});
-    step.undo = {send_to(old, std::move(release))};
+    step.undo = {send_to(old, with_rewrite(cast_.old, std::move(release)))};
     step.undone = {SettingIs{old, "min-replicas-to-write", cast_.old.min_replicas}};
     step.opens_window = true;
 }
 
-std::vector<Words> SwitchSteps::refuse_writes() const {
+std::vector<Words> SwitchSteps::refuse_writes(bool pause) const {
     std::vector<Words> commands = failover::fence(cast_.old);
-    // The setting alone does not stop scripts everywhere.
-    if (options_.hold && writes_pass_fence(cast_.old.version)) commands.push_back(pause_writes(options_.timeout));
+    if (pause) commands.push_back(pause_writes(longest_pause()));
     return commands;
 }
 
-std::vector<Words> SwitchSteps::unfence_and_follow() const {
+bool SwitchSteps::fenced_engine_pauses() const {
+    return cast_.old.can_pause && at_least(cast_.old.version, "7.0") == false;
+}
+
+void SwitchSteps::detach_old_master() {
+    const std::string &old = cast_.old.name, &target = cast_.target.name;
+    const Condition detached = FollowsAddress{old, redis::parking_host, redis::parking_port};
+    add_step(plan_, "catch-up", fmt::format("Wait until {} has received everything from {}.", target, old), target,
+             CatchUp{old, target, options_.timeout.count(), true})
+        .already = {detached};
+    // Before 7.0 a demotion closes the replicas' connections, and drops what a PUBLISH or a script has just queued for
+    // them. From 6.2 on the fence's pause prevents that. Before, a short pause of all clients lets the server send it,
+    // and then the oldest connection continues first, which is ours when the others are closed.
+    std::vector<Words> commands;
+    if (at_least(cast_.old.version, "6.2") == false) commands = {close_clients().front(), {"CLIENT", "PAUSE", "5"}};
+    commands.push_back(replicaof(redis::parking_host, redis::parking_port));
+    Step& park = add_step(
+        plan_, "park",
+        fmt::format("Demote {}: it follows an address that does not exist, until the new master is there.", old), old,
+        send_to(old, std::move(commands)));
+    park.before = {SameProcess{old, cast_.old.run_id}};
+    park.already = park.after = {detached};
+    park.undo = {send_to(old, {{"REPLICAOF", "NO", "ONE"}})};
+    park.undone = {RoleIs{old, "master"}};
+    add_step(plan_, "drain", fmt::format("Wait until {} has the last byte; no new writes can arrive.", target), target,
+             CatchUp{old, target, options_.timeout.count()});
+}
+
+void SwitchSteps::demote() {
+    const std::string& old = cast_.old.name;
     std::vector<Words> commands{{"MULTI"}, replicaof(cast_.target.host, cast_.target.port)};
     for (Words& words : unfence(cast_.old)) commands.push_back(std::move(words));
-    // Those that were held hear READONLY, and go to the new master.
-    if (options_.hold) commands.push_back({"CLIENT", "UNPAUSE"});
     commands.push_back({"EXEC"});
-    return commands;
+    Step& step =
+        add_step(plan_, "demote", fmt::format("Make {} a replica of the new master, and restore its settings.", old),
+                 old, send_to(old, with_rewrite(cast_.old, std::move(commands))));
+    step.already = step.after = {Follows{old, cast_.target.name, false},
+                                 SettingIs{old, "min-replicas-to-write", cast_.old.min_replicas}};
 }
 
 Step& SwitchSteps::hand_over() {
     const SwitchNode &old = cast_.old, &target = cast_.target;
-    Step& step = add_step(plan_, "hand-over",
-                          fmt::format("Pause writes on {} until {} has every byte, then switch their roles; after {} "
-                                      "ms the server gives up by itself.",
-                                      old.name, target.name, options_.timeout.count()),
-                          old.name,
-                          HandOver{old.name,
-                                   target.name,
-                                   target.listed_host,
-                                   target.listed_port,
-                                   options_.timeout.count(),
-                                   second_probe(),
-                                   {}});
+    const bool by_default =
+        options_.timeout <= SwitchOptions::default_timeout + round_trips_in_timeout * Millis(cast_.round_trip_ms);
+    HandOver over{old.name,
+                  target.name,
+                  target.listed_host,
+                  target.listed_port,
+                  (by_default ? longest_pause() : options_.timeout).count(),
+                  second_probe()};
+    over.pause_ms = longest_pause().count();
+    over.drain_ms = cast_.watch || cast_.proxy_interval_ms > 0 ? drain_ms : 0;
+    if (cast_.proxy_interval_ms > 0) over.proxy_ms = std::min(proxy_notices_ms, over.pause_ms / 2);
+    if (cast_.watch) {
+        const TellSentinels tell = sentinel_notice(*cast_.watch, target);
+        // The channel on the new master also reaches Sentinels that redisctl cannot. Each ignores its own hellos, so
+        // two senders are needed.
+        Send::To channel{target.name, {}};
+        std::set<std::string> senders{""};
+        for (const TellSentinels::Word& word : tell.words) {
+            over.behind.to.push_back({word.sentinel, hello_commands(tell, word)});
+            if (channel.commands.size() < 2 && senders.insert(word.by_id).second)
+                channel.commands.push_back(over.behind.to.back().commands.front());
+        }
+        if (!channel.commands.empty()) over.behind.to.push_back(std::move(channel));
+    }
+    const std::string why = fmt::format(
+        "Pause writes on {} until {} has every byte, switch their roles, {}and close the clients; after {} ms the "
+        "server "
+        "gives up by itself.",
+        old.name, target.name, cast_.watch ? "notify the Sentinels, " : "", over.timeout_ms);
+    Step& step = add_step(plan_, "hand-over", why, old.name, std::move(over));
     step.before = {SameProcess{old.name, old.run_id}, SameProcess{target.name, target.run_id}};
     step.already = step.after = {RoleIs{target.name, "master"}};
-    step.undo = {TakeBack{old.name, target.name, target.listed_host, target.listed_port}};
+    step.undo = {TakeBack{old.name, target.name, target.listed_host, target.listed_port},
+                 send_to(old.name, {{"CLIENT", "UNPAUSE"}})};
     step.undone = {RoleIs{old.name, "master"}, HandsOver{old.name, false}};
     step.opens_window = step.commits = true;
     step.patience_ms = options_.timeout.count() + 2'000;

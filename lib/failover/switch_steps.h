@@ -8,14 +8,18 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace redisctl::failover {
 
 class SwitchSteps {
   protected:
-    // Both outlive it. The plan knows who is who, and has no steps yet.
+    // `input` outlives it. The plan knows who is who, and has no steps yet.
     SwitchSteps(const SwitchInput& input, const SwitchOptions& options);
+
+    // For a planned switch: `verb` "for" `nearby`, then `rest`. From far away the time is that of so many round trips.
+    void expect_outage(std::string_view verb, std::string_view nearby, int64_t round_trips, std::string_view rest);
 
     // Before the switch.
     void probe_before();
@@ -24,6 +28,7 @@ class SwitchSteps {
     // Clients that connect from now on come to the new master at once; those that are connected stay where they are
     // until the few milliseconds of the switch.
     void route_services();
+    void route_selectors(bool before_promotion);
     void await_endpoints(int64_t settle_ms);  // behind the last of them
 
     // Roles, processes and links as they were when the plan was made.
@@ -31,15 +36,23 @@ class SwitchSteps {
     // Nothing larger than a moment's writes is on its way to the target.
     Condition nearly_caught_up() const;
     // The last look before the switch, which waits for a large value on its way.
-    Step& last_look(std::string why);
+    Step& last_look();
 
-    // The old master refuses every write from here on; what was borrowed for it is given back by what makes it a
-    // replica.
-    void fence();
-    // The same for so long, and writers wait instead of being refused: it ends by itself.
+    // The old master refuses every write from here on. The setting does not stop PUBLISH, which enters the replication
+    // stream; `pause` holds that too.
+    void fence(bool pause);
+    // Writers wait instead of being refused, for a limited time.
     void hold();
-    std::vector<Words> refuse_writes() const;
-    std::vector<Words> unfence_and_follow() const;
+    std::vector<Words> refuse_writes(bool pause) const;
+    // Makes the fenced old master a replica of nothing, so that its offset is final, and waits for the target.
+    void detach_old_master();
+    bool fenced_engine_pauses() const;
+    // After the promotion: the fenced old master follows the new one, and gets its settings back.
+    void demote();
+    // A Sentinel saves the configuration of the nodes that it reconfigures, temporary settings included.
+    std::vector<Words> with_rewrite(const SwitchNode& node, std::vector<Words> commands) const;
+    // Sentinels take a longer pause for the master's failure: their PING waits behind their held PUBLISH.
+    Millis longest_pause() const;
 
     // The point of no return: FAILOVER, or the word of ours.
     Step& hand_over();
@@ -54,14 +67,14 @@ class SwitchSteps {
     // A new master that asks for more replicas than are left would refuse every write.
     void lower_minimum();
 
-    // Each Sentinel that names somebody else watches the new master from here on. It forgets its epoch by that, so one
-    // that is silent now and comes back with what it knows can turn the others again.
-    void name_to_sentinels();
-
     // Behind the switch.
+    Condition sentinels_name(const std::string& node, bool all) const;
+    void tell_sentinels();
     void move_labels();
-    void move_label(const MovedLabel& label);
-    void kill_clients();
+    void move_label(const MovedLabel& label, const std::string& id_suffix = {});
+    // The closing steps of every planned switch: Sentinels and labels first, and only then the clients are closed.
+    void redirect_clients();
+    void confirm_redirection();
     void repoint_others();
     void await_others();
     void await_old();
@@ -73,7 +86,7 @@ class SwitchSteps {
     std::string second_probe() const;  // the key; empty without probes
 
     const SwitchInput& cast_;
-    const SwitchOptions& options_;
+    SwitchOptions options_;
     Plan plan_;
 
   private:

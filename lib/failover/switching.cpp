@@ -11,6 +11,7 @@
 #include "failover/pre_checks.h"
 #include "failover/switch_input.h"
 #include "health/one_instance.h"
+#include "health/survey_sentinels.h"
 #include "operations/journal.h"
 #include "operations/live_instance_client.h"
 #include "operations/other_choice.h"
@@ -23,6 +24,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <utility>
 
 namespace redisctl {
 
@@ -33,10 +35,10 @@ using failover::Mode;
 using failover::Plan;
 using failover::SwitchOptions;
 
-// A master that answers and takes part is switched in peace; what a dead one leaves behind is another matter.
+// A master that loads its data after a restart serves nobody, and its replicas would soon copy that older data.
 Mode mode_of(const Facts& facts) {
     const redis::NodeView* master = facts.view_of(facts.master);
-    return master && master->role == redis::Role::master ? Mode::planned : Mode::emergency;
+    return master && master->role == redis::Role::master && master->loading != true ? Mode::planned : Mode::emergency;
 }
 
 class Switch {
@@ -61,6 +63,9 @@ class Switch {
         if (within_.lock != nullptr && one.facts.kubernetes) one.facts.kubernetes->lock_holder = std::string();
         failover::find_lost_master(one.facts);
         const Facts& facts = one.facts;
+        if (!failed_master_.empty() && facts.master != failed_master_ && !facts.master.empty() &&
+            mode_of(facts) == Mode::planned && failover::watched_by_sentinels(facts))
+            return replaced_by_sentinels({facts.master, std::chrono::floor<Millis>(SteadyClock::now() - began_)});
         result_.from = facts.master;
         // What a killed switch leaves behind looks like a dead master, or like none.
         if (within_.lock == nullptr && (facts.master.empty() || mode_of(facts) == Mode::emergency)) {
@@ -107,6 +112,7 @@ class Switch {
                  fmt::format("{} was restarted and is no longer the master, and other nodes may have more data",
                              facts.master),
                  "", "redisctl failover --dry-run", "OLD_MASTER"});
+        if (result_.mode == Mode::emergency) failed_master_ = facts.master;
         if (result_.mode == Mode::emergency && may_have_died_just_now(facts)) {
             TRY(context_.loop().pause(Deadline::after(look_again_in)));
             return run();
@@ -114,6 +120,12 @@ class Switch {
         if (result_.mode == Mode::emergency && !options_.waited)
             if (const std::optional<failover::Awaited> awaited = to_wait_for(facts))
                 return after_sentinels(one, *awaited);
+        if (result_.mode == Mode::emergency && awaits_replication_ping(facts)) {
+            TRY(context_.loop().pause(Deadline::after(look_again_in)));
+            return run();
+        }
+        if (result_.mode == Mode::planned)
+            failover::probe_hellos(context_.fleet(), one.facts, Deadline::after(Millis(3'000)));
         return decide(facts);
     }
 
@@ -152,6 +164,20 @@ class Switch {
         return !signs_are_old_at_->passed();
     }
 
+    // An idle master sends its replicas only a PING every repl-ping-replica-period. A replica that has heard from it
+    // since this command began proves that it runs, so there is nothing to wait for.
+    bool awaits_replication_ping(const Facts& facts) {
+        const std::optional<failover::OpenLink> link = failover::open_link(facts);
+        const Millis waited = std::chrono::floor<Millis>(SteadyClock::now() - began_);
+        if (!link || options_.only_plan || link->silent_for + Millis(2'000) < waited) return false;
+        if (!std::exchange(awaits_ping_, true))
+            context_.messages().note(
+                fmt::format("{} does not answer, but the link of {} is up; waiting up to {} s for its "
+                            "next replication ping",
+                            facts.master, link->replica, (link->limit - link->silent_for).count() / 1'000));
+        return true;
+    }
+
     // Nobody says that the master lives, and its Sentinels are about to replace it.
     std::optional<failover::Awaited> to_wait_for(const Facts& facts) const {
         if (!failover::watched_by_sentinels(facts) || options_.only_plan) return std::nullopt;
@@ -169,6 +195,10 @@ class Switch {
                                                  failover::outlook(one.facts).idle));
             return run();
         }
+        return replaced_by_sentinels(waited);
+    }
+
+    Result<Ended> replaced_by_sentinels(const Waited& waited) {
         result_.engine = "sentinel";
         result_.to = waited.master;
         if (!options_.promote.empty() && options_.promote != waited.master)
@@ -191,27 +221,23 @@ class Switch {
                     fmt::format("its system is {}: no pod becomes the master at every start", facts.picture.system));
     }
 
-    // Where it can be had, because writers wait for a few milliseconds instead of being refused for 0.2 s, and a run
-    // that is killed leaves nothing behind.
-    void pick_coordination(const Facts& facts) {
-        if (!options_.engine.empty() || options_.hold || !failover::speak_of_coordination(facts)) return;
-        why_not_coordinated_ = failover::why_no_coordination(facts, result_.to, options_.overrides);
-        if (why_not_coordinated_.empty()) options_.engine = "sentinel-coordinated";
-    }
-
-    // Scripts pass the fence of some servers, and wait in a pause, where the Sentinels do not take that for a death.
-    void hold_what_passes_fence(const Facts& facts) {
-        const failover::NodeFacts* master = facts.find(facts.master);
-        if (options_.hold || !(options_.engine.empty() || options_.engine == "sentinel") || !master || !master->view)
+    // With Sentinels, in the order of what clients notice least.
+    void pick_engine(const Facts& facts) {
+        options_.engine = requested_engine_;
+        engine_notes_.clear();
+        if (!options_.engine.empty() || options_.hold || !failover::watched_by_sentinels(facts)) return;
+        std::string why_not = failover::why_no_failover_command(facts, result_.to, options_.overrides);
+        if (!why_not.empty()) return engine_notes_.push_back("FAILOVER is not used: " + why_not);
+        why_not = failover::why_no_hello(facts);
+        if (why_not.empty()) {
+            options_.engine = "sentinel-ahead";
             return;
-        const std::string& version = master->view->version;
-        if (!failover::watched_by_sentinels(facts) || !failover::writes_pass_fence(version) ||
-            failover::at_least(version, "6.2") != true || !master->modules || !master->modules->empty())
-            return;
-        const std::optional<Millis> pause = failover::pause_that_fits(facts, options_.timeout);
-        if (!pause) return;
-        options_.hold = true;
-        options_.timeout = *pause;
+        }
+        engine_notes_.push_back("a Sentinel makes the switch, because redisctl cannot notify them: " + why_not);
+        if (!failover::speak_of_coordination(facts)) return;
+        why_not = failover::why_no_coordination(facts, result_.to, options_.overrides);
+        if (!why_not.empty()) return engine_notes_.push_back("COORDINATED is not used: " + why_not);
+        options_.engine = "sentinel-coordinated";
     }
 
     Result<Ended> decide(const Facts& facts) {
@@ -226,7 +252,7 @@ class Switch {
             return refused({ErrorCode::refused, "--hold needs a running master",
                             fmt::format("{} does not answer as a master, so it cannot hold writes", facts.master),
                             "omit --hold", "HOLD"});
-        if (result_.mode == Mode::planned) pick_coordination(facts), hold_what_passes_fence(facts);
+        if (result_.mode == Mode::planned) pick_engine(facts);
         TRY_ASSIGN(std::vector<failover::Check> checks, result_.mode == Mode::planned
                                                             ? failover::pre_checks(facts, options_, result_.to)
                                                             : failover::emergency_checks(facts, options_, result_.to));
@@ -250,7 +276,9 @@ class Switch {
             operation.proposal.refusal =
                 Error{ErrorCode::refused,
                       fmt::format("{} {}, and a failover can lose its most recent writes", facts.master,
-                                  facts.lost_role ? "was restarted and is no longer the master" : "is down"),
+                                  facts.lost_role               ? "was restarted and is no longer the master"
+                                  : facts.view_of(facts.master) ? "is loading its data"
+                                                                : "is down"),
                       operation.plan.loss_reason, context_.line_with({"--accept-data-loss"}), "DATA_LOSS"};
         operation.lock = within_.lock;
         return carry_out(context_, std::move(operation), observer_);
@@ -342,12 +370,11 @@ class Switch {
     Plan plan_for(const Facts& facts) const {
         failover::SwitchInput input = cast_to(facts, result_.to);
         if (result_.mode == Mode::emergency) return plan_for_emergency(facts, std::move(input));
-        if (input.watch && options_.engine == "sentinel-ahead") return failover::plan_sentinel_ahead(input, options_);
+        if (input.watch && options_.engine == "sentinel-ahead") return failover::plan_failover_command(input, options_);
         if (input.watch && options_.engine == "sentinel-coordinated")
             return failover::plan_sentinel_coordinated(input, options_);
         if (input.watch) {
-            if (!why_not_coordinated_.empty())
-                input.notes.push_back("COORDINATED is not used: " + why_not_coordinated_);
+            input.notes.insert(input.notes.end(), engine_notes_.begin(), engine_notes_.end());
             return failover::plan_sentinel(input, options_);
         }
         const std::string why_not = failover::why_no_failover_command(facts, result_.to, options_.overrides);
@@ -363,7 +390,12 @@ class Switch {
     ChangeObserver& observer_;
     const LargerChange& within_;
     static constexpr Millis look_again_in{300}, signs_get_old_in{5'000};
-    std::string id_, why_not_coordinated_;
+    std::string id_;
+    const std::string requested_engine_ = options_.engine;
+    std::vector<std::string> engine_notes_;
+    const TimePoint began_ = SteadyClock::now();
+    std::string failed_master_;  // as an earlier observation of this run found it
+    bool awaits_ping_ = false;
     std::optional<Deadline> signs_are_old_at_;
     Settling settling_;
     std::vector<failover::Recorded> superseded_;

@@ -161,9 +161,10 @@ void find_lost_master(Facts& facts) {
         const std::string& own = facts.picture.nodes[i].master_node;
         const Result<NodeView>& view = facts.nodes[i].view;
         if (view && view->role == Role::master) return;
-        if (!view || view->role != Role::replica || view->link_up == true) continue;
-        // One that follows a living node did not lose its role, it changed it.
-        if (!own.empty() && own != name && !circles_as_their_master(facts, i)) continue;
+        if (!view || view->role != Role::replica) continue;
+        // One that follows a running node did not lose its role, it changed it. In a circle the links can stay up.
+        const bool follows_nobody = view->link_up != true && (own.empty() || own == name);
+        if (!follows_nobody && !circles_as_their_master(facts, i)) continue;
         for (size_t n = 0; n < facts.nodes.size(); n++)
             if (n != i && facts.picture.nodes[n].master_node == name) lost.insert(name);
     }
@@ -231,6 +232,17 @@ bool copies_now(const Facts& facts, std::string_view replica) {
     if (view == nullptr || view->role != Role::replica) return false;
     const redis::AttachedReplica* line = line_of(facts, replica);
     return view->sync_in_progress == true || (line != nullptr && line->state != "online");
+}
+
+bool spans_machines(const Facts& facts) {
+    const auto is_remote = [](const std::string& host) { return !host.empty() && !topology::is_loopback(host); };
+    for (size_t i = 0; i < facts.nodes.size(); i++) {
+        const Result<NodeView>& view = facts.nodes[i].view;
+        if (view && (is_remote(facts.instance.nodes[i].address.host) || is_remote(view->master_host) ||
+                     std::ranges::any_of(view->replicas, is_remote, &AttachedReplica::host)))
+            return true;
+    }
+    return false;
 }
 
 bool writes_pass_fence(std::string_view version) {

@@ -39,6 +39,7 @@ struct Company {
     std::vector<std::string> sentinels;       // connections of Sentinels: their names
     std::vector<std::string> sentinel_users;  // as whom those are logged in; empty before 6.0
     std::optional<int64_t> listeners;         // subscribers of __sentinel__:hello
+    std::optional<net::HostPort> local_address = {};  // where a client from another machine has connected to
 };
 
 // Answers to PING, each in a round trip of its own. Of twenty the 95th percentile is the second slowest: one late
@@ -70,6 +71,9 @@ struct NodeFacts {
     Result<Company> company;
     std::optional<Latency> latency;
     std::optional<OffsetSample> earlier, later;
+    std::optional<Millis> health_check_interval = {};  // of a proxy that polls the node
+    // For a node that redisctl reaches by a loopback address: one of its addresses that other machines can use.
+    std::optional<net::HostPort> external_address = {};
     // Replicas: can the master log in here with its own masteruser and masterauth, as it must after the switch; and
     // this node at the master, as it must when the switch is turned back? Really tried. nullopt: not asked.
     std::optional<Result<void>> admits_master, admitted_by_master;
@@ -87,6 +91,7 @@ struct SentinelWord {
 struct SentinelFacts {
     std::string name;
     Result<SentinelWord> word;  // Errors: it does not answer, or watches none of ours
+    std::string hello_refusal = {};  // why it accepts no hello from redisctl; empty: it does, or was not asked
 };
 
 struct Facts {
@@ -151,16 +156,15 @@ topology::Answers answers_of(const Facts& facts);
 // Does this replica take a full copy from its master, by its own word or by the master's?
 bool copies_now(const Facts& facts, std::string_view replica);
 
-// Does a Sentinel that can be asked watch it? Then the switch is made by one.
+// Whether the nodes run on several machines, so that a loopback address means another server on each.
+bool spans_machines(const Facts& facts);
+
+// Does a Sentinel that can be asked watch it?
 bool watched_by_sentinels(const Facts& facts);
 
 // Why this node refuses what a Sentinel tells it in a failover, to be the master or to follow the new one; empty when
 // nothing is known against it.
 std::string why_no_orders(const NodeFacts& node);
-
-// For how long writes can be held by a pause, at most as long as wished, before a Sentinel takes that for the master's
-// death; nullopt: not long enough for a switch, or nobody tells.
-std::optional<Millis> pause_that_fits(const Facts& facts, Millis wished);
 
 // A setting's value; nullptr when the node did not tell its settings or has none of the name.
 const std::string* setting(const NodeFacts& node, std::string_view name);

@@ -1,7 +1,9 @@
 #include "health/node_questions.h"
 
 #include "base/text.h"
+#include "net/endpoint.h"
 #include "redis/reply_error.h"
+#include "topology/addresses.h"
 
 #include <fmt/core.h>
 
@@ -69,6 +71,7 @@ constexpr std::array settings{
     "masterauth",
 
     "repl-backlog-size",
+    "repl-ping-replica-period",
     "replica-announce-ip",
     "replica-announce-port",
     "replica-read-only",
@@ -150,7 +153,8 @@ void read_allowed_commands(const Value& reply, NodeFacts& facts) {
             facts.sentinel_abilities[std::string(one.key)] = Ability::missing;
 }
 
-Result<std::vector<std::string>> read_modules(const Value& reply, const Value& calls) {
+Result<std::vector<std::string>> read_modules(const Value& reply, const Value& statistics,
+                                              const redis::NodeView& view) {
     if (reply.is_error()) return fail(redis::reply_error(reply, "MODULE LIST"));
     TRY_ASSIGN(const auto* list, reply.as_array());
     std::vector<std::string> names;
@@ -164,9 +168,15 @@ Result<std::vector<std::string>> read_modules(const Value& reply, const Value& c
         if (name == "lua" && path == "lua") continue;
         names.push_back(std::move(name));
     }
-    // Part of every Redis from 8.0 on, and of no consequence where nobody has ever used it.
-    const auto text = calls.as_text();
-    if (text && lower(*text).find("cmdstat_vadd:") == std::string::npos) std::erase(names, "vectorset");
+    const auto text = statistics.as_text();
+    if (!text) return names;
+    // A write during a pause crashes the server. Of the modules that come with Redis 8, two write outside a client's
+    // command: vectorset from the thread of VADD … CAS, and search when a temporary index expires.
+    const std::string lines = lower(*text);
+    if (lines.find("cmdstat_vadd:") == std::string::npos) std::erase(names, "vectorset");
+    if (view.server != "redis" || at_least(view.version, "8.0") != true) return names;
+    if (lines.find("search_number_of_indexes:0\r") != std::string::npos) std::erase(names, "search");
+    for (const char* name : {"bf", "timeseries", "ReJSON"}) std::erase(names, name);
     return names;
 }
 
@@ -182,6 +192,10 @@ Result<Company> read_company(const Value& clients, const Value& listeners, std::
     Company company;
     for (const std::string_view line : split(text, '\n')) {
         std::string name = field_of(line, "name=");
+        if (!company.local_address)
+            if (const auto local = net::parse_host_port(field_of(line, "laddr="), 0);
+                local && local->port != 0 && !topology::is_loopback(local->host))
+                company.local_address = *local;
         if (name.starts_with("sentinel-")) {
             company.sentinels.push_back(std::move(name));
             if (std::string user = field_of(line, "user="); !user.empty())
@@ -256,7 +270,7 @@ std::vector<Request> first_questions() {
                                       command_info_request(),
                                       {"ACL", "WHOAMI"},
                                       {"MODULE", "LIST"},
-                                      {"INFO", "commandstats"},
+                                      {"INFO", "everything"},
                                       {"CLIENT", "LIST", "TYPE", "normal"},
                                       {"PUBSUB", "NUMSUB", "__sentinel__:hello"}};
     for (const char* name : settings) questions.push_back({"CONFIG", "GET", name});
@@ -273,7 +287,7 @@ Result<NodeFacts> read_first(const std::vector<Value>& replies, std::string_view
     TRY_ASSIGN(facts.info, redis::read_info(replies[info], "server"));
     if (const auto user = replies[whoami].as_text(); user && !replies[whoami].is_error()) facts.user = *user;
     read_allowed_commands(replies[command_info], facts);
-    facts.modules = read_modules(replies[modules], replies[command_calls]);
+    facts.modules = read_modules(replies[modules], replies[command_calls], *facts.view);
     facts.company = read_company(replies[clients], replies[listeners], own_name);
     read_settings(std::span(replies).subspan(first_setting), facts);
     return facts;

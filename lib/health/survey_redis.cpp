@@ -1,10 +1,14 @@
 #include "health/survey_redis.h"
 
 #include "health/node_questions.h"
+#include "net/own_address.h"
 #include "redis/client_list.h"
 #include "redis/reply_error.h"
+#include "topology/addresses.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -28,11 +32,13 @@ class Survey {
         TRY(meet());
         find_master(facts_);
         TRY(ask_permissions());
+        TRY_ASSIGN(const QuitCounts before, count_quits());
         TRY(measure());
+        TRY(measure_health_checks(before));
         TRY(let_ended_runs_leave());
         TRY(look_again());
         find_master(facts_);
-        return {};
+        return find_external_addresses();
     }
 
     Result<void> logins() {
@@ -175,6 +181,62 @@ class Survey {
         return {};
     }
 
+    struct QuitCounts {
+        Micros at{};
+        std::map<size_t, int64_t> calls;  // by node
+    };
+
+    Result<QuitCounts> count_quits() {
+        const std::vector<size_t> nodes = present();
+        std::vector<fleet::Call> calls;
+        for (const size_t i : nodes) calls.push_back({&facts_.instance.nodes[i], {{"INFO", "commandstats"}}});
+        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
+        QuitCounts counts{now(), {}};
+        for (size_t i = 0; i < nodes.size(); i++) {
+            if (!outcomes[i].replies) continue;
+            constexpr std::string_view field = "cmdstat_quit:calls=";
+            const std::string& text = outcomes[i].replies->front().text;
+            const size_t at = text.find(field);
+            counts.calls[nodes[i]] = at == text.npos ? 0 : std::atoll(text.c_str() + at + field.size());
+        }
+        return counts;
+    }
+
+    // HAProxy's usual health check for Redis ends with QUIT, which Redis counts from 7.0 on. One QUIT may be our own.
+    Result<void> measure_health_checks(const QuitCounts& before) {
+        TRY_ASSIGN(const QuitCounts after, count_quits());
+        for (const auto& [node, calls] : after.calls)
+            if (const auto first = before.calls.find(node); first != before.calls.end() && calls - first->second >= 2)
+                facts_.nodes[node].health_check_interval =
+                    std::chrono::ceil<Millis>(after.at - before.at) / (calls - first->second);
+        return {};
+    }
+
+    // A loopback address leads to this machine, or into a tunnel. If no client shows another address of the node, this
+    // machine's own is tried: it counts if the same process answers there.
+    Result<void> find_external_addresses() {
+        if (!spans_machines(facts_)) return {};
+        for (const size_t i : present()) {
+            const fleet::Node& node = facts_.instance.nodes[i];
+            NodeFacts& known = facts_.nodes[i];
+            if (!node.pod.empty() || !topology::is_loopback(node.address.host)) continue;
+            if (known.company) known.external_address = known.company->local_address;
+            const auto remote = std::ranges::find_if(
+                facts_.instance.nodes, [](const fleet::Node& one) { return !topology::is_loopback(one.address.host); });
+            if (known.external_address || remote == facts_.instance.nodes.end()) continue;
+            const Result<net::Route> route = net::route_to(remote->address);
+            if (!route || known.view->tcp_port != node.address.port) continue;
+            fleet::Node candidate = node;
+            candidate.address.host = route->own;
+            TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes,
+                       ask({{.node = &candidate, .requests = redis::node_view_requests(), .alone = true}}));
+            const auto view =
+                outcomes[0].replies ? redis::parse_node_view(*outcomes[0].replies) : fail(outcomes[0].replies.error());
+            if (view && view->run_id == known.view->run_id) known.external_address = candidate.address;
+        }
+        return {};
+    }
+
     Result<void> let_ended_runs_leave() {
         const Deadline end = Deadline::after(ended_runs_leave_in).earlier(deadline_);
         while (options_.pause && !end.passed()) {
@@ -189,13 +251,19 @@ class Survey {
             if (calls.empty()) break;
             TRY(options_.pause(ask_who_left_every));
             TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
+            bool may_leave = false;
             for (size_t i = 0; i < outcomes.size(); i++) {
                 if (!outcomes[i].replies) continue;
                 TRY_ASSIGN(const auto connected, redis::read_client_list(outcomes[i].replies->front()));
                 std::erase_if(companies[i]->operations, [&](const std::string& name) {
                     return std::ranges::find(connected, name, &redis::ConnectedClient::name) == connected.end();
                 });
+                may_leave = may_leave || std::ranges::any_of(connected, [&](const redis::ConnectedClient& one) {
+                                return std::ranges::count(companies[i]->operations, one.name) > 0 &&
+                                       std::chrono::seconds(one.idle_seconds.value_or(0)) <= ended_runs_leave_in;
+                            });
             }
+            if (!may_leave) break;
         }
         return {};
     }

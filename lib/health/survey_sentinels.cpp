@@ -25,6 +25,20 @@ Result<SentinelWord> read(const std::vector<redis::Value>& replies) {
 
 }  // namespace
 
+void probe_hellos(fleet::Fleet& fleet, Facts& facts, Deadline deadline) {
+    std::vector<fleet::Call> calls;
+    std::vector<SentinelFacts*> asked;
+    for (size_t i = 0; i < facts.sentinels.size(); i++) {
+        if (!facts.sentinels[i].word) continue;
+        calls.push_back({&facts.instance.sentinels[i], {{"PUBLISH", "__sentinel__:hello", "redisctl"}}});
+        asked.push_back(&facts.sentinels[i]);
+    }
+    const std::vector<fleet::Outcome> outcomes = fleet.exec(calls, deadline);
+    for (size_t i = 0; i < outcomes.size(); i++)
+        if (const auto& replies = outcomes[i].replies; replies && replies->front().is_error())
+            asked[i]->hello_refusal = shown(redis::reply_error(replies->front(), "PUBLISH"));
+}
+
 Result<void> survey_sentinels(fleet::Fleet& fleet, Facts& facts, Deadline deadline) {
     facts.sentinels.clear();
     std::vector<fleet::Call> calls;

@@ -13,4 +13,8 @@ namespace redisctl::failover {
 // Errors: interrupted; a dead Sentinel is a fact.
 Result<void> survey_sentinels(fleet::Fleet& fleet, Facts& facts, Deadline deadline);
 
+// Fills hello_refusal. A Sentinel checks the permission, and then ignores a hello that lacks its fields (redis
+// src/sentinel.c sentinelProcessHelloMessage), so this changes nothing.
+void probe_hellos(fleet::Fleet& fleet, Facts& facts, Deadline deadline);
+
 }  // namespace redisctl::failover

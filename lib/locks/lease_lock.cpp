@@ -105,7 +105,7 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
             seen_at = asked;
             versions++;
         }
-        const bool held_by_other = found && !found->holder.empty() && !takeover.dead.contains(found->holder);
+        const bool held_by_other = found && !found->holder.empty() && !takeover.may_take_from(found->holder);
         if (held_by_other && asked - seen_at < duration_of(*found)) {
             const bool lives = versions > 1 && asked - began >= duration_of(*found);
             const bool is_waited_for = takeover.wait && (takeover.any || looks_abandoned(*found));

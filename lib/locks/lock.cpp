@@ -76,11 +76,12 @@ Result<std::unique_ptr<Lock>> HostLock::acquire(const Environment& environment, 
     if (const auto set = lock->on_master_({"SET", key, holder, "NX", "PX", lives_ms}); set && *set != "OK") {
         const std::string other = lock->on_master_({"GET", key}).value_or("");
         // A master that takes no writes for another reason (a fence that was left) has no other holder.
-        if (!other.empty() && other != dead && !takeover.dead.contains(other)) {
+        if (!other.empty() && other != dead && !takeover.may_take_from(other)) {
             lock->on_master_ = nullptr;
             return fail(held(instance, other));
         }
         lock->on_master_({"SET", key, holder, "PX", lives_ms});
+        lock->replaced_ = other;
     }
     lock->renew_at_ = Deadline::after(renew_every);
     return std::unique_ptr<Lock>(std::move(lock));
@@ -99,8 +100,9 @@ Result<void> HostLock::keep(Millis) {
 
 void HostLock::release() {
     if (!file_) return;
-    // Where the key could not be set again it still names the dead run of this operation.
-    if (on_master_ && operation_of(on_master_({"GET", key}).value_or("")) == operation_of(holder_))
+    // Where a fence refused our write, the key still names the dead run.
+    const std::string named = on_master_ ? on_master_({"GET", key}).value_or("") : "";
+    if (!named.empty() && (named == replaced_ || operation_of(named) == operation_of(holder_)))
         on_master_({"DEL", key});
     // Unlinking would let two hold two files of one name.
     (void)!::ftruncate(file_.get(), 0);

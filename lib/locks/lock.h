@@ -24,6 +24,11 @@ struct Takeover {
     // redisctl:lock runs out by itself.
     std::function<void(const std::string& holder)> wait = {};
     bool any = false;  // also one that does not look abandoned
+    std::string operation = {};  // an operation whose connections were killed: the lock of any of its runs is taken
+
+    bool may_take_from(const std::string& holder) const {
+        return dead.contains(holder) || (!operation.empty() && holder.ends_with("/" + operation));
+    }
 };
 
 class Lock {
@@ -58,7 +63,7 @@ class HostLock final : public Lock {
         : file_(std::move(file)), holder_(std::move(holder)), on_master_(std::move(on_master)) {}
 
     Fd file_;
-    std::string holder_;
+    std::string holder_, replaced_;
     OnMaster on_master_;
     Deadline renew_at_ = Deadline::never();
 };

@@ -36,7 +36,11 @@ class MovePlanner {
         plan_ = plain_switch();
         insert(plan_.steps.begin(), preparing());
         insert(std::ranges::find_if(plan_.steps, &Step::opens_window), holding_operators());
-        insert(step("move-clients"), leading_clients());
+        Plan leading = leading_clients();
+        // Clients must not be closed before these steps have redirected them.
+        for (Step& one : plan_.steps)
+            if (auto* over = std::get_if<HandOver>(&one.action); over && !leading.steps.empty()) over->pause_ms = 0;
+        insert(step("move-clients"), std::move(leading));
         insert(step("persist"), settling());
         if (const auto follows = step("old-follows"); follows != plan_.steps.end())
             for (const std::string& sentence : input_.next)
@@ -115,7 +119,7 @@ class MovePlanner {
         const std::string why_not = why_no_failover(cast);
         if (!why_not.empty()) cast.notes.push_back("FAILOVER is not used: " + why_not);
         if (cast.watch)
-            return options_.engine == "sentinel-ahead" ? plan_sentinel_ahead(cast, options_)
+            return options_.engine == "sentinel-ahead" ? plan_failover_command(cast, options_)
                                                        : plan_sentinel(cast, options_);
         const bool fenced = options_.engine == "fenced" || !why_not.empty();
         return fenced ? plan_fenced(cast, options_) : plan_failover_command(cast, options_);

@@ -2,15 +2,18 @@
 
 #include "base/interrupt.h"
 #include "net/endpoint.h"
+#include "operations/clients.h"
 #include "operations/conditions.h"
 #include "operations/divergent_writes.h"
 #include "operations/passwords.h"
+#include "operations/switch_record.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <utility>
 
 namespace redisctl::failover {
 
@@ -33,6 +36,17 @@ std::string pointer_part(std::string text) {
 
 std::string json_text(const std::map<std::string, std::string>& values) {
     return nlohmann::json(values).dump();
+}
+
+// A short pause of all clients only avoids a race. After a temporary setting, CONFIG REWRITE only cleans up, and a
+// read-only file has never held that setting.
+bool may_be_refused(const std::vector<Words>& commands, size_t index) {
+    const Words& command = commands[index];
+    if (command.size() == 3 && command[0] == "CLIENT" && command[1] == "PAUSE") return true;
+    if (command != Words{"CONFIG", "REWRITE"}) return false;
+    return std::ranges::any_of(commands, [](const Words& words) {
+        return words.size() == 4 && words[1] == "SET" && std::ranges::count(temporary_setting_names(), words[2]) > 0;
+    });
 }
 
 class Performer {
@@ -59,7 +73,7 @@ class Performer {
                 const auto inner = std::find_if(reply->elements.begin(), reply->elements.end(),
                                                 [](const redis::Value& one) { return one.is_error(); });
                 if (inner != reply->elements.end()) reply = &*inner;
-                if (!reply->is_error() || worst) continue;
+                if (!reply->is_error() || worst || may_be_refused(send.to[i].commands, c)) continue;
                 worst = redis::reply_error(*reply, send.to[i].commands[c].front());
                 worst->message = fmt::format("{}: {}", send.to[i].node, worst->message);
             }
@@ -72,7 +86,17 @@ class Performer {
 
     Result<void> operator()(const SentinelFailover& failover) { return sentinel_failover(world_, failover, readings_); }
 
-    Result<void> operator()(const SentinelsAgree& agree) { return sentinels_agree(world_, agree); }
+    Result<void> operator()(const SentinelsAgree& agree) {
+        TellSentinels tell{
+            {}, agree.master, agree.node, 0, false, SentinelsAgree::tries * agree.patience_ms, agree.addresses};
+        for (const std::string& sentinel : agree.sentinels) tell.words.emplace_back().sentinel = sentinel;
+        return tell_sentinels(world_, std::move(tell));
+    }
+
+    Result<void> operator()(const CloseClients& close) {
+        TRY(world_.pause(Millis(close.after_ms)));
+        return close_connections(world_, close.node, &redis::ConnectedClient::is_application);
+    }
 
     Result<void> operator()(const TellSentinels& tell) { return tell_sentinels(world_, tell); }
 
@@ -88,6 +112,7 @@ class Performer {
                 return fail(ErrorCode::timeout, fmt::format("{} does not answer, and was not promoted", promote.node),
                             there[0].error().message, "redisctl status");
         }
+        readings_.last_blocked = SteadyClock::now();
         Ask ask{promote.node, {{"REPLICAOF", "NO", "ONE"}}};
         if (!promote.probe_key.empty()) ask.requests.push_back(probe_words(promote.probe_key));
         const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), Deadline::after(action_answered_in));
@@ -110,7 +135,7 @@ class Performer {
         const Deadline deadline = limit_of(Millis(catch_up.timeout_ms));
         const std::vector<std::string> nodes{catch_up.master, catch_up.replica};
         std::optional<int64_t> before, gap;
-        for (;;) {
+        for (bool extended = false;;) {
             const auto views = look_at(world_, nodes, deadline);
             const Result<redis::NodeView>& master = views.at(catch_up.master);
             const Result<redis::NodeView>& replica = views.at(catch_up.replica);
@@ -129,7 +154,8 @@ class Performer {
             } else {
                 before.reset();
             }
-            if (deadline.passed()) break;
+            // Equal offsets get their second reading, however late it is.
+            if (deadline.passed() && (!before || std::exchange(extended, true))) break;
             (void)world_.pause(Millis(1));
         }
         return fail(ErrorCode::timeout,

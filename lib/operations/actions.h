@@ -14,14 +14,12 @@
 namespace redisctl::failover {
 
 inline constexpr std::string_view uncertain = "UNCERTAIN";
-// The failover is over for us, and its Sentinel has not heard of that yet.
-inline constexpr std::string_view not_called_off = "NOT_CALLED_OFF";
 
 // What is measured on the way.
 struct Readings {
     std::optional<TimePoint> window_opened;  // the fence or FAILOVER was sent
     std::optional<TimePoint> first_write;    // the new master acknowledged a write
-    bool first_write_unseen = false;         // we were not connected when it could have: it was before that
+    std::optional<TimePoint> last_blocked;   // the last moment at which writes were known to be blocked
     std::optional<int64_t> final_offset;     // the old master's, read after the fence, twice the same
     bool fenced_at_reading = false;
     std::vector<DivergentWrites> saved;  // what losers of a split had of their own
@@ -38,20 +36,9 @@ Result<void> hand_over(InstanceClient& world, const HandOver& over, Readings& re
 
 // SENTINEL FAILOVER, watched until the replica is the master or the Sentinel has given up; where writes are refused
 // meanwhile for as long as that may be, then the Sentinel is told to forget it. Errors: server, timeout (it refused,
-// gave up or was told to, and nobody was promoted), NOT_CALLED_OFF (so too, but it did not answer when it was told),
-// UNCERTAIN (another one was promoted, or it is not known).
+// gave up or was told to, and nobody was promoted), UNCERTAIN (another replica was promoted). Before an undo,
+// promotion.h decides whether the target can still be promoted.
 Result<void> sentinel_failover(InstanceClient& world, const SentinelFailover& failover, Readings& readings);
-
-// Tells the Sentinel to forget its failover, before writes are taken again. Errors: conflict (the replica was promoted
-// all the same), NOT_CALLED_OFF, UNCERTAIN.
-Result<void> call_off(InstanceClient& world, const SentinelFailover& failover);
-
-// With the writes back at the old master: tells the Sentinel to forget its failover until it has heard that, and makes
-// a replica of `to` again should it be promoted meanwhile. Errors: timeout; interrupted.
-Result<void> await_called_off(InstanceClient& world, const SentinelFailover& failover, const net::HostPort& old);
-
-// Errors: timeout, with what the Sentinels say instead.
-Result<void> sentinels_agree(InstanceClient& world, const SentinelsAgree& agree);
 
 // Errors: forbidden, server (one does not take it, and all must), conflict (one names a third node), timeout.
 Result<void> tell_sentinels(InstanceClient& world, TellSentinels tell);

@@ -198,12 +198,13 @@ class Examiner {
         std::vector<Ask> asks;
         for (const std::string& sentinel : c.sentinels) asks.push_back({sentinel, {{"SENTINEL", "MASTER", c.master}}});
         const std::vector<Answer> answers = world_.ask(asks, deadline_);
-        int64_t agree = 0;
+        int64_t agree = 0, silent = 0;
         std::vector<std::string> said;
         for (size_t i = 0; i < answers.size(); i++) {
             const auto master = answers[i] ? redis::parse_sentinel_master(answers[i]->front())
                                            : Result<redis::SentinelMaster>(fail(answers[i].error()));
             if (!master) {
+                silent += answers[i] ? 0 : 1;
                 said.push_back(fmt::format("{}: {}", c.sentinels[i], master.error().message));
                 continue;
             }
@@ -215,7 +216,8 @@ class Examiner {
                                            settled ? "names" : "is still running a failover of", master->host,
                                            master->port.value_or(0)));
         }
-        return yes_if(agree >= c.needed, fmt::format("{}", fmt::join(said, ", ")));
+        if (agree >= c.needed) return yes();
+        return {agree + silent >= c.needed ? Truth::unknown : Truth::no, fmt::format("{}", fmt::join(said, ", "))};
     }
     Holds operator()(const SentinelSees& c) const {
         const auto judge = [&](std::optional<int64_t> priority) {

@@ -1,11 +1,12 @@
 #include "operations/executor.h"
 
 #include "base/interrupt.h"
-#include "net/endpoint.h"
 #include "operations/conditions.h"
+#include "operations/promotion.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -24,6 +25,8 @@ constexpr Millis renew_lock_every{5'000};
 constexpr Millis look_again_in{500}, look_again_at_once_in{20};
 // Behind the switch: as long as a container takes to come back.
 constexpr Millis master_gone_after{4'000};
+// For a network that is interrupted in the middle of a change.
+constexpr Millis network_returns_within{15'000};
 
 // For how long a plan lets writers be refused, or wait: as its steps say.
 Millis limit_of_writers(const Plan& plan) {
@@ -61,25 +64,25 @@ class Run {
         }
         for (size_t i = first; i < plan_.steps.size(); i++) {
             const Step& step = plan_.steps[i];
-            if (!report_.committed) {
-                if (std::optional<Error> stop = asked_to_stop(step)) return back(i, std::move(*stop));
-            }
-            Result<void> done = run(step);
+            std::optional<Error> stop = report_.committed ? std::nullopt : asked_to_stop(step);
+            Result<void> done = stop ? fail(*stop) : run(step);
+            if (!done && is_worth_repeating(step, done.error())) done = run(step);
             if (done) continue;
             if (new_master_died_) {
                 report_.errors.push_back(died());
                 break;
             }
-            if (!step.essential) {
+            if (!step.essential && !stop) {
                 report_.warnings.push_back(std::move(done).error());
                 continue;
             }
             if (step.commits && done.error().reason == uncertain) return unknown(std::move(done).error());
             if (!report_.committed) {
-                const bool goes_on = done.error().reason == not_called_off;
-                Report report = back(i + 1, std::move(done).error());
-                if (goes_on) await_sentinel(std::get<SentinelFailover>(step.action), report);
-                return report;
+                if (Result<void> seen = observe_promotion(); !seen) return unknown(std::move(seen).error());
+                if (!report_.committed) return back(std::move(done).error());
+                i = behind_commit() - 1;
+                tell(plan_.steps[i], StepStatus::done, Micros(0), {});
+                continue;
             }
             // One replica that does not follow must not keep the others, or the clients, from the new master.
             report_.errors.push_back(std::move(done).error());
@@ -93,17 +96,14 @@ class Run {
     Report backward(const std::set<std::string>& begun) {
         begun_ = begun;
         report_.changed = !begun.empty();
-        const SentinelFailover* unheard = nullptr;
-        if (Result<void> called_off = call_off_begun(unheard); !called_off)
-            return unknown(std::move(called_off).error());
+        if (Result<void> seen = observe_promotion(); !seen) return unknown(std::move(seen).error());
         if (Result<void> read = committed_before(); !read) return unknown(std::move(read).error());
         if (report_.committed) {
             report_.outcome = Outcome::refused;
             report_.errors.push_back(too_late());
             return std::move(report_);
         }
-        Report report = back(plan_.steps.size(), std::nullopt);
-        if (unheard) await_sentinel(*unheard, report);
+        Report report = back(std::nullopt);
         // It died before it began anything: as it was is as it was to become.
         if (report.outcome == Outcome::refused) report.outcome = Outcome::rolled_back;
         return report;
@@ -149,26 +149,44 @@ class Run {
         return {};
     }
 
-    // The Sentinel that the killed run told to promote may still be at it. `unheard`: it did not answer.
-    Result<void> call_off_begun(const SentinelFailover*& unheard) {
-        for (const Step& step : plan_.steps) {
-            const auto* failover = std::get_if<SentinelFailover>(&step.action);
-            if (!failover || failover->coordinated || !begun_.contains(step.id)) continue;
-            Result<void> called_off = call_off(world_, *failover);
-            if (!called_off && called_off.error().reason == uncertain) return called_off;
-            if (!called_off && called_off.error().reason == not_called_off) unheard = failover;
-        }
+    // Before any undo. A promotion that came through after all makes the switch committed.
+    Result<void> observe_promotion() {
+        const Step* commit = commit_step(plan_);
+        if (commit == nullptr || !begun_.contains(commit->id)) return {};
+        const auto forget_offset = [this] {
+            report_.readings.final_offset.reset();
+            (void)journal_.keep({{"record", "reading"}});
+        };
+        TRY_ASSIGN(report_.committed, was_promoted(world_, plan_, forget_offset));
         return {};
     }
 
-    // All is undone, and writes are taken again; a promotion that came now would lose them.
-    void await_sentinel(const SentinelFailover& failover, Report& report) {
-        const auto addresses = plan_.addresses.find(failover.from);
-        if (addresses == plan_.addresses.end() || addresses->second.empty()) return;
-        const Result<net::HostPort> old = net::parse_host_port(addresses->second.front(), 0);
-        if (!old) return;
-        if (Result<void> heard = await_called_off(world_, failover, *old); !heard)
-            report.warnings.push_back(std::move(heard).error());
+    // After the promotion, a change that got no answer is sent once more as soon as the new master is reachable.
+    bool is_worth_repeating(const Step& step, const Error& error) {
+        if (!report_.committed || new_master_died_ || plan_.engine.empty() || !changes(step.action)) return false;
+        if (error.code != ErrorCode::timeout) return false;
+        if (!network_due_) network_due_ = Deadline::after(network_returns_within);
+        while (!network_due_->passed()) {
+            const Answer answer = world_.ask_one({plan_.to, {{"PING"}}}, look_again_in);
+            if (answer) return true;
+            if (!may_have_arrived(answer.error()) || !world_.pause(Millis(100))) break;
+        }
+        return false;
+    }
+
+    // A command that was given up must not run after the undo. Any answer of its node proves that it cannot.
+    Result<void> end_abandoned_changes() {
+        for (const Deadline end = Deadline::after(network_returns_within);;) {
+            for (const std::string& node : world_.nodes_with_abandoned_changes())
+                (void)world_.ask_one({node, {{"PING"}}}, look_again_in);
+            const std::vector<std::string> nodes = world_.nodes_with_abandoned_changes();
+            if (nodes.empty()) return {};
+            if (end.passed() || !world_.pause(Millis(100)))
+                return fail(
+                    Error{ErrorCode::timeout,
+                          fmt::format("a command that was given up may still run on {}", fmt::join(nodes, ", ")),
+                          "its connection could not be closed there", "redisctl abort", std::string(uncertain)});
+        }
     }
 
     std::optional<Error> asked_to_stop(const Step& step) {
@@ -361,8 +379,8 @@ class Run {
         return deleted && detached;
     }
 
-    // Undoes what was begun among the first `end` steps, newest first.
-    Report back(size_t end, std::optional<Error> why) {
+    // Undoes what was begun, also by an earlier run, newest first.
+    Report back(std::optional<Error> why) {
         if (why && only_forward_is_safe()) {
             why->hint = "when the pod is gone: redisctl resume";
             report_.errors.push_back(std::move(*why));
@@ -371,11 +389,13 @@ class Run {
         }
         if (why) report_.errors.push_back(std::move(*why));
         bool clean = true;
-        for (size_t i = end; i-- > 0;) {
+        for (size_t i = plan_.steps.size(); i-- > 0;) {
             const Step& step = plan_.steps[i];
             if (!begun_.contains(step.id) || step.undo.empty()) continue;
             clean = undo(step) && clean;
         }
+        if (clean)
+            if (Result<void> ended = end_abandoned_changes(); !ended) return unknown(std::move(ended).error());
         report_.outcome = !clean ? Outcome::incomplete : report_.changed ? Outcome::rolled_back : Outcome::refused;
         return std::move(report_);
     }
@@ -436,6 +456,7 @@ class Run {
     std::set<std::string> begun_;
     std::map<std::string, std::string> refused_;  // by step, with which word
     bool new_master_died_ = false;
+    std::optional<Deadline> network_due_;
     Report report_;
 };
 

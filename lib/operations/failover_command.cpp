@@ -1,5 +1,9 @@
+#include "fleet/fleet.h"
 #include "operations/actions.h"
+#include "operations/clients.h"
 #include "operations/conditions.h"
+#include "operations/promotion.h"
+#include "operations/steps.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
 
@@ -16,7 +20,6 @@ using redis::Role;
 using redis::Value;
 
 constexpr Millis hand_over_answered_in{1'000};  // to each question on the way
-constexpr Millis one_word{100};           // to what is said behind it
 constexpr Millis hand_over_grace{2'000};  // behind the server's own TIMEOUT, for the handshake
 constexpr Millis silent_at_most{10'000};  // then we stop waiting for a node that does not say what it is
 constexpr Millis of_the_silent{250};      // to each question, from one that was silent before: writes are held
@@ -35,9 +38,14 @@ class Supervision {
 
     Result<void> run() {
         TRY(supervise());
-        std::vector<Ask> words;
-        for (const Send::To& to : over_.behind.to) words.push_back({to.node, to.commands});
-        if (!words.empty()) (void)world_.ask(words, Deadline::after(one_word));
+        const TimePoint promoted = SteadyClock::now(), pause_ends = started_ + Millis(over_.pause_ms);
+        const bool redirected = redirect_clients(world_, over_);
+        if (over_.pause_ms == 0 || !readings_.first_write) return {};
+        // Clients can write again when they are closed, or else when the pause ends.
+        const TimePoint now = SteadyClock::now();
+        readings_.first_write = redirected ? now : std::max(now, pause_ends);
+        if (redirected && now < pause_ends && readings_.last_blocked > promoted - Millis(100))
+            readings_.last_blocked = now;
         return {};
     }
 
@@ -47,7 +55,12 @@ class Supervision {
             return fail(unsure_hand_over(fmt::format("{} does not report whether FAILOVER is running", over_.from),
                                          old_->error().message));
         const std::string& state = (*old_)->failover_state;
-        if (!promoted_ && (state.empty() || state == "no-failover")) return {};
+        if (!promoted_ && (state.empty() || state == "no-failover")) {
+            // abort_safely() demoted it again for a target that was silent, and that has stayed a replica.
+            if (target_role_ == Role::replica && follows_target(**old_))
+                TRY(world_.ask_one({over_.from, {{"REPLICAOF", "NO", "ONE"}}}, hand_over_answered_in));
+            return {};
+        }
         if (!promoted_) {
             const Result<void> aborted = abort_safely();
             if (!aborted && aborted.error().reason == gave_up) return {};
@@ -60,7 +73,11 @@ class Supervision {
     Result<void> supervise() {
         started_ = SteadyClock::now();
         readings_.window_opened = started_;
-        TRY(start());
+        std::vector<Words> commands;
+        if (over_.pause_ms > 0) {
+            TRY_ASSIGN(commands, hold_clients(world_, over_));
+        }
+        TRY(start(std::move(commands)));
         Millis interval(1);
         while (true) {
             if (promoted_) return {};
@@ -83,15 +100,20 @@ class Supervision {
         return ask;
     }
 
-    Result<void> start() {
-        const Words failover{
-            "FAILOVER", "TO", over_.host, std::to_string(over_.port), "TIMEOUT", std::to_string(over_.timeout_ms)};
-        const std::vector<Ask> asks{{over_.from, {failover}}, question()};
+    bool follows_target(const NodeView& view) const {
+        return view.role == Role::replica && view.master_host == over_.host && view.master_port == over_.port;
+    }
+
+    Result<void> start(std::vector<Words> commands) {
+        commands.push_back(
+            {"FAILOVER", "TO", over_.host, std::to_string(over_.port), "TIMEOUT", std::to_string(over_.timeout_ms)});
+        const std::vector<Ask> asks{{over_.from, std::move(commands)}, question()};
+        readings_.last_blocked = SteadyClock::now();
         std::vector<Answer> answers = world_.ask(asks, Deadline::after(hand_over_answered_in));
         // Under way already: the run that began it was killed.
-        if (answers[0] && answers[0]->front().is_error() &&
-            answers[0]->front().text.find("already in progress") == std::string::npos)
-            return fail(redis::reply_error(answers[0]->front(), "FAILOVER"));
+        if (answers[0] && answers[0]->back().is_error() &&
+            answers[0]->back().text.find("already in progress") == std::string::npos)
+            return fail(redis::reply_error(answers[0]->back(), "FAILOVER"));
         // Without an answer it may have started; what the two say from now on decides.
         if (!answers[0]) unanswered_ = answers[0].error().message;
         take_target(answers[1]);
@@ -102,23 +124,27 @@ class Supervision {
         std::vector<Ask> asks{question()};
         if (at_old) asks.push_back({over_.from, redis::node_view_requests()});
         const Millis patience = target_silent_since_ ? of_the_silent : hand_over_answered_in;
+        const TimePoint asked = SteadyClock::now();
         std::vector<Answer> answers = world_.ask(asks, Deadline::after(patience));
         take_target(answers[0]);
-        if (at_old) old_ = answers[1] ? redis::parse_node_view(*answers[1]) : fail(answers[1].error());
+        if (target_role_ == Role::replica) readings_.last_blocked = asked;
+        if (!at_old) return;
+        old_ = answers[1] ? redis::parse_node_view(*answers[1]) : fail(answers[1].error());
+        // A target that only redisctl cannot reach: the old master is linked to it, which takes a master.
+        if (*old_ && target_role_ == Role::unknown && follows_target(**old_) && (*old_)->link_up == true)
+            promoted_ = true;
     }
 
     void take_target(const Answer& answer) {
         target_role_ = Role::unknown;
         if (!answer) {
             if (!target_silent_since_) target_silent_since_ = SteadyClock::now();
-            target_refuses_ = answer.error().code == ErrorCode::unreachable;
+            target_refuses_ = fleet::is_refused(answer.error());
             return;
         }
         target_silent_since_.reset();
         const Value& role = answer->front();
         if (!role.elements.empty()) target_role_ = role.elements[0].text == "master" ? Role::master : Role::replica;
-        if (target_role_ == Role::replica && role.elements.size() > 2)
-            stay_ = {"REPLICAOF", role.elements[1].text, std::to_string(role.elements[2].integer)};
         promoted_ = target_role_ == Role::master;
         const bool written = answer->size() > 1 && (*answer)[1].text == "OK" && !(*answer)[1].is_error();
         if (written && !readings_.first_write) readings_.first_write = SteadyClock::now();
@@ -136,6 +162,7 @@ class Supervision {
                                          fmt::format("{}; {} is still a replica", old.error().message, over_.to)));
         }
         const bool ended = old->role == Role::master && (old->failover_state == "no-failover");
+        if (old->failover_state == "waiting-for-sync") waiting_replid_ = old->replid;
         if (ended && target_role_ == Role::replica)
             return fail(
                 Error{ErrorCode::server, fmt::format("{} aborted FAILOVER", over_.from),
@@ -157,53 +184,50 @@ class Supervision {
                 fmt::format("it is a replica of {}, and {} was not promoted", old->master_host, over_.to)));
         if (stuck && target_role_ == Role::replica) return abort_safely();
         if (!target_silent_since_ || target_role_ != Role::unknown) return {};
-        // The old one has done its part: that the target took over only the target can say, and nobody hears it.
-        if (!under_way && old->role == Role::replica && since(*target_silent_since_) > silent_at_most)
-            return fail(unsure_hand_over(fmt::format("it is unknown whether {} was promoted", over_.to),
-                                         fmt::format("it does not answer; {} is a replica of {}:{}, its link is {}",
-                                                     over_.from, old->master_host, old->master_port.value_or(0),
-                                                     old->link_up.value_or(false) ? "up" : "down")));
-        if (ended && since(started_) > limit)
+        // The old master may have sent PSYNC FAILOVER, and only the target knows what became of it. Until it answers,
+        // the old master stays a replica: writes that it accepted now could be lost.
+        if (old->role == Role::replica && !(stuck && target_refuses_))
+            return since(*target_silent_since_) > silent_at_most ? fail(promotion_unknown()) : Result<void>{};
+        if (ended && (old->replid == waiting_replid_ || since(started_) > limit))
             // The old master is master as before, whatever has become of the other.
             return fail(Error{ErrorCode::server, fmt::format("{} aborted FAILOVER", over_.from),
                               fmt::format("{} does not answer", over_.to), "redisctl status", gave_up});
         return stuck ? abort_safely() : Result<void>{};
     }
 
-    // The server has no limit for this state. Writes stay held while we look whether the promotion came through after
-    // all, so that at no time two masters take writes.
+    Error promotion_unknown() const {
+        return unsure_hand_over(fmt::format("it is unknown whether {} was promoted", over_.to),
+                                fmt::format("it does not answer; {} accepts no writes until it does", over_.from));
+    }
+
+    // The server has no time limit for its handshake. Writes stay paused until the target confirms that it is still a
+    // replica, so that two masters never accept writes.
     Result<void> abort_safely() {
-        const std::string waiting =
-            old_ && *old_ && (*old_)->failover_state == "waiting-for-sync" ? (*old_)->replid : std::string();
-        const Words pause{"CLIENT", "PAUSE", std::to_string(held_writes.count()), "WRITE"};
-        const std::vector<Ask> abort{{over_.from, {{"MULTI"}, {"FAILOVER", "ABORT"}, pause, {"EXEC"}}}};
-        const std::vector<Answer> aborted = world_.ask(abort, Deadline::after(hand_over_answered_in));
-        if (!aborted[0])
+        if (old_ && *old_ && (*old_)->failover_state == "waiting-for-sync") waiting_replid_ = (*old_)->replid;
+        if (target_role_ == Role::replica) {
+            (void)close_promoters(world_, over_.to);
+            look(false);
+            if (promoted_) return {};
+        }
+        const Answer aborted =
+            world_.ask_one({over_.from, {{"MULTI"}, {"FAILOVER", "ABORT"}, pause_writes(held_writes), {"EXEC"}}},
+                           hand_over_answered_in);
+        if (!aborted)
             return fail(unsure_hand_over(fmt::format("{} did not answer to FAILOVER ABORT", over_.from),
-                                         aborted[0].error().message));
+                                         aborted.error().message));
+        if (target_role_ == Role::replica) (void)close_promoters(world_, over_.to);
         look(true);
-        // One that aborts when it has told the replica to take over begins a history of its own.
-        const bool never_told = !waiting.empty() && *old_ && (*old_)->role == Role::master &&
-                                (*old_)->failover_state == "no-failover" && (*old_)->replid == waiting;
-        if (promoted_) {
-            const Words follow{"REPLICAOF", over_.host, std::to_string(over_.port)};
-            const std::vector<Ask> demote{{over_.from, {{"MULTI"}, follow, {"CLIENT", "UNPAUSE"}, {"EXEC"}}}};
-            (void)world_.ask(demote, Deadline::after(hand_over_answered_in));
-            return {};
+        // A master that aborts after it has become a replica starts a new replication history.
+        const bool never_told = *old_ && (*old_)->role == Role::master && (*old_)->replid == waiting_replid_;
+        const bool unknown = target_role_ == Role::unknown && !target_refuses_ && !never_told;
+        if (promoted_ || unknown) {
+            (void)world_.ask_one({over_.from, {replicaof(over_.host, over_.port)}}, hand_over_answered_in);
+            return promoted_ ? Result<void>{} : fail(promotion_unknown());
         }
-        // One that hangs hears both when it goes on, and is a replica again at once.
-        const bool silent = target_role_ == Role::unknown && !target_refuses_ && !never_told;
-        if (silent && !stay_.empty()) {
-            const std::vector<Ask> stay{{over_.to, {stay_}}};
-            (void)world_.ask(stay, Deadline::after(of_the_silent));
-        }
-        const std::vector<Ask> unpause{{over_.from, {{"CLIENT", "UNPAUSE"}}}};
-        (void)world_.ask(unpause, Deadline::after(hand_over_answered_in));
-        return fail(
-            Error{ErrorCode::server, fmt::format("FAILOVER to {} hung and was aborted", over_.to),
-                  silent ? fmt::format("{} does not answer; it was told to stay a replica", over_.to)
-                         : fmt::format("{} did not take over within {} s", over_.to, hand_over_grace.count() / 1000),
-                  "redisctl status", gave_up});
+        (void)world_.ask_one({over_.from, {{"CLIENT", "UNPAUSE"}}}, hand_over_answered_in);
+        return fail(Error{ErrorCode::server, fmt::format("FAILOVER to {} hung and was aborted", over_.to),
+                          fmt::format("{} did not take over within {} s", over_.to, hand_over_grace.count() / 1000),
+                          "redisctl status", gave_up});
     }
 
     InstanceClient& world_;
@@ -211,11 +235,11 @@ class Supervision {
     Readings& readings_;
     TimePoint started_{};
     std::string unanswered_;  // why FAILOVER was not answered
+    std::string waiting_replid_;  // while it is unchanged, the old master has not contacted the target
     std::optional<Result<NodeView>> old_;
     Role target_role_ = Role::unknown;
     bool promoted_ = false, target_refuses_ = false;
     std::optional<TimePoint> target_silent_since_;
-    Words stay_;  // what makes the target the replica that it was
 };
 
 }  // namespace

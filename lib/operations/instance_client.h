@@ -37,10 +37,17 @@ class InstanceClient {
   public:
     virtual ~InstanceClient() = default;
 
-    // One answer an ask, in order. A node that does not answer before the deadline is an error of its own.
+    // One answer an ask, in order. A node that does not answer before the deadline is an error of its own. Deadlines
+    // are written for nearby servers: the time that the network needs is added here.
     virtual std::vector<Answer> ask(std::span<const Ask> asks, Deadline deadline) = 0;
+    Answer ask_one(const Ask& one, Millis timeout) {
+        return std::move(ask(std::span(&one, 1), Deadline::after(timeout)).front());
+    }
 
-    // The same, on a connection of its own, of whoever is behind this address: a Service's that leads to the node.
+    // Nodes where a changing command that was given up may still run. Any answer of the node ends that.
+    virtual std::vector<std::string> nodes_with_abandoned_changes() const { return {}; }
+
+    // As ask(), on a connection of its own, of whoever is behind this address: a Service's that leads to the node.
     virtual Answer ask_through(const net::HostPort& address, const Ask& ask, Deadline deadline) = 0;
 
     // A part of a node's own history, read like a replica reads it. Errors: fleet/replication_stream.h.

@@ -24,7 +24,8 @@ std::optional<std::string> on_master_of(InstanceClient& world, const std::vector
         if (!roles[i] || roles[i]->front().elements.empty() || roles[i]->front().elements[0].text != "master") continue;
         const Ask ask{asks[i].node, {command}};
         const std::vector<Answer> answers = world.ask(std::span(&ask, 1), Deadline::after(lock_answered_in));
-        if (answers[0]) return answers[0]->front().text;
+        // The text of an error, such as LOADING, names no holder.
+        if (answers[0]) return answers[0]->front().is_error() ? std::string() : answers[0]->front().text;
     }
     return std::nullopt;
 }

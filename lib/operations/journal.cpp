@@ -208,8 +208,10 @@ Result<Recorded> read_what_is_there(const std::string& path) {
         } else if (kind == "intent") {
             recorded.last_step = text_at(record, "step");
             recorded.intended.insert(recorded.last_step);
-        } else if (kind == "reading" && record.contains("finalOffset")) {
-            recorded.final_offset = integer_at(record, "finalOffset");
+        } else if (kind == "reading") {
+            // One without an offset withdraws the last: the old master has accepted writes since.
+            recorded.final_offset.reset();
+            if (record.contains("finalOffset")) recorded.final_offset = integer_at(record, "finalOffset");
         } else if (kind == "place") {
             recorded.place = {static_cast<uint64_t>(integer_at(record, "done")),
                               static_cast<uint64_t>(integer_at(record, "of"))};
@@ -296,6 +298,18 @@ std::vector<Recorded> read_open_journals(const Environment& environment) {
     std::vector<Recorded> open = read_folder(environment, true);
     std::erase_if(open, [](const Recorded& one) { return one.ended; });
     return open;
+}
+
+std::vector<Recorded> read_recent_journals(const Environment& environment, size_t count) {
+    std::vector<std::pair<std::filesystem::file_time_type, std::string>> files;
+    std::error_code failed;
+    for (const auto& entry : std::filesystem::directory_iterator(journal_folder(environment), failed))
+        if (entry.path().extension() == ".jsonl") files.emplace_back(entry.last_write_time(failed), entry.path());
+    std::ranges::sort(files, std::greater());
+    std::vector<Recorded> recent;
+    for (size_t i = 0; i < std::min(count, files.size()); i++)
+        if (Result<Recorded> recorded = read_journal(files[i].second)) recent.push_back(std::move(*recorded));
+    return recent;
 }
 
 std::vector<Recorded> read_journals(const Environment& environment, std::vector<Error>& unreadable) {

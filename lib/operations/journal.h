@@ -102,6 +102,8 @@ bool made_master(const Recorded& recorded, const std::string& node);
 std::vector<Recorded> read_all_journals(const Environment& environment);
 // Only those that have not ended: cheap however many have.
 std::vector<Recorded> read_open_journals(const Environment& environment);
+// The most recently written ones.
+std::vector<Recorded> read_recent_journals(const Environment& environment, size_t count);
 // Those of all that can be read; of the others `unreadable` tells.
 std::vector<Recorded> read_journals(const Environment& environment, std::vector<Error>& unreadable);
 

@@ -15,6 +15,8 @@ namespace redisctl::failover {
 namespace {
 
 constexpr Millis api_request{10'000};
+// TCP, TLS, a port-forward's handshake, CLIENT ID and the request itself.
+constexpr int round_trips_to_reconnect = 6;
 
 tl::unexpected<Error> no_kubernetes() {
     return fail(ErrorCode::internal, "Kubernetes is not used here");
@@ -50,15 +52,27 @@ Answer LiveInstanceClient::ask_through(const net::HostPort& address, const Ask& 
 
 std::vector<Answer> LiveInstanceClient::ask(std::span<const Ask> asks, Deadline deadline) {
     std::vector<fleet::Call> calls;
+    Micros round_trip{};
     for (const Ask& ask : asks) {
         const fleet::Node* node = find(ask.node);
         // A plan of another day may name a node that is gone; one question then answers for all.
         if (!node) return std::vector<Answer>(asks.size(), fail(no_such(ask.node)));
         calls.push_back({node, ask.requests});
+        round_trip = std::max(round_trip, fleet_.round_trip(*node));
     }
+    if (!deadline.is_never())
+        deadline = Deadline(std::max(deadline.at(), SteadyClock::now()) + round_trips_to_reconnect * round_trip);
     std::vector<Answer> answers;
     for (fleet::Outcome& outcome : fleet_.exec(calls, deadline)) answers.push_back(std::move(outcome.replies));
     return answers;
+}
+
+std::vector<std::string> LiveInstanceClient::nodes_with_abandoned_changes() const {
+    std::vector<std::string> names;
+    for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
+        for (const fleet::Node& node : *nodes)
+            if (fleet_.has_abandoned_change(node)) names.push_back(node.name);
+    return names;
 }
 
 Result<fleet::HistoryPart> LiveInstanceClient::history(const std::string& name, const fleet::HistoryRange& range,

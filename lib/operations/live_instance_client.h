@@ -26,6 +26,7 @@ class LiveInstanceClient final : public InstanceClient {
     void save_by(SaveAll save) { save_ = std::move(save); }
 
     std::vector<Answer> ask(std::span<const Ask> asks, Deadline deadline) override;
+    std::vector<std::string> nodes_with_abandoned_changes() const override;
     Answer ask_through(const net::HostPort& address, const Ask& ask, Deadline deadline) override;
     Result<fleet::HistoryPart> history(const std::string& node, const fleet::HistoryRange& range,
                                        Deadline deadline) override;

@@ -165,13 +165,22 @@ struct Send {
     };
     std::vector<To> to;
 };
-// FAILOVER TO on the master, and REPLCONF GETACK * to the replica until it is the master: without it the replica tells
-// its offset once a second only (redis src/replication.c replicationCron).
+// The whole time in which clients cannot write, as one action, so that no journal entry or check lengthens it: pause
+// writes, close blocked clients, FAILOVER TO, notify the Sentinels, close the clients, unpause. The replica is sent
+// REPLCONF GETACK * meanwhile; otherwise it reports its offset once a second (redis src/replication.c replicationCron).
 struct HandOver {
     std::string from, to, host;  // host, port: the replica as the master lists it
     int64_t port = 0, timeout_ms = 3'000;
     std::string probe_key;  // written on the new master as soon as it takes writes; empty: none
-    Send behind = {};       // said in that moment too, and answers are not waited for long: a step behind sees to it
+    Send behind = {};       // the hellos for the Sentinels, sent right after the promotion
+    int64_t pause_ms = 0;   // 0: FAILOVER alone, and later steps close the clients
+    int64_t drain_ms = 0;   // longest wait, before FAILOVER, until the pause holds every active client
+    int64_t proxy_ms = 0;   // longest wait, after FAILOVER, until a proxy has closed its sessions to the old master
+};
+// Closes the connections of applications to a node, after a delay.
+struct CloseClients {
+    std::string node;
+    int64_t after_ms = 0;
 };
 // Ends a FAILOVER that is still under way: writes are held until the replica has said that it was not promoted.
 struct TakeBack {
@@ -197,35 +206,35 @@ struct SentinelFailover {
     // before it chooses: so it is said again and again until then.
     Send keep = {};
 };
-// Wait until most of these Sentinels name the node. Where the one that promoted it died before it told the others, one
-// of them is told to promote it once more: that changes nothing on a master, and this one spreads it.
+// Waits until most of these Sentinels name the node. Only in journals of released versions; TellSentinels replaces it.
 struct SentinelsAgree {
-    static constexpr int64_t tries = 4;
+    static constexpr int64_t tries = 4;  // times `patience_ms`
     std::vector<std::string> sentinels;
     std::string master, node;
-    std::vector<std::string> addresses;  // of the node: any of these is it
-    int64_t patience_ms = 5'000;         // before another one is told
+    std::vector<std::string> addresses;  // of the node
+    int64_t patience_ms = 5'000;
 };
-// Says to each of these Sentinels where the master is, in the words of one that has made a failover, and in the name of
-// another that it knows (redis src/sentinel.c sentinelPublishCommand, sentinelProcessHelloMessage): in a higher epoch
-// than its own it believes it, keeps all its settings and the other Sentinels, and publishes +switch-master. In the
-// epoch that it is in it changes nothing.
+// Sends each Sentinel the hello that a peer would send after a failover (redis src/sentinel.c sentinelPublishCommand,
+// sentinelProcessHelloMessage), until it names the node. A Sentinel accepts a higher epoch than its own, keeps all its
+// settings, and publishes +switch-master. A hello in its own epoch changes nothing.
 struct TellSentinels {
     struct Word {
         std::string sentinel;
-        std::string by_host;  // by_…: the other one, as this one lists it
+        std::string by_host;  // by_…: the sender, a peer as this Sentinel lists it; empty: it knows no peer
         int64_t by_port = 0;
         std::string by_id;
-        std::string from_host;  // as this one calls the master up to now
+        std::string from_host;  // the master that this Sentinel names so far
         int64_t from_port = 0;
-        std::string host;  // as this one lists the node
+        std::string host;  // the node as this Sentinel lists it; empty: it is only asked, and gets no hello
         int64_t port = 0;
     };
     std::vector<Word> words;
-    std::string master, node;  // master: as they call what they watch
+    std::string master, node;  // master: its name in Sentinel
     int64_t epoch = 0;
-    bool all = false;  // every one must have heard it; else most, as these tell the others within two seconds
+    bool all = false;  // each must accept it; otherwise a majority is enough, which informs the rest
     int64_t timeout_ms = 5'000;
+    std::vector<std::string> addresses = {};  // other "host:port" of the node
+    int64_t stable_ms = 0;                    // for so long afterwards, a Sentinel that reverts is corrected
 };
 // REPLICAOF NO ONE, and the probe right behind it.
 struct Promote {
@@ -338,8 +347,8 @@ struct CopyKeys {
 };
 using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, TellSentinels, Promote,
                             CatchUp, PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe,
-                            DeletePod, SaveUnshared, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys,
-                            AwaitCopy, LeadOperator, CopyUsers>;
+                            DeletePod, SaveUnshared, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys, AwaitCopy,
+                            LeadOperator, CopyUsers, CloseClients>;
 
 // Does it change anything? What only waits needs no journal and no lock.
 bool changes(const Action& action);
@@ -432,8 +441,11 @@ Words probe_words(const std::string& key);
 // REMOVE, MONITOR and SET as they are sent, all but the password.
 std::vector<Words> monitor_words(const Monitor& monitor);
 
-// What this one of the Sentinels is told.
-Words hello_words(const TellSentinels& tell, const TellSentinels::Word& word);
+// The commands that notify one Sentinel.
+std::vector<Words> hello_commands(const TellSentinels& tell, const TellSentinels::Word& word);
+
+// The point of no return; nullptr: the plan has none.
+const Step* commit_step(const Plan& plan);
 
 // spec.bootstrapNode as JSON; "null": there is none.
 std::string bootstrap_node(const LeadOperator& lead);

@@ -65,6 +65,7 @@ REDISCTL_NAMED(CopyKeys, "copyKeys")
 REDISCTL_NAMED(AwaitCopy, "awaitCopy")
 REDISCTL_NAMED(LeadOperator, "leadOperator")
 REDISCTL_NAMED(CopyUsers, "copyUsers")
+REDISCTL_NAMED(CloseClients, "closeClients")
 #undef REDISCTL_NAMED
 
 template <class F>
@@ -179,7 +180,7 @@ void fields(F& f, TellSentinels::Word& x) {
 template <class F>
 void fields(F& f, TellSentinels& x) {
     f("words", x.words), f("master", x.master), f("node", x.node), f("epoch", x.epoch), f("all", x.all),
-        f("timeoutMs", x.timeout_ms);
+        f("timeoutMs", x.timeout_ms), f("addresses", x.addresses), f("stableMs", x.stable_ms);
 }
 template <class F>
 void fields(F& f, Send::To& x) {
@@ -192,7 +193,12 @@ void fields(F& f, Send& x) {
 template <class F>
 void fields(F& f, HandOver& x) {
     f("from", x.from), f("to", x.to), f("host", x.host), f("port", x.port), f("timeoutMs", x.timeout_ms),
-        f("probeKey", x.probe_key), f("behind", x.behind);
+        f("probeKey", x.probe_key), f("behind", x.behind), f("pauseMs", x.pause_ms), f("drainMs", x.drain_ms),
+        f("proxyMs", x.proxy_ms);
+}
+template <class F>
+void fields(F& f, CloseClients& x) {
+    f("node", x.node), f("afterMs", x.after_ms);
 }
 template <class F>
 void fields(F& f, TakeBack& x) {

@@ -1,8 +1,11 @@
 #include "operations/plan.h"
+#include "operations/steps.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
+
+#include <algorithm>
 
 namespace redisctl::failover {
 
@@ -58,6 +61,24 @@ std::vector<std::string> lines_of_monitor(const Monitor& monitor) {
     return lines;
 }
 
+std::vector<std::string> lines_of_hand_over(const HandOver& over) {
+    std::vector<std::string> lines;
+    if (over.pause_ms > 0) {
+        lines.push_back(command_line(over.from, pause_writes(Millis(over.pause_ms))));
+        lines.push_back(fmt::format("{}> CLIENT KILL ID of each client in a blocking command", over.from));
+    }
+    lines.push_back(command_line(over.from, {"FAILOVER", "TO", over.host, std::to_string(over.port), "TIMEOUT",
+                                             std::to_string(over.timeout_ms)}));
+    lines.push_back(command_line(over.to, {"REPLCONF", "GETACK", "*"}));
+    if (!over.probe_key.empty()) lines.push_back(probe_line(over.to, over.probe_key));
+    for (std::string& line : lines_of(over.behind)) lines.push_back(std::move(line));
+    if (over.proxy_ms > 0)
+        lines.push_back(fmt::format("wait at most {} ms until the proxy has left {}", over.proxy_ms, over.from));
+    if (over.pause_ms > 0)
+        for (const Words& words : release_clients()) lines.push_back(command_line(over.from, words));
+    return lines;
+}
+
 std::string place_of(const PasswordAt& at) {
     if (!at.setting.empty()) return fmt::format("{} of {}", at.setting, at.node);
     if (!at.node.empty()) return fmt::format("the password that redisctl uses for {}", at.node);
@@ -100,10 +121,22 @@ Words probe_words(const std::string& key) {
     return {"SET", key, "1", "EX", "600"};
 }
 
-Words hello_words(const TellSentinels& tell, const TellSentinels::Word& word) {
-    return {"PUBLISH", "__sentinel__:hello",
-            fmt::format("{},{},{},{},{},{},{},{}", word.by_host, word.by_port, word.by_id, tell.epoch, tell.master,
-                        word.host, word.port, tell.epoch)};
+std::vector<Words> hello_commands(const TellSentinels& tell, const TellSentinels::Word& word) {
+    if (word.host.empty()) return {};
+    // A Sentinel adds an unknown sender to its peers. RESET removes the placeholder, and keeps master and settings.
+    const bool alone = word.by_id.empty();
+    const std::string sender =
+        alone ? "127.0.0.1,1," + std::string(40, '0') : fmt::format("{},{},{}", word.by_host, word.by_port, word.by_id);
+    std::vector<Words> commands{
+        {"PUBLISH", "__sentinel__:hello",
+         fmt::format("{},{},{},{},{},{}", sender, tell.epoch, tell.master, word.host, word.port, tell.epoch)}};
+    if (alone) commands.push_back({"SENTINEL", "RESET", tell.master});
+    return commands;
+}
+
+const Step* commit_step(const Plan& plan) {
+    const auto step = std::ranges::find_if(plan.steps, &Step::commits);
+    return step == plan.steps.end() ? nullptr : &*step;
 }
 
 std::string bootstrap_node(const LeadOperator& lead) {
@@ -130,13 +163,10 @@ std::vector<std::string> lines_of(const Action& action) {
                     for (const Words& words : to.commands) lines.push_back(command_line(to.node, words));
                 return lines;
             },
-            [](const HandOver& over) {
-                Lines lines{command_line(over.from, {"FAILOVER", "TO", over.host, std::to_string(over.port), "TIMEOUT",
-                                                     std::to_string(over.timeout_ms)}),
-                            command_line(over.to, {"REPLCONF", "GETACK", "*"})};
-                if (!over.probe_key.empty()) lines.push_back(probe_line(over.to, over.probe_key));
-                for (std::string& line : lines_of(over.behind)) lines.push_back(std::move(line));
-                return lines;
+            [](const HandOver& over) { return lines_of_hand_over(over); },
+            [](const CloseClients& close) {
+                return Lines{
+                    fmt::format("after {} ms: {}> CLIENT KILL ID of each application", close.after_ms, close.node)};
             },
             [](const TakeBack& back) {
                 return Lines{
@@ -184,15 +214,13 @@ std::vector<std::string> lines_of(const Action& action) {
                 return lines;
             },
             [](const SentinelsAgree& agree) {
-                return Lines{
-                    fmt::format("wait until most Sentinels name {}; after {} ms SENTINEL FAILOVER {} on one "
-                                "that does not",
-                                agree.node, agree.patience_ms, agree.master)};
+                return Lines{fmt::format("wait until most Sentinels name {}", agree.node)};
             },
             [](const TellSentinels& tell) {
                 Lines lines;
                 for (const TellSentinels::Word& word : tell.words)
-                    lines.push_back(command_line(word.sentinel, hello_words(tell, word)));
+                    for (const Words& words : hello_commands(tell, word))
+                        lines.push_back(command_line(word.sentinel, words));
                 return lines;
             },
             [](const ServiceProbe& probe) { return Lines{probe_line("Service " + probe.service, probe.key)}; },

@@ -5,7 +5,6 @@
 #include "redis/sentinel_view.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>
@@ -28,15 +27,11 @@ constexpr Millis next_tick{1'000};  // and much more than that
 constexpr Millis look_at_others_every{20};
 // Connections refused for so long: its process is gone.
 constexpr Millis gone_after{2'000};
-// What is measured is not known better than that: longer without a connection, and it is not said.
-constexpr Millis unseen_at_most{100};
 // Behind failover-timeout, after which the Sentinel itself gives up (redis src/sentinel.c sentinelFailoverTimeout …).
 constexpr Millis grace{5'000};
 // How long writes are refused at most where the plan does not say it, and how long a Sentinel or a replica may take for
 // an answer when that time is over.
 constexpr Millis refused_at_most{3'000}, last_word{250};
-// One that does not answer when it is told to forget its failover is told again for so long, with the writes back.
-constexpr Millis tell_again_for{30'000};
 
 bool is_master(const Answer& answer) {
     return answer && !answer->front().elements.empty() && answer->front().elements[0].text == "master";
@@ -44,13 +39,6 @@ bool is_master(const Answer& answer) {
 
 Error unsure(std::string message, std::string cause) {
     return Error{ErrorCode::timeout, std::move(message), std::move(cause), "redisctl resume", std::string(uncertain)};
-}
-
-// True when it has none any more: it said so, or its process is gone.
-bool forgets_failover(InstanceClient& world, const SentinelFailover& failover, Millis patience) {
-    const Ask reset{failover.sentinel, {{"SENTINEL", "RESET", failover.master}}};
-    const std::vector<Answer> answers = world.ask(std::span(&reset, 1), Deadline::after(patience));
-    return answers[0] ? !answers[0]->front().is_error() : !may_have_arrived(answers[0].error());
 }
 
 class Watch {
@@ -64,8 +52,10 @@ class Watch {
         TimePoint ask_at = started_ + ask_sentinel_every, others_at = started_ + look_at_others_every;
         for (;;) {
             look(std::min(patience_, within_limit()));
+            // A pause that has run out may have let writes in after the last offset was read.
+            if (!refuses_ && pause_is_over()) readings_.final_offset.reset();
             if (promoted_) return {};
-            if (limit_of_writers().passed() || asked_to_end()) return call_off();
+            if (limit_of_writers().passed() || asked_to_end()) return time_is_up();
             TRY(judge_hand_over());
             refuse_what_is_held();
             if (SteadyClock::now() >= others_at) {
@@ -85,7 +75,7 @@ class Watch {
     Deadline limit_of_writers() const {
         if (failover_.from.empty() || failover_.coordinated) return Deadline::never();
         Millis limit = failover_.held_ms == 0 ? refused_at_most : Millis(failover_.held_ms);
-        if (!failover_.refuse.empty()) limit *= 2;
+        if (!failover_.refuse.empty()) limit *= started_late_ ? 4 : 2;
         // Who goes on with what a killed run began finds them refused already.
         return Deadline(readings_.window_opened ? *readings_.window_opened + limit : started_ + limit / 2);
     }
@@ -98,23 +88,21 @@ class Watch {
         return !failover_.from.empty() && !failover_.coordinated && interrupt::count() > 0 && since_start() > next_tick;
     }
 
-    Result<void> call_off() {
-        const Result<void> called_off = redisctl::failover::call_off(world_, failover_);
-        if (!called_off && called_off.error().code == ErrorCode::conflict) return {};
-        if (!called_off && called_off.error().reason == uncertain) return called_off;
-        TRY(nobody_else());
-        return fail(Error{ErrorCode::timeout,
-                          fmt::format("Sentinel {} did not promote {} within {} ms", failover_.sentinel, failover_.to,
-                                      since_start().count()),
-                          called_off ? "the failover was cancelled, so that the old master accepts writes again"
-                                     : called_off.error().message,
-                          "redisctl sentinel check", called_off ? std::string() : called_off.error().reason});
+    Result<void> time_is_up() {
+        TRY(nobody_else(last_word));
+        return fail(ErrorCode::timeout,
+                    fmt::format("Sentinel {} did not promote {} within {} ms", failover_.sentinel, failover_.to,
+                                since_start().count()),
+                    "the failover was cancelled, so that the old master accepts writes again",
+                    "redisctl sentinel check");
     }
 
     Result<void> start() {
-        started_ = looked_at_ = before_ = SteadyClock::now();
-        // We were stopped, or slow: what is behind the pause would be lost.
-        if (pause_is_old())
+        started_ = before_ = SteadyClock::now();
+        // From far away half of the pause is over by now, so the fence takes its place. That must happen in time.
+        refuse_what_is_held();
+        started_late_ = refuses_;
+        if (pause_is_old() && (!refuses_ || pause_is_over()))
             return fail(ErrorCode::timeout, fmt::format("the pause of writes on {} is nearly over", failover_.from),
                         fmt::format("at least {} ms of it are required", failover_.held_ms), "redisctl status");
         // The same behind a fence: others may have promoted it meanwhile, and else nothing is begun any more.
@@ -167,9 +155,7 @@ class Watch {
             !failover_.probe_key.empty() && target->size() > 1 && (*target)[1].type == Value::Type::status;
         if (written && !readings_.first_write) readings_.first_write = SteadyClock::now();
         promoted_ = is_master(target) || written;
-        // A Sentinel that promotes closes our connection too, and a new one can take long.
-        readings_.first_write_unseen = promoted_ && SteadyClock::now() - looked_at_ > unseen_at_most;
-        looked_at_ = SteadyClock::now();
+        if (!promoted_) readings_.last_blocked = now;
     }
 
     void take_master(const Answer& answer, TimePoint asked) {
@@ -204,6 +190,11 @@ class Watch {
     bool pause_is_old() const {
         return !failover_.refuse.empty() && readings_.window_opened &&
                SteadyClock::now() - *readings_.window_opened > Millis(failover_.held_ms);
+    }
+
+    bool pause_is_over() const {
+        return !failover_.refuse.empty() && readings_.window_opened &&
+               SteadyClock::now() - *readings_.window_opened > 2 * Millis(failover_.held_ms);
     }
 
     // Late, but not too late: from here on writers are refused, without a timer.
@@ -294,125 +285,17 @@ class Watch {
     bool unanswered_ = false;                 // SENTINEL FAILOVER itself
     Millis limit_ = Millis(180'000) + grace;  // failover-timeout's default
     Millis patience_ = sentinel_answered_in;  // until it is known how fast it answers
-    bool promoted_ = false, begun_ = false, silent_ = false, refuses_ = false;
+    bool promoted_ = false, begun_ = false, silent_ = false, refuses_ = false, started_late_ = false;
     std::string named_first_, names_;  // whom the Sentinel calls the master
-    TimePoint looked_at_{};            // when the replica last answered
     // Of a coordinated one: is the old master at the hand-over, and was it, and is not any more, as a master?
     bool at_it_ = false, not_told_ = false, ended_ = false;
     TimePoint before_{};  // when it was last seen at none
-};
-
-class Converging {
-  public:
-    Converging(InstanceClient& world, const SentinelsAgree& agree) : world_(world), agree_(agree) {}
-
-    Result<void> run() {
-        const Deadline end = Deadline::after(SentinelsAgree::tries * Millis(agree_.patience_ms));
-        for (Deadline tell_at = Deadline::after(Millis(agree_.patience_ms));;) {
-            ask();
-            // The one that promoted is the last to say so: its failover ends when the replicas follow.
-            const bool most = agreeing_ * 2 > agree_.sentinels.size();
-            if (most && (said_.empty() || tell_at.passed())) return {};
-            if (end.passed()) break;
-            if (tell_at.passed() && !other_.empty()) {
-                const Ask again{other_, {{"SENTINEL", "FAILOVER", agree_.master}}};
-                (void)world_.ask(std::span(&again, 1), Deadline::after(sentinel_answered_in));
-                tell_at = Deadline::after(Millis(agree_.patience_ms));
-            }
-            TRY(world_.pause(ask_sentinel_every));
-        }
-        return fail(ErrorCode::timeout, fmt::format("most Sentinels do not name {}", agree_.node),
-                    fmt::format("{}", fmt::join(said_, ", ")), "redisctl status");
-    }
-
-  private:
-    void ask() {
-        std::vector<Ask> asks;
-        for (const std::string& sentinel : agree_.sentinels)
-            asks.push_back({sentinel, {{"SENTINEL", "MASTER", agree_.master}}});
-        const std::vector<Answer> answers = world_.ask(asks, Deadline::after(sentinel_answered_in));
-        agreeing_ = 0;
-        other_.clear();
-        said_.clear();
-        for (size_t i = 0; i < answers.size(); i++) {
-            const auto master = answers[i] ? redis::parse_sentinel_master(answers[i]->front())
-                                           : Result<redis::SentinelMaster>(fail(answers[i].error()));
-            if (!master) {
-                said_.push_back(fmt::format("{}: {}", agree_.sentinels[i], master.error().message));
-                continue;
-            }
-            const std::string address = fmt::format("{}:{}", master->host, master->port.value_or(0));
-            const bool busy = redis::has_flag(master->flags, "failover_in_progress");
-            const auto& own = agree_.addresses;
-            if (!busy && std::find(own.begin(), own.end(), address) != own.end()) {
-                agreeing_++;
-                continue;
-            }
-            said_.push_back(
-                fmt::format("{} {} {}", agree_.sentinels[i], busy ? "is running a failover of" : "names", address));
-            if (!busy && other_.empty()) other_ = agree_.sentinels[i];
-        }
-    }
-
-    InstanceClient& world_;
-    const SentinelsAgree& agree_;
-    size_t agreeing_ = 0;
-    std::string other_;  // names another node, and is at no failover
-    std::vector<std::string> said_;
 };
 
 }  // namespace
 
 Result<void> sentinel_failover(InstanceClient& world, const SentinelFailover& failover, Readings& readings) {
     return Watch(world, failover, readings).run();
-}
-
-// SENTINEL RESET undoes a failover in progress (redis src/sentinel.c sentinelResetMaster); the Sentinel finds replicas
-// and other Sentinels again by itself, and keeps its settings. A replica that hears of its promotion later is made a
-// replica again by all of them, as the old master is the one that they know.
-Result<void> call_off(InstanceClient& world, const SentinelFailover& failover) {
-    const std::vector<Ask> asks{{failover.to, {{"ROLE"}}},
-                                {failover.sentinel, {{"SENTINEL", "MASTER", failover.master}}}};
-    const std::vector<Answer> before = world.ask(asks, Deadline::after(last_word));
-    const auto promoted = [&] {
-        return fail(ErrorCode::conflict, fmt::format("{} was promoted nevertheless", failover.to), {},
-                    "redisctl resume");
-    };
-    if (is_master(before[0])) return promoted();
-    // What the Sentinel has seen it tells the others, also when the replica fell silent behind that.
-    if (!before[0] && before[1])
-        if (const auto master = redis::parse_sentinel_master(before[1]->front());
-            master && (master->failover_state == "reconf_slaves" || master->failover_state == "update_config"))
-            return fail(unsure(fmt::format("{} has not answered since it was promoted", failover.to),
-                               fmt::format("Sentinel {} reported that it became the master", failover.sentinel)));
-    const bool heard = forgets_failover(world, failover, last_word);
-    if (is_master(world.ask(std::span(asks.data(), 1), Deadline::after(last_word)).front())) return promoted();
-    if (heard) return {};
-    return fail(Error{ErrorCode::timeout,
-                      fmt::format("Sentinel {} does not answer", failover.sentinel),
-                      {},
-                      "redisctl status",
-                      std::string(not_called_off)});
-}
-
-Result<void> await_called_off(InstanceClient& world, const SentinelFailover& failover, const net::HostPort& old) {
-    const Deadline end = Deadline::after(tell_again_for);
-    while (!forgets_failover(world, failover, sentinel_answered_in)) {
-        const Ask question{failover.to, {{"ROLE"}}};
-        if (is_master(world.ask(std::span(&question, 1), Deadline::after(last_word)).front())) {
-            const Ask back{failover.to, {{"REPLICAOF", old.host, std::to_string(old.port)}}};
-            (void)world.ask(std::span(&back, 1), Deadline::after(sentinel_answered_in));
-        }
-        if (end.passed() || !world.pause(ask_sentinel_every))
-            return fail(ErrorCode::timeout, fmt::format("Sentinel {} does not answer", failover.sentinel),
-                        fmt::format("it may continue its failover, and promote {}, when it answers again", failover.to),
-                        "redisctl status");
-    }
-    return {};
-}
-
-Result<void> sentinels_agree(InstanceClient& world, const SentinelsAgree& agree) {
-    return Converging(world, agree).run();
 }
 
 }  // namespace redisctl::failover

@@ -1,7 +1,10 @@
 #include "operations/steps.h"
 
+#include "base/text.h"
 
 #include <fmt/core.h>
+
+#include <algorithm>
 
 namespace redisctl::failover {
 
@@ -27,10 +30,23 @@ std::vector<Words> close_clients() {
     return {{"CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes"}, {"CLIENT", "KILL", "TYPE", "pubsub"}};
 }
 
+std::vector<Words> release_clients() {
+    std::vector<Words> commands = close_clients();
+    commands.push_back({"CLIENT", "UNPAUSE"});
+    return commands;
+}
+
 std::vector<Words> fence(const SwitchNode& master) {
     std::vector<Words> commands;
     if (master.min_replicas_lag == "0") commands.push_back(config_set("min-replicas-max-lag", "10"));
     commands.push_back(config_set("min-replicas-to-write", fence_value));
+    return commands;
+}
+
+std::vector<Words> require_all_replicas(const SwitchNode& master) {
+    std::vector<Words> commands = fence(master);
+    commands.back().back() =
+        std::to_string(std::max(master.online_replicas, parse_int(master.min_replicas).value_or(0)));
     return commands;
 }
 

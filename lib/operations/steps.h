@@ -22,6 +22,8 @@ struct SwitchNode {
     std::vector<std::string> addresses;          // all "host:port" by which it is called
     std::string min_replicas, min_replicas_lag;  // settings; empty when unknown
     int64_t priority = 100;                      // replica-priority
+    int64_t online_replicas = 0;
+    bool can_pause = false;  // CLIENT PAUSE … WRITE is available, and safe with its modules
     bool has_config_file = false;
     // It cannot write to its disk, and as a replica it would end at the next write for that (redis src/server.c
     // processCommand, from 7.0 on).
@@ -49,10 +51,14 @@ Words replicaof(const std::string& host, int64_t port);
 Words pause_writes(Millis longest);
 // All connections but ours and the replicas'.
 std::vector<Words> close_clients();
+// The same, then the end of the pause: a write that was held has not run, so its client can repeat it.
+std::vector<Words> release_clients();
 
 // A master refuses every write while it asks for more good replicas than there are; where it never looked at their lag
 // it does so meanwhile.
 std::vector<Words> fence(const SwitchNode& master);
+// The master accepts writes only while all its replicas follow, so it stops when one of them is promoted.
+std::vector<Words> require_all_replicas(const SwitchNode& master);
 std::vector<Words> unfence(const SwitchNode& master);  // as it was
 std::vector<Words> unfence(const SwitchNode& master, const std::string& min_replicas);
 

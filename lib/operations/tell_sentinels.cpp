@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 namespace redisctl::failover {
 
@@ -14,80 +15,95 @@ namespace {
 constexpr Millis hello_answered_in{1'000};
 constexpr Millis again_after{100};
 
-class Telling {
+class SentinelNotifier {
   public:
-    Telling(InstanceClient& world, TellSentinels tell) : world_(world), tell_(std::move(tell)) {}
+    SentinelNotifier(InstanceClient& client, TellSentinels tell) : client_(client), tell_(std::move(tell)) {}
 
     Result<void> run() {
-        const Deadline end = Deadline::after(Millis(tell_.timeout_ms));
+        const Deadline stable = Deadline::after(Millis(tell_.stable_ms));
+        const Deadline end = Deadline::after(Millis(tell_.stable_ms + tell_.timeout_ms));
         for (;;) {
-            TRY(say());
-            if (believe_ == tell_.words.size()) return {};
-            // Those that are away hear it from the others as soon as they are back.
-            const bool rest_away = believe_ + away_ == tell_.words.size();
-            if (!tell_.all && rest_away && believe_ * 2 > tell_.words.size()) return {};
+            TRY(notify());
+            const size_t count = tell_.words.size();
+            const bool majority = !tell_.all && 2 * agreeing_.size() > count;
+            // One that does not answer learns it from its peers.
+            const bool settled = agreeing_.size() == count || (majority && agreeing_.size() + silent_ == count);
+            if ((settled && stable.passed()) || (majority && end.passed())) return {};
             if (end.passed()) break;
-            TRY(world_.pause(again_after));
+            TRY(client_.pause(again_after));
         }
         return fail(ErrorCode::timeout,
                     fmt::format("{} Sentinels do not name {}", tell_.all ? "some" : "most", tell_.node),
-                    fmt::format("{}", fmt::join(said_, ", ")), "redisctl status");
+                    fmt::format("{}", fmt::join(objections_, ", ")), "redisctl status");
     }
 
   private:
-    // To all at once, and each is asked right behind it whom it names now.
-    Result<void> say() {
+    // A hello to each that does not agree yet, and in the same round trip the question whom it names.
+    Result<void> notify() {
         std::vector<Ask> asks;
-        for (const TellSentinels::Word& word : tell_.words)
-            asks.push_back({word.sentinel, {hello_words(tell_, word), {"SENTINEL", "MASTER", tell_.master}}});
-        const std::vector<Answer> answers = world_.ask(asks, Deadline::after(hello_answered_in));
-        believe_ = away_ = 0;
-        said_.clear();
+        for (const TellSentinels::Word& word : tell_.words) {
+            Ask& ask = asks.emplace_back(Ask{word.sentinel, {}});
+            if (!agreeing_.contains(word.sentinel) && !refusing_.contains(word.sentinel))
+                ask.requests = hello_commands(tell_, word);
+            ask.requests.push_back({"SENTINEL", "MASTER", tell_.master});
+        }
+        const std::vector<Answer> answers = client_.ask(asks, Deadline::after(hello_answered_in));
+        agreeing_.clear();
+        objections_.clear();
+        silent_ = 0;
         for (size_t i = 0; i < answers.size(); i++) TRY(take(tell_.words[i], answers[i]));
         return {};
     }
 
     Result<void> take(const TellSentinels::Word& word, const Answer& answer) {
         if (!answer) {
-            away_++;
-            said_.push_back(fmt::format("{}: {}", word.sentinel, answer.error().message));
+            silent_++;
+            objections_.push_back(fmt::format("{}: {}", word.sentinel, answer.error().message));
             return {};
         }
-        if (answer->front().is_error()) {
+        if (answer->size() > 1 && answer->front().is_error()) {
             Error error = redis::reply_error(answer->front(), "PUBLISH");
             error.message = fmt::format("{}: {}", word.sentinel, error.message);
             if (tell_.all) return fail(std::move(error));
-            away_++;
-            said_.push_back(std::move(error.message));
+            refusing_.insert(word.sentinel);
+        }
+        // Between an operator's SENTINEL REMOVE and SENTINEL MONITOR it knows no master.
+        const Result<redis::SentinelMaster> named = redis::parse_sentinel_master(answer->back());
+        if (!named) {
+            objections_.push_back(fmt::format("{}: {}", word.sentinel, named.error().message));
             return {};
         }
-        TRY_ASSIGN(const redis::SentinelMaster named, redis::parse_sentinel_master((*answer)[1]));
-        const int64_t port = named.port.value_or(0);
-        if (named.host == word.host && port == word.port) {
-            believe_++;
+        const int64_t port = named->port.value_or(0), epoch = named->config_epoch.value_or(0);
+        const std::string address = fmt::format("{}:{}", named->host, port);
+        if ((named->host == word.host && port == word.port) ||
+            std::ranges::find(tell_.addresses, address) != tell_.addresses.end()) {
+            agreeing_.insert(word.sentinel);
             return {};
         }
-        said_.push_back(fmt::format("{} names {}:{}", word.sentinel, named.host, port));
-        if (named.host != word.from_host || port != word.from_port)
+        objections_.push_back(fmt::format("{} names {}", word.sentinel, address));
+        if (epoch < tell_.epoch || word.host.empty()) return {};
+        // A later failover to a third node is not overruled.
+        if (named->host != word.from_host || port != word.from_port)
             return fail(ErrorCode::conflict, fmt::format("{} names a different master", word.sentinel),
-                        fmt::format("it names {}:{} with epoch {}, but {} was told that {} is the master", named.host,
-                                    port, named.config_epoch.value_or(0), word.sentinel, tell_.node),
+                        fmt::format("it names {} with epoch {}, but was told that {} is the master", address, epoch,
+                                    tell_.node),
                         "redisctl status");
-        // Somebody has made a failover here and back since the plan was made.
-        tell_.epoch = std::max(tell_.epoch, named.config_epoch.value_or(0) + 1);
+        if (refusing_.contains(word.sentinel)) return {};
+        tell_.epoch = epoch + 1;
         return {};
     }
 
-    InstanceClient& world_;
+    InstanceClient& client_;
     TellSentinels tell_;
-    size_t believe_ = 0, away_ = 0;
-    std::vector<std::string> said_;
+    std::set<std::string> agreeing_, refusing_;  // refusing: an ACL or rename-command denies the hello
+    size_t silent_ = 0;
+    std::vector<std::string> objections_;
 };
 
 }  // namespace
 
 Result<void> tell_sentinels(InstanceClient& world, TellSentinels tell) {
-    return Telling(world, std::move(tell)).run();
+    return SentinelNotifier(world, std::move(tell)).run();
 }
 
 }  // namespace redisctl::failover

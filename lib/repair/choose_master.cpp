@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 namespace redisctl::failover {
 
@@ -82,7 +83,12 @@ class Chooser {
             return std::move(result_);
         }
         const std::string best = *std::max_element(ready.begin(), ready.end(), [&](const auto& a, const auto& b) {
-            return offset_of(*facts_.view_of(a)).value_or(-1) < offset_of(*facts_.view_of(b)).value_or(-1);
+            // Between equal offsets the lower replica-priority wins, and 0 comes last.
+            const auto rank = [](const NodeView& view) {
+                const int64_t priority = view.priority.value_or(100);
+                return std::tuple(offset_of(view).value_or(-1), priority != 0, -priority);
+            };
+            return rank(*facts_.view_of(a)) < rank(*facts_.view_of(b));
         });
         const std::vector<DivergentWrites> lost = lost_without(best);
         const auto other = std::find_if(lost.begin(), lost.end(), may_hold_writes);

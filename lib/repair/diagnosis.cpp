@@ -69,6 +69,9 @@ class Doctor {
         look_at_replicas();
         look_for_leftovers();
         if (!sentinels_.empty()) ask_sentinels(masters);
+        if (hearsay_.record_is_running && !result_.troubles.empty())
+            block("operation", "", fmt::format("switch {} is running", hearsay_.record->operation()),
+                  "no running switch", "redisctl wait --for healthy");
         return std::move(result_);
     }
 
@@ -119,8 +122,18 @@ class Doctor {
             }
     }
 
+    bool was_promoted_by_record(const std::string& master) const {
+        const size_t i = *facts_.index_of(master);
+        return hearsay_.record && hearsay_.record->to.is(facts_.instance.nodes[i], facts_.nodes[i].view->run_id);
+    }
+
     // What they want themselves may be done for them, at once and with what would be lost saved before; nothing else.
     void ask_sentinels(const std::vector<std::string>& masters) {
+        if (masters.size() == 1 && was_promoted_by_record(masters.front()) && watched_by_sentinels(facts_) &&
+            !settled_on(facts_, masters.front())) {
+            result_.notify_sentinels = true;
+            trouble("the Sentinels do not name {}, which an interrupted switch promoted", masters.front());
+        }
         if (result_.troubles.empty()) return;
         const auto refuse = [&](std::string value, std::string limit, std::string hint) {
             block("watchers", "", std::move(value), std::move(limit), std::move(hint));
@@ -143,7 +156,7 @@ class Doctor {
         if (!named && facts_.picture.traits().has_operator())
             return result_.notes.push_back(
                 "the Sentinels name none of these masters; the operator tells them which one is left");
-        if (result_.survivor.empty() || settled_on(facts_, result_.survivor)) return;
+        if (result_.survivor.empty() || result_.notify_sentinels || settled_on(facts_, result_.survivor)) return;
         std::string theirs;
         for (const std::string& master : masters)
             if (settled_on(facts_, master)) theirs = master;
@@ -265,13 +278,14 @@ class Doctor {
             if (!node.view || graph_.first[i] != i || !node.settings) continue;
             if (node.view->role == Role::replica && node.view->priority == 0)
                 result_.notes.push_back(fmt::format("{} has replica-priority 0, so it is never promoted", name_of(i)));
-            const auto found = node.settings->values.find(minimum_setting);
-            if (found == node.settings->values.end()) continue;
-            const std::optional<int64_t> value = parse_int(found->second);
-            if (!value || *value < redis::fencing_minimum) continue;
-            const std::optional<std::string> before = value_before(hearsay_, name_of(i), minimum_setting);
-            result_.leftovers.push_back({name_of(i), minimum_setting, found->second, before.value_or("0"), !before});
-            trouble("{} has {} {}: a killed run left its writes blocked", name_of(i), minimum_setting, found->second);
+            for (Leftover& one :
+                 find_leftovers(facts_.instance.nodes[i], node.view->run_id, node.settings->values, hearsay_.record)) {
+                if (const auto before = one.assumed ? value_before(hearsay_, one.node, one.name) : std::nullopt)
+                    one.back = *before, one.assumed = false;
+                trouble("{} has {} {}: a killed run left {}", one.node, one.name, one.found,
+                        one.name == minimum_setting ? "its writes blocked" : "that temporary value");
+                result_.leftovers.push_back(std::move(one));
+            }
         }
         for (const std::string& name : hearsay_.paused) {
             result_.paused.push_back(name);
@@ -337,6 +351,7 @@ std::vector<std::string> followers_without_tls(const Facts& facts, const Diagnos
 }
 
 void check_logins(const Facts& facts, Diagnosis& diagnosis) {
+    if (!followers_of(diagnosis).empty()) check_address(facts, diagnosis.survivor, diagnosis.checks);
     const std::optional<std::string> tls = tls_that_works(facts, diagnosis.survivor);
     for (const std::string& name : followers_of(diagnosis)) {
         const NodeFacts& node = *facts.find(name);

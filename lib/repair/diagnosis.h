@@ -6,6 +6,7 @@
 #include "operations/check.h"
 #include "operations/journal.h"
 #include "operations/plan.h"
+#include "operations/switch_record.h"
 
 #include <optional>
 #include <string>
@@ -19,17 +20,13 @@ struct HealInput {
     std::vector<DivergentWrites> unshared;  // each master against each other one
     std::vector<Recorded> journals;   // of this instance, newest first
     std::vector<std::string> paused;  // nodes that hold writes back although nothing refuses them
+    std::optional<SwitchRecord> record = {};  // of a switch that has not ended, on whichever machine
+    bool record_is_running = false;
 };
 
 // A replica that has to follow the survivor.
 struct Misled {
     std::string node, why;
-};
-
-// A setting that a killed run left, and what it was before; `assumed`: no journal tells.
-struct Leftover {
-    std::string node, name, found, back;
-    bool assumed = false;
 };
 
 struct Diagnosis {
@@ -40,6 +37,7 @@ struct Diagnosis {
     std::vector<Misled> misled;
     std::vector<Leftover> leftovers;
     std::vector<std::string> paused;
+    bool notify_sentinels = false;      // an interrupted switch promoted the survivor, and they do not know
     std::vector<std::string> troubles;  // each in a sentence
     std::vector<Check> checks;          // what stands in the way; a good one is not listed
     std::vector<DivergentWrites> unshared;  // what is lost with the survivor as it is

@@ -69,6 +69,10 @@ class Heal {
         operation.proposal.what = "heal";
         if (diagnosis.loses()) operation.proposal.warning = "Recent writes can be lost. ";
         operation.proposal.supersedes = std::move(superseded_);
+        // A switch that only waits for a Service is idle too, but has changed nothing on the nodes.
+        if (!diagnosis.leftovers.empty() || diagnosis.notify_sentinels || diagnosis.promote ||
+            !diagnosis.misled.empty() || !diagnosis.losers.empty())
+            operation.abandoned = hearsay.record;
         TRY_ASSIGN(Ended ended, carry_out(context_, std::move(operation), observer_));
         return Healed{std::move(ended), {}};
     }
@@ -100,6 +104,10 @@ class Heal {
             hearsay.journals.push_back(std::move(recorded));
         }
         TRY_ASSIGN(hearsay.paused, paused_among(world, facts, masters));
+        std::vector<std::string> answering = facts.names();
+        std::erase_if(answering, [&](const std::string& name) { return facts.view_of(name) == nullptr; });
+        hearsay.record = failover::read_switch_record(world, masters.empty() ? answering : masters);
+        hearsay.record_is_running = hearsay.record && failover::is_running(world, answering, *hearsay.record);
         return hearsay;
     }
 

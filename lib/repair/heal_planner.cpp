@@ -54,6 +54,7 @@ class Healer {
         save();
         demote();
         promote();
+        notify_sentinels();
         move_labels();
         kill_clients();
         repoint();
@@ -108,7 +109,7 @@ class Healer {
     // What a leftover fence is to be set back to, else what is set now.
     std::string minimum_of(const std::string& node) const {
         for (const Leftover& leftover : diagnosis_.leftovers)
-            if (leftover.node == node) return leftover.back;
+            if (leftover.node == node && leftover.name == fence_setting) return leftover.back;
         return players_.at(node).min_replicas;
     }
 
@@ -241,10 +242,21 @@ class Healer {
         }
     }
 
+    void notify_sentinels() {
+        if (!diagnosis_.notify_sentinels) return;
+        const SwitchInput input = switch_input_for(facts_, plan_.to);
+        add_step(plan_, "tell-sentinels", fmt::format("Notify the Sentinels that {} is the master.", plan_.to), "",
+                 sentinel_notice(*input.watch, input.target));
+    }
+
     void kill_clients() {
-        if (diagnosis_.losers.empty()) return;
         Send send;
         for (const std::string& loser : diagnosis_.losers) send.to.push_back({loser, close_clients()});
+        for (const topology::NodePicture& node : facts_.picture.nodes)
+            if (diagnosis_.notify_sentinels && node.view && node.name != plan_.to &&
+                std::ranges::count(facts_.picture.sentinels, node.name, &topology::SentinelPicture::master_node) > 0)
+                send.to.push_back({node.name, close_clients()});
+        if (send.to.empty()) return;
         add_step(plan_, "move-clients",
                  "Disconnect clients from the previous master, so that they reconnect to the right one.", "",
                  std::move(send))
@@ -290,8 +302,9 @@ class Healer {
             if (leftover.assumed)
                 plan_.notes.push_back(fmt::format("no journal has the previous {} of {}, so it is set to {}",
                                                   leftover.name, leftover.node, leftover.back));
-            if (is_loser(leftover.node)) continue;  // with its demotion
-            Step& step = add_step(plan_, "give-back-" + leftover.node,
+            const bool is_fence = leftover.name == fence_setting;
+            if (is_fence && is_loser(leftover.node)) continue;  // with its demotion
+            Step& step = add_step(plan_, "give-back-" + leftover.node + (is_fence ? "" : "-" + leftover.name),
                                   fmt::format("Restore the previous {} of {}.", leftover.name, leftover.node),
                                   leftover.node, Send{{{leftover.node, {config_set(leftover.name, leftover.back)}}}});
             step.already = step.after = {SettingIs{leftover.node, leftover.name, leftover.back}};
@@ -350,14 +363,18 @@ class Healer {
 
     // Without it a restarted process goes back to what its file says.
     void persist() {
-        if (!topology::traits_of(plan_.system).config_stays || plan_.steps.empty()) return;
+        const bool stays = topology::traits_of(plan_.system).config_stays;
+        if (plan_.steps.empty()) return;
         Send send;
         for (const auto& [name, player] : players_) {
             const bool misled = std::any_of(diagnosis_.misled.begin(), diagnosis_.misled.end(),
                                             [&](const Misled& one) { return one.node == name; });
             // A survivor that somebody promoted by hand: its file may still say whom it followed.
             const bool survivor = name == plan_.to && (diagnosis_.promote || !diagnosis_.losers.empty());
-            const bool touched = survivor || misled || is_loser(name);
+            // A Sentinel's CONFIG REWRITE may have saved a temporary setting.
+            const bool restored = std::ranges::count(diagnosis_.leftovers, name, &Leftover::node) > 0;
+            const bool touched =
+                (stays && (survivor || misled || is_loser(name))) || (restored && (stays || !facts_.sentinels.empty()));
             if (touched && player.has_config_file) send.to.push_back({name, {{"CONFIG", "REWRITE"}}});
         }
         if (send.to.empty()) return;

@@ -259,6 +259,8 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
             Error{ErrorCode::refused, fmt::format("{} and {} are both masters", plan.from, plan.to),
                   "one of them was restarted, or promoted by something else; redisctl heal decides which one stays",
                   "redisctl heal", "TWO_MASTERS"});
+    // The pause may have run out after the old master's offset was read; fenced_by_us() has ruled that out for two.
+    if (failover::held_by(plan) && !two) recorded->final_offset.reset();
     operation.recorded = std::move(*recorded);
     return carry_out(context, std::move(operation), observer);
 }

@@ -101,7 +101,8 @@ std::string cost_text(const Json& result) {
     const std::string to = text_at(result, "to"), reason = text_at(result, "lostReason");
     std::string text;
     if (outage.is_number())
-        text += fmt::format("writes stopped for {} ms\n", outage.get<int64_t>());
+        text += fmt::format("writes stopped for {}{} ms\n", member("writeOutageIsBound") == true ? "at most " : "",
+                            outage.get<int64_t>());
     else if (proof.is_object() && text_at(result, "mode") == "emergency")
         text += "downtime unknown: the master was already down\n";
     if (proof.contains("finalOffset") && lost == 0)

@@ -103,6 +103,7 @@ Members result_members() {
         {"to", text_or_null()},
         {"replica", text_or_null("the replica that was attached again")},
         {"writeOutageMs", integer_or_null("from the moment that writes were blocked to the first acknowledged write")},
+        {"writeOutageIsBound", boolean()},
         {"lostBytes", integer_or_null("bytes of acknowledged writes; null if unknown")},
         {"lostIsBound", boolean()},
         {"lostReason", text_or_null()},

@@ -96,7 +96,8 @@ Result<RestoreFile> read_restore_file(const backup::Named& named) {
 }
 
 bool is_over(const redis::RdbKey& key, int64_t now_ms) {
-    return key.name == "redisctl:lock" || (key.expires_at_ms && *key.expires_at_ms <= now_ms);
+    return key.name == "redisctl:lock" || key.name == "redisctl:switch" ||
+           (key.expires_at_ms && *key.expires_at_ms <= now_ms);
 }
 
 int64_t clock_ms() {

@@ -1,6 +1,7 @@
 #include "session/left_changes.h"
 
 #include "operations/journal.h"
+#include "session/leftovers.h"
 #include "topology/findings.h"
 
 #include <fmt/core.h>
@@ -24,10 +25,10 @@ std::string dead_master(const topology::Picture& picture) {
 
 }  // namespace
 
-void add_left_changes(const Context& context, Look& seen) {
+void add_left_changes(Context& context, Look& seen) {
     std::vector<failover::Recorded> left = failover::read_open_journals(context.environment());
     std::erase_if(left, [](const failover::Recorded& one) { return !one.running && !one.goes_on_by.empty(); });
-    for (size_t i = 0; i < seen.pictures.size() && !left.empty(); i++) {
+    for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
         failover::SystemId system = failover::system_of(seen.found.inventory.instances[i], picture);
         system.context = context.kube_context();
@@ -65,7 +66,12 @@ void add_left_changes(const Context& context, Look& seen) {
                              one.last_step.empty() ? "at the start" : "at step " + one.last_step),
                  fmt::format("redisctl resume {}", one.operation)});
         }
-        if (findings.empty()) continue;
+        if (findings.empty()) {
+            findings = leftover_findings(context, seen.found.inventory.instances[i], picture);
+            picture.findings.insert(picture.findings.begin(), findings.begin(), findings.end());
+            if (!findings.empty()) topology::judge(picture);
+            continue;
+        }
         // The rest may follow from it, and no other change can begin: one way on is enough.
         for (Finding& other : picture.findings)
             if (other.code != "CHANGE_UNFINISHED" &&

@@ -8,6 +8,6 @@
 namespace redisctl {
 
 // A finding for each that has to do with the nodes of a picture, before all others there: its hint is the way on.
-void add_left_changes(const Context& context, Look& seen);
+void add_left_changes(Context& context, Look& seen);
 
 }  // namespace redisctl

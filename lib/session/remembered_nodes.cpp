@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
 namespace redisctl {
 
@@ -57,6 +58,38 @@ void RememberedNodes::add_to(fleet::Instance& instance, Views& views) {
     // A living master knows its replicas, and Sentinels know more than an old journal.
     const bool watched = std::ranges::any_of(views.sentinels, [](const auto& view) { return view.has_value(); });
     if (!watched && !has_master(views)) read_journals(instance, views);
+    if (!watched && has_master(views)) add_returned_master(instance, views);
+}
+
+// After an emergency failover no server knows the old master. It is added if it answers as a master again, and no later
+// change has seen it.
+void RememberedNodes::add_returned_master(fleet::Instance& instance, const Views& views) {
+    constexpr size_t journals_searched = 20;
+    if (std::exchange(journals_read_, true)) return;
+    std::set<std::string> seen_later;
+    for (const failover::Recorded& recorded :
+         failover::read_recent_journals(context_.environment(), journals_searched)) {
+        const failover::Plan& plan = recorded.plan;
+        const auto to = net::parse_host_port(plan.to, 6379), from = net::parse_host_port(plan.from, 6379);
+        if (!plan.ns.empty() || plan.to.empty() || !to) continue;
+        const bool ours = is_known(instance.nodes, *to) || std::ranges::any_of(views.nodes, [&](const auto& view) {
+                              return view && plan.baseline.run_ids.contains(plan.to) &&
+                                     view->run_id == plan.baseline.run_ids.at(plan.to);
+                          });
+        if (!ours) continue;
+        if (plan.mode == failover::Mode::emergency && !plan.from.empty() && from && !seen_later.contains(plan.from) &&
+            !is_known(instance.nodes, *from)) {
+            const fleet::Node old = fleet::host_node(*from, fleet::NodeKind::redis);
+            const fleet::Call call{&old, redis::node_view_requests()};
+            const auto replies =
+                context_.fleet().exec(std::span(&call, 1), Deadline::after(Millis(1'000))).front().replies;
+            if (const auto view = replies ? redis::parse_node_view(*replies) : fail(replies.error());
+                view && view->role == Role::master)
+                remember(instance, *from);
+        }
+        for (const auto& [node, run_id] : plan.baseline.run_ids)
+            if (node != plan.from || plan.mode == failover::Mode::planned) seen_later.insert(node);
+    }
 }
 
 void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {

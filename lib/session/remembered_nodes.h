@@ -23,6 +23,7 @@ class RememberedNodes {
 
   private:
     void ask_sentinels(fleet::Instance& instance, Views& views);
+    void add_returned_master(fleet::Instance& instance, const Views& views);
     void read_journals(fleet::Instance& instance, const Views& views);
 
     Context& context_;

@@ -195,7 +195,16 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
             continue;
         }
         if (!view.version.empty()) versions.try_emplace(view.server + " " + view.version, node.name);
-        if (view.loading == true)
+        const bool replica_has_data = std::ranges::any_of(picture.nodes, [&](const NodePicture& other) {
+            return other.view && other.master_node == node.name && other.view->link_down_seconds;
+        });
+        if (view.loading == true && view.role == Role::master && replica_has_data)
+            out.add(Severity::critical, "LOADING", node.name,
+                    fmt::format("{} is loading its data after a restart; its replicas may have newer data, which they "
+                                "lose when it has finished",
+                                node.name),
+                    out.command("failover --accept-data-loss"));
+        else if (view.loading == true)
             out.add(view.role == Role::master ? Severity::critical : Severity::warning, "LOADING", node.name,
                     fmt::format("{} is loading its data and serves no commands yet", node.name),
                     out.command("info persistence"));

@@ -122,7 +122,9 @@ std::optional<System> sb(const fleet::Instance& instance, const Picture& picture
         auto pin = service.selector.find(kube::pod_name_label);
         auto seen = std::find_if(picture.services.begin(), picture.services.end(),
                                  [&](const auto& candidate) { return candidate.name == service.meta.name; });
-        if (pin != service.selector.end() && seen != picture.services.end() && seen->type == "master")
+        // Charts with Sentinels pin a Service to the master too.
+        if (pin != service.selector.end() && seen != picture.services.end() && seen->type == "master" &&
+            instance.sentinels.empty())
             system.evidence.push_back(fmt::format("Service {} is pinned to pod {}", service.meta.name, pin->second));
     }
     if (!system.evidence.empty()) return system;

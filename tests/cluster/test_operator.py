@@ -212,7 +212,7 @@ class Operated(Switching):
         with self.redis.writer_direct(*MEMBERS) as writer:
             for target, engine in (next(name for name in MEMBERS if name != self.master), "sentinel"), (self.master, "sentinel-ahead"):
                 origin = next(name for name, role in self.redis.roles().items() if role == "master")
-                done = self.change("failover", "--promote", target, *(["--engine", engine] if engine != "sentinel" else []))
+                done = self.change("failover", "--promote", target, *(["--engine", engine] if engine == "sentinel" else []))
                 self.check_lossless(done, origin, target)
                 self.assertEqual((done.result["engine"], self.redis.roles(), self.seen().labels), (engine, self.redis.settled(target), self.labelled(target)), done)
                 self.assert_no_fight(target)

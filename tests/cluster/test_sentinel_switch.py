@@ -34,10 +34,10 @@ class Planned(Watched):
         return written
 
     def test_there_and_back(self):
-        self.there_and_back()
-
-    def test_there_and_back_ahead_of_them(self):
         self.there_and_back(engine="sentinel-ahead")
+
+    def test_there_and_back_by_a_sentinel(self):
+        self.there_and_back()
 
     def test_there_and_back_while_writers_wait(self):
         self.assertNotIn("NOREPLICAS", self.there_and_back("--hold").errors)

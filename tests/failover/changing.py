@@ -1,4 +1,5 @@
 """What the tests of this layer share: a replicated system, redisctl changing it with a state folder of its own, and what must be true afterwards."""
+import contextlib
 import functools
 import json
 import signal
@@ -144,6 +145,7 @@ class Changing(unittest.TestCase):
     """Every failure shows what was asked and what came back; no answer and no journal may ever show a password."""
 
     maxDiff = None
+    has_run = False
 
     def setUp(self):
         self.state = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="redisctl-test-")))
@@ -157,11 +159,15 @@ class Changing(unittest.TestCase):
         options = ("repl-backlog-size 64mb", *options)
         master = self.enterContext(make(*options, version=version, **how))
         nodes = [master, *(self.enterContext(make(*options, version=version, replica_of=master, **how)) for _ in range(replicas))]
-        with setting_up():
+        with self.before_any_change():
             for replica in nodes[1:]:
                 replica.wait_linked()
         self.remember(*nodes)
         return nodes
+
+    def before_any_change(self):
+        """A failed wait is a failed set-up only as long as the test has not run redisctl."""
+        return contextlib.nullcontext() if self.has_run else setting_up()
 
     def remember(self, *nodes: Server) -> None:
         """The settings of now are what they must be afterwards."""
@@ -197,6 +203,7 @@ class Changing(unittest.TestCase):
         return [word for node in nodes for word in ("--host", node.address)]
 
     def start(self, command: str, *arguments, nodes: list = (), env: dict = None, inside: list = (), input: str = None) -> Running:
+        self.has_run = True
         # One hiccup of a busy machine would refuse a switch; that check has tests of its own.
         calm = ["--override", "latency"] if command in SWITCHING else []
         words = [*command.split(), *self.hosts(nodes), *calm, *arguments, "--json"]

@@ -156,7 +156,8 @@ class Emergency(Changing):
         change = self.finished(running, 8, "rolled-back")
         self.assert_says(change, "UNREACHABLE", f"no connection to {best.address}")
         other = next(node for node in nodes[1:] if node is not best)
-        again = self.emergency(nodes)
+        self.assert_says(self.emergency(nodes, code=6, outcome="refused"), "CHECK_FAILED", "refused by: other-nodes", "1 of 3 answer")
+        again = self.emergency(nodes, "--override", "other-nodes")
         self.assertEqual((again.result["to"], again.result["lostBytes"]), (other.address, None), again)
         self.assert_one_master([other], other)
 

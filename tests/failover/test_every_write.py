@@ -23,10 +23,7 @@ class Through(Changing):
         change = self.change("failover", "--promote", nodes[1].address, *chosen, "--yes", nodes=nodes)
         lost = {kind: writer.stop(master=nodes[1].address).lost for kind, writer in writers.items()}
         said = change.result["proof"]["nothingLost"]
-        self.assertTrue(promised or version in OLD, "only old servers let writes pass")
-        if promised or said:
-            self.assertEqual((lost, said), (dict.fromkeys(kinds, 0), True), change)
-        self.assertEqual(sum(count for kind, count in lost.items() if kind != "script"), 0, change)
+        self.assertEqual((promised, lost, said), (True, dict.fromkeys(kinds, 0), True), change)
         return [nodes[1], nodes[0], *nodes[2:]]
 
 

@@ -114,17 +114,19 @@ class TheTarget(Faults):
         self.assert_nothing_lost(writer, master)
 
     def test_row_17_frozen_in_the_middle_of_the_hand_over(self):
-        """Row 17: a target that falls silent keeps nobody from writing: it is told to stay a replica, and hears that when it goes on."""
+        """Row 17: a silent target may have been promoted, so the old master accepts no writes until it answers. Then the watchdog ends the switch."""
         relay, nodes, writer, running = self.stuck()
         master, target, _ = nodes
         target.freeze()
-        eventually("writes are taken again", lambda: is_master(master) and not self.write_troubles(master), 4)
-        change = self.finished(running, 8, "rolled-back")
-        self.assert_says(change, "GAVE_UP", f"FAILOVER to {target.address} hung and was aborted", "it was told to stay a replica")
+        change = self.finished(running, 9, "unknown")
+        self.assert_says(change, "UNCERTAIN", f"it is unknown whether {target.address} was promoted", "accepts no writes until it does")
+        self.assertEqual((is_master(master), change.result["lostBytes"]), (False, None), change)
         target.process.send_signal(signal.SIGCONT)
         relay.mend()
-        self.assert_one_master(nodes, master, seconds=20)
-        self.assert_nothing_lost(writer, master)
+        eventually("it is over", lambda: all(records[-1]["record"] == "end" for records in self.journals().values()), 40)
+        new = next(node for node in nodes if is_master(node))
+        self.assert_one_master(nodes, new, seconds=20)
+        self.assert_nothing_lost(writer, new)
 
     def test_row_17_promoted_while_it_is_taken_back(self):
         """Row 17: the handshake comes through just before the patience ends; never are there two masters that take writes."""

@@ -110,7 +110,8 @@ class Planned(Ahead):
         nodes = self.system(f"masterauth {PASSWORD}", replicas=1, password=PASSWORD)
         plan = self.plan("failover", "--engine", "sentinel-ahead", nodes=nodes)
         self.assertEqual([step["id"] for step in plan["steps"]],
-                         ["probe", "sentinels-listen", "verify", "hand-over", "tell-sentinels", "move-clients", "old-follows", "write", "sentinels-agree", "persist"])
+                         ["probe", "sentinels-listen", "verify", "hand-over", "tell-sentinels", "move-clients", "old-follows", "write", "sentinels-agree",
+                          "move-late-clients", "persist"])
         lines, at_once = (next(step for step in plan["steps"] if step["id"] == name)["action"]["commands"] for name in ("tell-sentinels", "hand-over"))
         self.assertLess(set(lines), set(at_once), "it is said in the moment of the promotion")
         self.assertEqual(len(lines), 3)
@@ -173,7 +174,10 @@ class Refused(Ahead):
 
     def test_one_sentinel_alone(self):
         nodes = self.system(sentinels=1, quorum=1)
-        self.refused(nodes, "sentinel-peers", "there is only one Sentinel, so no other one can tell it")
+        self.ahead(nodes)
+        self.assert_one_master(nodes, nodes[1])
+        self.assert_sentinels_name(nodes[1])
+        self.assertEqual(self.said(self.sentinels[0])["num-other-sentinels"], "0", "the sender of the hello was kept as a peer")
 
     def test_row_38_tilt(self):
         nodes = self.system()
@@ -192,12 +196,11 @@ class Refused(Ahead):
         nodes = self.system()
         self.sentinels[1].command("ACL", "SETUSER", "default", "-publish")
         writer = self.writing(nodes)
-        change = self.ahead(nodes, code=None)
-        self.assertRegex(str(change.result["errors"]), "NOPERM|permit", change)
-        self.assertEqual((change.result["outcome"], change.result["to"]), ("rolled-back", nodes[1].address), change)
-        self.assert_untouched(nodes)
-        self.assertEqual(self.epochs(), {"0"})
-        self.assert_nothing_lost(writer, nodes[0])
+        self.refused(nodes, "sentinel-peers", "NOPERM|permit")
+        change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes)
+        self.assertEqual(change.result["engine"], "sentinel", "without --engine it falls back")
+        self.assert_sentinels_name(nodes[1])
+        self.assert_nothing_lost(writer, nodes[1])
 
     def test_without_sentinels(self):
         nodes = self.system(sentinels=0)

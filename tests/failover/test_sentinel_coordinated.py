@@ -21,7 +21,11 @@ class Coordinated(Watched):
     sentinel_versions = (VALKEY,)
 
     def system(self, *options: str, **how) -> list:
-        return super().system(*options, **{"version": VALKEY, **how})
+        """The Sentinels refuse redisctl's hello, so the default sequence cannot be used."""
+        nodes = super().system(*options, **{"version": VALKEY, **how})
+        for sentinel in self.sentinels:
+            sentinel.command("ACL", "SETUSER", "default", "-publish")
+        return nodes
 
 
 class Planned(Coordinated):
@@ -49,7 +53,8 @@ class Planned(Coordinated):
         nodes = self.system(replicas=1)
         plan = self.plan("failover", nodes=nodes)
         self.assertEqual([step["id"] for step in plan["steps"]],
-                         ["probe", "verify", "sentinel-failover", "move-clients", "old-follows", "write", "sentinels-agree", "persist"])
+                         ["probe", "verify", "sentinel-failover", "tell-sentinels", "move-clients", "old-follows", "write", "sentinels-agree",
+                          "move-late-clients", "persist"])
         step = next(step for step in plan["steps"] if step["id"] == "sentinel-failover")
         self.assertIn(f"{self.sentinels[0].address}> SENTINEL FAILOVER {NAME} COORDINATED", str(step), plan)
         self.assertTrue(step["pointOfNoReturn"])

@@ -44,8 +44,8 @@ class TheyDoNotAct(Dead):
         writer = self.writing(nodes)
         self.kill(nodes)
         plan = self.plan("failover", nodes=nodes)
-        self.assertEqual([step["id"] for step in plan["steps"]], ["sentinel-failover", "repoint", "replicas-linked", "write", "sentinels-agree",
-                                                              *(f"name-to-{sentinel.address}" for sentinel in self.sentinels), "persist"])
+        self.assertEqual([step["id"] for step in plan["steps"]],
+                         ["sentinel-failover", "tell-sentinels", "repoint", "replicas-linked", "write", "sentinels-agree", "persist"])
         self.assertRegex(" ".join(plan["notes"]), "the Sentinels will notice it only in [0-9]+ s")
         began = time.monotonic()
         change = self.emergency(nodes)

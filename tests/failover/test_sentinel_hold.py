@@ -29,9 +29,10 @@ class Held(Watched):
         nodes = self.system(replicas=1)
         plan = self.plan("failover", "--hold", nodes=nodes)
         self.assertEqual([step["id"] for step in plan["steps"]],
-                         ["probe", "verify", "hold", "catch-up", "sentinel-failover", "demote", "move-clients", "old-follows", "write", "sentinels-agree", "persist"])
+                         ["probe", "verify", "hold", "catch-up", "sentinel-failover", "demote", "tell-sentinels", "move-clients", "old-follows", "write",
+                          "sentinels-agree", "move-late-clients", "persist"])
         self.assertIn(f"{nodes[0].address}> CLIENT PAUSE 3000 WRITE", str(plan["steps"]))
-        self.assertRegex(str(plan["notes"]), "its background process blocks them and finishes the switch")
+        self.assertRegex(str(plan["notes"]), "accepts them only while all its replicas follow")
 
     def test_a_promotion_that_comes_late_finds_a_fence(self):
         """The pause would end before it, and what is acknowledged behind it would be lost."""

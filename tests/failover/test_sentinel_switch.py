@@ -13,7 +13,11 @@ from watched import NAME, Watched
 AT_ONCE = 2
 
 
-class Planned(Watched):
+class BySentinel(Watched):
+    engine = "sentinel"
+
+
+class Planned(BySentinel):
     def test_nothing_is_lost_and_the_sentinels_agree_for_good(self):
         """The one that was asked for is promoted although another one is ahead in the Sentinels' order; nothing borrowed is left, and nobody fights about it later."""
         nodes = self.system()
@@ -41,7 +45,8 @@ class Planned(Watched):
         nodes = self.system(replicas=1)
         plan = self.plan("failover", nodes=nodes)
         self.assertEqual([step["id"] for step in plan["steps"]],
-                         ["probe", "verify", "fence", "catch-up", "sentinel-failover", "demote", "move-clients", "old-follows", "write", "sentinels-agree", "persist"])
+                         ["probe", "verify", "fence", "catch-up", "sentinel-failover", "demote", "tell-sentinels", "move-clients", "old-follows", "write",
+                          "sentinels-agree", "move-late-clients", "persist"])
         self.assertEqual(plan["sentinels"], [sentinel.address for sentinel in self.sentinels])
         writer = self.writing(nodes)
         change = self.change("failover", "--yes", nodes=nodes)
@@ -68,6 +73,7 @@ class Planned(Watched):
         self.assert_nothing_lost(writer, nodes[1])
 
     def test_without_a_sentinel_that_can_be_asked_it_is_refused(self):
+        self.engine = None
         nodes = self.system()
         self.silence()
         change = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
@@ -75,7 +81,7 @@ class Planned(Watched):
         self.assert_untouched(nodes)
 
 
-class Mistaken(Watched):
+class Mistaken(BySentinel):
     """A Sentinel asks a node what it is every ten seconds. One that is told "master" twice, and missed that it was a replica in between, makes it a replica again."""
 
     def setUp(self):
@@ -128,7 +134,7 @@ class Mistaken(Watched):
         self.assertTrue(is_master(self.nodes[1]), change)
 
 
-class SetBack(Watched):
+class SetBack(BySentinel):
     def test_they_hear_of_the_priorities_all_the_same(self):
         """Somebody sets all priorities back all the time, as Spotahome's operator does at each look, and a Sentinel asks every ten seconds."""
         nodes = self.system()
@@ -156,7 +162,7 @@ class SetBack(Watched):
         self.assert_nothing_lost(writer, nodes[1])
 
 
-class OtherChoice(Watched):
+class OtherChoice(BySentinel):
     """Behind our fence a Sentinel promotes another replica than the one that it was left: somebody had set the priorities back."""
 
     def promoted_another(self, named: bool = False, killed: bool = False, **expected) -> tuple:
@@ -202,7 +208,7 @@ class OtherChoice(Watched):
         self.assertEqual(then.result["to"], planned.address, then)
 
 
-class Refused(Watched):
+class Refused(BySentinel):
     """Rows 37, 38, 42: what the Sentinels could not carry through is not begun."""
 
     def refused(self, nodes: list, check: str, cause: str) -> None:
@@ -249,7 +255,7 @@ class Refused(Watched):
         self.refused(nodes, "sentinel-agreement", f"names 127.0.0.1:{nodes[1].port}")
 
 
-class Faults(Watched):
+class Faults(BySentinel):
     def test_row_41_the_sentinel_finds_nobody_to_promote(self):
         """It gives up at once, and so do we: the fence comes down, the priorities go back."""
         nodes = self.system()
@@ -268,6 +274,7 @@ class Faults(Watched):
         nodes = self.system()
         writer = self.writing(nodes)
         self.sentinels[0].command("SENTINEL", "SIMULATE-FAILURE", "crash-after-promotion")
+        self.sentinels[0].command("ACL", "SETUSER", "default", "-publish")  # a hello would end its failover before the crash
         change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes, code=None)
         self.assertEqual((change.code, change.result["outcome"], change.result["lostBytes"]), (0, "done", 0), change)
         self.assertIsNotNone(self.sentinels[0].process.poll(), "it lives")

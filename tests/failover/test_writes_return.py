@@ -1,5 +1,5 @@
-"""No planned switch keeps anybody from writing for longer than --handover-timeout and a second: not when a Sentinel, a server or redisctl hangs or dies, and
-not when somebody presses Ctrl-C. What the Sentinels do later loses nothing."""
+"""A planned switch blocks writes for at most --handover-timeout and a second, also when a Sentinel or redisctl hangs or dies. The exception is a target
+that falls silent when it may have been promoted: then the old master stays closed until the target answers."""
 import os
 import signal
 import time
@@ -21,11 +21,11 @@ class Bounded(Changing):
         result = self.assert_nothing_lost(writer, master)
         self.assertLess(result.longest_gap_ms - result.late_ms, LIMIT_MS, result.errors)
 
-    def assert_ended(self) -> None:
+    def assert_ended(self, seconds: float = 30) -> None:
         def ended() -> bool:
             return self.journals() and all(any(one["record"] == "end" for one in records) for records in self.journals().values())
 
-        eventually("its guardian has ended it", ended, 30)
+        eventually("its guardian has ended it", ended, seconds)
 
     def assert_ended_when_killed(self, step: str, master: int, *arguments: str) -> None:
         """By its guardian: the node of this number is the master then."""
@@ -41,6 +41,7 @@ class Bounded(Changing):
 
 
 class WithSentinels(Bounded, Watched):
+    engine = "sentinel"
     down_after = 20_000
     sentinel_options = (f"sentinel failover-timeout {NAME} 60000",)
 
@@ -53,15 +54,22 @@ class WithSentinels(Bounded, Watched):
         writer = self.writing(nodes[:1])
         running = self.begun(nodes)
         os.kill(nodes[1].process.pid, signal.SIGSTOP)
-        change = self.finished(running.go_on(), 8, "rolled-back")
-        self.assert_says(change, "TIMEOUT", f"Sentinel .* did not promote {nodes[1].address} within", "the failover was cancelled")
+        self.assert_closed_until_the_target_answers(running.go_on(), nodes, writer)
+
+    def assert_closed_until_the_target_answers(self, running, nodes: list, writer) -> None:
+        change = self.finished(running, 9, "unknown")
+        self.assert_says(change, "UNCERTAIN", f"it is unknown whether {nodes[1].address} was promoted", "accepts no writes")
+        self.assertIsNone(change.result["lostBytes"], change)
+        self.assertNotEqual(self.write_troubles(nodes[0]), [])
         os.kill(nodes[1].process.pid, signal.SIGCONT)
-        self.assert_one_master(nodes, nodes[0], seconds=30)  # promoted late it is made a replica again by the Sentinels
-        eventually("the Sentinels agree", lambda: {self.said(sentinel)["port"] for sentinel in self.sentinels} == {str(nodes[0].port)})
-        self.assert_written_again(writer, nodes[0])
+        self.assert_ended(90)
+        master = next(node for node in nodes if is_master(node))
+        self.assert_one_master(nodes, master, seconds=30)
+        eventually("the Sentinels agree", lambda: {self.said(sentinel)["port"] for sentinel in self.sentinels} == {str(master.port)})
+        self.assert_nothing_lost(writer, master)
 
     def test_a_sentinel_that_hangs_when_it_is_told(self):
-        """Woken up it hears first that nobody wants the failover any more."""
+        """Writes return while the target follows. Whatever the Sentinel does when it wakes up, the result says so."""
         nodes = self.system()
         writer = self.writing(nodes[:1])
         running = self.begun(nodes)
@@ -69,15 +77,16 @@ class WithSentinels(Bounded, Watched):
         if is_master(nodes[1]):
             self.skipTest("it was faster than the signal")
         running.go_on()
-        running.until_event("fence", "undone")
+        eventually("writes need all replicas", lambda: self.settings(nodes[0])["min-replicas-to-write"] == "2", 10)
+        self.assertEqual(self.write_troubles(nodes[0]), [])
         os.kill(self.sentinels[0].process.pid, signal.SIGCONT)
         change = self.finished(running, 8, "rolled-back")
-        self.assertEqual(change.result["warnings"], [], change)
         end = time.monotonic() + 5
         while time.monotonic() < end:
-            self.assertEqual([is_master(node) for node in nodes], [True, False, False])
+            self.assertEqual([is_master(node) for node in nodes], [True, False, False], change)
             time.sleep(0.2)
-        self.assert_written_again(writer, nodes[0])
+        self.assert_untouched(nodes)
+        self.assert_nothing_lost(writer, nodes[0])
 
     def test_ctrl_c_while_a_sentinel_promotes_nobody(self):
         nodes = self.system()
@@ -86,10 +95,7 @@ class WithSentinels(Bounded, Watched):
         os.kill(nodes[1].process.pid, signal.SIGSTOP)
         running.go_on()
         running.send(signal.SIGINT)
-        self.finished(running, 8, "rolled-back")
-        os.kill(nodes[1].process.pid, signal.SIGCONT)
-        self.assert_one_master(nodes, nodes[0], seconds=30)
-        self.assert_written_again(writer, nodes[0])
+        self.assert_closed_until_the_target_answers(running, nodes, writer)
 
     def test_killed_behind_the_fence(self):
         """Undone before the Sentinel is told, finished behind that."""
@@ -108,6 +114,7 @@ class WithoutSentinels(Bounded):
 class Rights(Watched):
     """What a Sentinel sends in one transaction, and which of it its user may not."""
 
+    engine = "sentinel"
     sentinel_options = (f"sentinel auth-user {NAME} watcher", f"sentinel auth-pass {NAME} pa55-of-the-watcher")
     needed = ("slaveof", "config|rewrite", "client|kill", "multi", "exec")
 

@@ -4,8 +4,7 @@ import os
 import signal
 import time
 
-from changing import Changing
-from failures import setting_up
+from changing import SWITCHING, Changing
 from servers import Sentinel, eventually
 from versions import INSTALLED
 
@@ -18,12 +17,13 @@ class Watched(Changing):
     down_after = 5_000
     sentinel_versions = (INSTALLED,)  # one after the other, and again from the front
     sentinel_options = ()
+    engine = None  # of planned switches that name none
 
     def system(self, *options: str, sentinels: int = 3, quorum: int = 2, **how) -> list:
         nodes = super().system(*options, **how)
         versions = itertools.islice(itertools.cycle(self.sentinel_versions), sentinels)
         self.sentinels = [self.sentinel(nodes, quorum, version) for version in versions]
-        with setting_up():
+        with self.before_any_change():
             for sentinel in self.sentinels:
                 self.await_seen(sentinel, nodes, sentinels)
         return nodes
@@ -74,6 +74,8 @@ class Watched(Changing):
 
     def start(self, command: str, *arguments, **how):
         told = [word for sentinel in self.sentinels for word in ("--sentinel", sentinel.address)] if how.get("nodes") else []
+        if self.engine and command in SWITCHING and not {"--engine", "--accept-data-loss"} & set(arguments):
+            told += ["--engine", self.engine]
         return super().start(command, *told, *arguments, **how)
 
     def assert_sentinels_name(self, node) -> None:

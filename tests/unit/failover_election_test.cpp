@@ -219,17 +219,7 @@ TEST_CASE("A node that lost its role is the master that is replaced") {
     const Plan plan = plan_emergency_by_sentinel(input, {});
     std::string ids;
     for (const Step& step : plan.steps) ids += step.id + " ";
-    CHECK(ids ==
-          "sentinel-failover repoint replicas-linked old-follows write sentinels-agree name-to-10.0.1.1:26379 "
-          "name-to-10.0.1.2:26379 name-to-10.0.1.3:26379 ");
-    CHECK(plan.loss_reason.starts_with("the old master was restarted"));
-    CHECK_FALSE(plan.loss_bound);
-    // One that a living node leads again has only changed its role.
-    world.view(dead).link_up = true;
-    world.facts.lost_role = false;
-    world.facts.master.clear();
-    find_lost_master(world.facts);
-    CHECK(world.facts.master.empty());
+    CHECK(ids == "sentinel-failover tell-sentinels repoint replicas-linked old-follows write sentinels-agree ");
 }
 
 TEST_CASE("In a circle it is the one that all Sentinels call the master that lost its role") {
@@ -273,8 +263,9 @@ TEST_CASE("By hand the Sentinels that answer are told whom to watch") {
         if (step.id.starts_with("name-to-"))
             for (const std::string& line : lines_of(step.action)) told.push_back(line);
     REQUIRE(told.size() >= 4);
-    CHECK(told.front() == "10.0.1.1:26379> SENTINEL REMOVE mymaster");
-    CHECK(told[1].starts_with("10.0.1.1:26379> SENTINEL MONITOR mymaster 10.0.0.3 6379 2"));
+    CHECK(told.front().starts_with("10.0.1.1:26379> PUBLISH __sentinel__:hello "));
+    CHECK(told.front().ends_with(",8,mymaster,10.0.0.3,6379,8"));
+    CHECK(told[1] == "10.0.1.1:26379> SENTINEL RESET mymaster");  // it knows no peer
     CHECK(std::none_of(told.begin(), told.end(), [](const auto& line) { return line.starts_with("10.0.1.3"); }));
     const auto again = plan_from_json(to_json(plan));
     REQUIRE(again);

@@ -75,6 +75,9 @@ TEST_CASE("Our word alone is not enough") {
         world.view(name).last_io_seconds = 3;
     }
     CHECK(heard(world.facts)[1] == "redis-1 unknown: its link is up, but it has not heard from the master for 3 s");
+    CHECK(refusals(world.facts) ==
+          Lines{"witness-alive redis-1: its link is up, and it heard from the master 3 s ago", "witness-dead none"});
+    for (const char* name : {"redis-1", "redis-2"}) world.view(name).last_io_seconds = 12;  // a ping is overdue
     CHECK(refusals(world.facts) == Lines{"witness-dead none"});
     world.view("redis-1").link_up.reset();
     CHECK(heard(world.facts)[1] == "redis-1 unknown: it does not report when it last heard from the master");

@@ -97,12 +97,16 @@ TEST_CASE("By FAILOVER: Services before, clients and the other replicas after") 
     CHECK(
         ids(plan) ==
         "probe route-redis~ route-redis-master~ endpoints-redis endpoints-redis-master verify hand-over!~ move-clients "
-        "repoint replicas-linked old-follows write");
-    CHECK(lines(plan, "hand-over") == Lines{"redis-0> FAILOVER TO 10.0.0.2 6379 TIMEOUT 3000",
-                                            "redis-1> REPLCONF GETACK '*'",
-                                            "redis-1> SET redisctl:probe:3f9c1a02b7d4:after 1 EX 600"});
+        "repoint replicas-linked old-follows write move-late-clients");
+    CHECK(lines(plan, "hand-over") ==
+          Lines{"redis-0> CLIENT PAUSE 3000 WRITE", "redis-0> CLIENT KILL ID of each client in a blocking command",
+                "redis-0> FAILOVER TO 10.0.0.2 6379 TIMEOUT 3000", "redis-1> REPLCONF GETACK '*'",
+                "redis-1> SET redisctl:probe:3f9c1a02b7d4:after 1 EX 600",
+                "redis-0> CLIENT KILL TYPE normal SKIPME yes", "redis-0> CLIENT KILL TYPE pubsub",
+                "redis-0> CLIENT UNPAUSE"});
     CHECK(undo_lines(plan, "hand-over") == Lines{"if FAILOVER is running: redis-0 FAILOVER ABORT; writes wait until "
-                                                 "redis-1 reports that it is still a replica"});
+                                                 "redis-1 reports that it is still a replica",
+                                                 "redis-0> CLIENT UNPAUSE"});
     CHECK(lines(plan, "repoint") == Lines{"redis-2> REPLICAOF 10.0.0.2 6379"});
     CHECK(lines(plan, "route-redis") ==
           Lines{R"(kubectl patch service redis --type=json -p '[{"op":"test","path":"/spec/selector","value":)"
@@ -123,7 +127,7 @@ TEST_CASE("Where the Services' own addresses can be reached, a write goes throug
     SwitchOptions options;
     options.through_services = true;
     const Plan plan = plan_failover_command(input, options);
-    CHECK(ids(plan).ends_with("write write-through-redis write-through-redis-labelled"));
+    CHECK(ids(plan).ends_with("write write-through-redis write-through-redis-labelled move-late-clients"));
     CHECK(lines(plan, "write-through-redis") ==
           Lines{"Service redis> SET redisctl:probe:3f9c1a02b7d4:after:redis 1 EX 600"});
     CHECK_FALSE(plan.steps.back().essential);
@@ -136,7 +140,7 @@ TEST_CASE(
     SwitchInput input = three();
     input.target.host = "redis-1.redis-headless";
     const Plan plan = plan_failover_command(input, {});
-    CHECK(lines(plan, "hand-over").front() == "redis-0> FAILOVER TO 10.0.0.2 6379 TIMEOUT 3000");
+    CHECK(lines(plan, "hand-over").at(2) == "redis-0> FAILOVER TO 10.0.0.2 6379 TIMEOUT 3000");
     CHECK(lines(plan, "repoint") ==
           Lines{"redis-0> REPLICAOF redis-1.redis-headless 6379", "redis-2> REPLICAOF redis-1.redis-headless 6379"});
 }
@@ -232,8 +236,7 @@ TEST_CASE("A label that only tells is moved behind the switch, one that leads a 
     input.labels.front().services = {"redis-master"};
     CHECK(ids(plan_failover_command(input, {})) ==
           "probe unlabel-role~ label-role~ endpoints-redis-master verify hand-over!~ move-clients repoint "
-          "replicas-linked old-follows "
-          "write");
+          "replicas-linked old-follows write move-late-clients");
 }
 
 TEST_CASE("Without a probe nothing of ours is written") {

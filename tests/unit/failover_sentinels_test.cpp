@@ -45,7 +45,7 @@ struct Watched : FactsWorld {
     Plan plan(const SwitchOptions& options = {}) {
         SwitchInput input = switch_input_for(facts, "10.0.0.2:6379");
         input.operation = "3f9c1a02b7d4";
-        return options.engine == "sentinel-ahead"         ? plan_sentinel_ahead(input, options)
+        return options.engine == "sentinel-ahead"         ? plan_failover_command(input, options)
                : options.engine == "sentinel-coordinated" ? plan_sentinel_coordinated(input, options)
                                                           : plan_sentinel(input, options);
     }
@@ -126,8 +126,9 @@ TEST_CASE("The Sentinel is left one to promote, behind a fence, what was borrowe
     CHECK(plan.engine == "sentinel");
     CHECK(plan.sentinels == Lines{"10.0.1.1:26379", "10.0.1.2:26379", "10.0.1.3:26379"});
     CHECK(ids(plan) == Lines{"probe", "prefer", "preferred", "preferred-by-all", "verify", "fence", "catch-up",
-                             "sentinel-failover!", "demote", "move-clients", "repoint", "replicas-linked", "old-follows", "write",
-                             "sentinels-agree", "give-back-priorities"});
+                             "sentinel-failover!", "demote", "tell-sentinels", "move-clients", "give-back-priorities",
+                             "repoint", "replicas-linked", "old-follows", "write", "sentinels-agree",
+                             "move-late-clients"});
     CHECK(lines_of(step(plan, "prefer").action) == Lines{"10.0.0.3:6379> CONFIG SET replica-priority 0"});
     CHECK(lines_of(step(plan, "prefer").undo.front()) == Lines{"10.0.0.3:6379> CONFIG SET replica-priority 10"});
     CHECK(lines_of(step(plan, "give-back-priorities").action) ==
@@ -197,18 +198,20 @@ TEST_CASE("Ahead of the Sentinels only where each of them can be told, and nobod
          [](auto& w) {
              w.word(1).memory->sentinels.push_back({"10.0.1.9", 26379, std::string(40, 'd'), "", {}, {}});
          },
-         "block: 10.0.1.2:26379 knows 10.0.1.9:26379, which was not asked"},
+         "warn: 10.0.1.2:26379 knows 10.0.1.9:26379, which was not asked"},
         {"sentinel-peers", [](auto& w) { w.word(2).memory->sentinels.pop_back(); },
-         "block: 10.0.1.3:26379 does not know 10.0.1.2:26379"},
+         "warn: 10.0.1.3:26379 does not know 10.0.1.2:26379"},
         {"sentinel-peers",
          [](auto& w) {
              w.facts.sentinels.resize(1);
              w.facts.instance.sentinels.resize(1);
              w.word(0).memory->sentinels.clear();
          },
-         "block: there is only one Sentinel, so no other one can tell it"},
+         "ok: 1"},
+        {"sentinel-peers", [](auto& w) { w.facts.sentinels[1].hello_refusal = "NOPERM"; },
+         "block: 10.0.1.2:26379: NOPERM"},
         {"sentinel-peers", [](auto& w) { w.word(0).memory = fail(ErrorCode::forbidden, "NOPERM"); },
-         "block: 10.0.1.1:26379: NOPERM; 10.0.1.2:26379 knows 10.0.1.1:26379, which was not asked; 10.0.1.3:26379 "
+         "warn: 10.0.1.1:26379: NOPERM; 10.0.1.2:26379 knows 10.0.1.1:26379, which was not asked; 10.0.1.3:26379 "
          "knows 10.0.1.1:26379, which was not asked"},
         {"engine", [](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = Ability::missing; },
          "block: fenced: 10.0.0.1:6379 does not know FAILOVER: it is renamed or disabled"},
@@ -232,7 +235,8 @@ TEST_CASE("Ahead of the Sentinels: FAILOVER, and right behind it each is told in
     const Plan plan = world.plan(ahead());
     CHECK(plan.engine == "sentinel-ahead");
     CHECK(ids(plan) == Lines{"probe", "sentinels-listen", "verify", "hand-over!", "tell-sentinels", "move-clients",
-                             "repoint", "replicas-linked", "old-follows", "write", "sentinels-agree"});
+                             "repoint", "replicas-linked", "old-follows", "write", "sentinels-agree",
+                             "move-late-clients"});
     const std::string a(40, 'a'), b(40, 'b');
     CHECK(lines_of(step(plan, "sentinels-listen").action).front() ==
           "10.0.1.1:26379> PUBLISH __sentinel__:hello 10.0.1.2,26379," + b + ",7,mymaster,10.0.0.1,6379,7");
@@ -309,7 +313,8 @@ TEST_CASE("Coordinated: nothing is fenced, and what hangs is taken back") {
     const Plan plan = world.plan(coordinated());
     CHECK(plan.engine == "sentinel-coordinated");
     CHECK(ids(plan) == Lines{"probe", "prefer", "preferred", "preferred-by-all", "verify", "sentinel-failover!",
-                             "move-clients", "repoint", "replicas-linked", "old-follows", "write", "sentinels-agree", "give-back-priorities"});
+                             "tell-sentinels", "move-clients", "give-back-priorities", "repoint", "replicas-linked",
+                             "old-follows", "write", "sentinels-agree", "move-late-clients"});
     const Step& failover = step(plan, "sentinel-failover");
     CHECK(lines_of(failover.action) ==
           Lines{"10.0.1.1:26379> SENTINEL FAILOVER mymaster COORDINATED", "10.0.0.2:6379> REPLCONF GETACK '*'"});
@@ -328,14 +333,35 @@ TEST_CASE("Held: a pause in place of the fence, which it becomes when the promot
     const Plan plan = world.plan(options);
     CHECK(plan.engine == "sentinel");
     CHECK(ids(plan) == Lines{"probe", "prefer", "preferred", "preferred-by-all", "verify", "hold", "catch-up",
-                             "sentinel-failover!", "demote", "move-clients", "repoint", "replicas-linked", "old-follows", "write",
-                             "sentinels-agree", "give-back-priorities"});
-    CHECK(lines_of(step(plan, "hold").action) == Lines{"10.0.0.1:6379> CLIENT PAUSE 3000 WRITE"});
+                             "sentinel-failover!", "demote", "tell-sentinels", "move-clients", "give-back-priorities",
+                             "repoint", "replicas-linked", "old-follows", "write", "sentinels-agree",
+                             "move-late-clients"});
+    CHECK(lines_of(step(plan, "hold").action) ==
+          Lines{"10.0.0.1:6379> CONFIG SET min-replicas-to-write 2", "10.0.0.1:6379> CLIENT PAUSE 3000 WRITE"});
     CHECK(lines_of(step(plan, "hold").undo.front()).back() == "10.0.0.1:6379> CLIENT UNPAUSE");
-    CHECK(lines_of(step(plan, "sentinel-failover").action).back() ==
+    CHECK(lines_of(step(plan, "sentinel-failover").action).at(1) ==
           "after 1500 ms: 10.0.0.1:6379> CONFIG SET min-replicas-to-write 1000");
-    const Lines demote = lines_of(step(plan, "demote").action);
-    CHECK(demote[demote.size() - 2] == "10.0.0.1:6379> CLIENT UNPAUSE");
+    CHECK(lines_of(step(plan, "move-clients").action).back() == "10.0.0.1:6379> CLIENT UNPAUSE");
+}
+
+TEST_CASE("Every engine moves a Service that selects the master, before it closes the clients") {
+    for (const auto planner : {plan_failover_command, plan_sentinel, plan_sentinel_coordinated}) {
+        Watched world;
+        SwitchInput input = switch_input_for(world.facts, "10.0.0.2:6379");
+        input.services = {{"store", {{"pod", "store-0"}}, {{"pod", "store-1"}}}};
+        const Lines order = ids(planner(input, {}));
+        CHECK(std::ranges::find(order, "route-store") < std::ranges::find(order, "endpoints-store"));
+        CHECK(std::ranges::find(order, "endpoints-store") < std::ranges::find(order, "move-clients"));
+    }
+}
+
+TEST_CASE("From far away the timeout grows, and the pause stays below down-after-milliseconds") {
+    Watched world;
+    world.node("10.0.0.1:6379").latency->fastest = Millis(250);
+    const Plan plan = world.plan(ahead());
+    CHECK(plan.expected_outage.find("about 1250 ms, because a round trip from here takes 250 ms") != std::string::npos);
+    CHECK(std::get<HandOver>(step(plan, "hand-over").action).pause_ms == 4'500);
+    CHECK(std::get<CatchUp>(step(world.plan(), "catch-up").action).timeout_ms == 6'000);
 }
 
 TEST_CASE("Held only for less time than Sentinels wait for an answer, and only where a pause helps") {

@@ -149,10 +149,25 @@ TEST_CASE("The vector sets of Redis 8 count as a module once they were used") {
     const Value search = list({text("name"), text("search"), text("ver"), number(20)});
     answers.to({"MODULE", "LIST"}) = list({vectors, search});
     CHECK(*answers.read().modules == std::vector<std::string>{"search"});
-    answers.to({"INFO", "commandstats"}) = text("cmdstat_VADD:calls=1\r\n");
+    answers.to({"INFO", "everything"}) = text("cmdstat_VADD:calls=1\r\n");
     CHECK(*answers.read().modules == std::vector<std::string>{"vectorset", "search"});
-    answers.to({"INFO", "commandstats"}) = error("NOPERM no");
+    answers.to({"INFO", "everything"}) = error("NOPERM no");
     CHECK(*answers.read().modules == std::vector<std::string>{"vectorset", "search"});
+}
+
+TEST_CASE("The modules that come with Redis 8 count only if they can write outside a command") {
+    Answers answers;
+    answers.to({"INFO"}) = text(
+        "# Server\r\nredis_version:8.2.1\r\nrun_id:abc\r\n# Persistence\r\nloading:0\r\n"
+        "# Replication\r\nrole:master\r\n");
+    std::vector<Value> modules;
+    for (const char* name : {"bf", "timeseries", "ReJSON", "search", "graph"})
+        modules.push_back(list({text("name"), text(name)}));
+    answers.to({"MODULE", "LIST"}) = list(modules);
+    answers.to({"INFO", "everything"}) = text("search_number_of_indexes:0\r\n");
+    CHECK(*answers.read().modules == std::vector<std::string>{"graph"});
+    answers.to({"INFO", "everything"}) = text("search_number_of_indexes:2\r\n");
+    CHECK(*answers.read().modules == std::vector<std::string>{"search", "graph"});
 }
 
 TEST_CASE("The engine of EVAL is no module of Valkey 9, a file of its name is one") {

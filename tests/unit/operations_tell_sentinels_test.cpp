@@ -68,11 +68,12 @@ class Council final : public InstanceClient {
 
     Answer tell(Member& member, const Ask& ask) {
         if (member.away) return nobody();
-        heard.push_back(ask.requests[0][2]);
+        const bool hello = ask.requests[0][0] == "PUBLISH";
+        if (hello) heard.push_back(ask.requests[0][2]);
         Value published{Value::Type::integer, {}, 1, {}};
         if (!member.answer.empty()) {
             published = {Value::Type::error, member.answer, 0, {}};
-        } else {
+        } else if (hello) {
             std::vector<std::string> words;
             std::string rest = heard.back() + ",";
             for (size_t comma; (comma = rest.find(',')) != std::string::npos; rest = rest.substr(comma + 1))
@@ -84,7 +85,7 @@ class Council final : public InstanceClient {
              {std::string("name"), std::string("mymaster"), std::string("ip"), std::string("10.0.0.1"),
               std::string("port"), member.port, std::string("config-epoch"), std::to_string(member.epoch)})
             master.elements.push_back(text(word));
-        return std::vector<Value>{published, master};
+        return hello ? std::vector<Value>{published, master} : std::vector<Value>{master};
     }
 };
 
