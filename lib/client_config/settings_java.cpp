@@ -43,9 +43,41 @@ std::string lettuce_uri(const Access& access, const std::string& place) {
     else if (access.password.used)
         out += fmt::format("    .withPassword({}.toCharArray())\n", value_of(access.password, kJavaVariable));
     if (access.tls) out += "    .withSsl(true)\n    .withVerifyPeer(true)\n";
-    return out + fmt::format("    .withDatabase({})\n    .build();\nRedisClient client = RedisClient.create(uri);\n",
-                             access.database);
+    return out + fmt::format("    .withDatabase({})\n    .build();\n", access.database);
 }
+
+constexpr const char* kLettuceClient = "RedisClient client = RedisClient.create(uri);\n";
+
+// Lettuce has no retry option and never leaves an open connection, but it resends unanswered commands after a
+// reconnect. NOREPLICAS is not included: it can last, and the reconnects would then disrupt reads too.
+// Only the start of each read is examined, so that stored values are not taken for errors. An error that follows
+// another reply in the same read therefore still reaches the application.
+constexpr const char* kLettuceReconnectingClient =
+    R"(// Turn the error replies of a former master into a reconnect. Channel, ByteBuf and CharsetUtil are Netty's.
+NettyCustomizer leaveFormerMaster = new NettyCustomizer() {
+    public void afterChannelInitialized(Channel channel) {
+        String decoder = channel.pipeline().context(CommandHandler.class).name();
+        channel.pipeline().addBefore(decoder, null, new SimpleChannelInboundHandler<ByteBuf>() {
+            boolean closing; // after one dropped reply, later ones would answer the wrong commands
+
+            protected void channelRead0(ChannelHandlerContext context, ByteBuf reply) {
+                int length = Math.min(reply.readableBytes(), 16);
+                String start = reply.toString(reply.readerIndex(), length, CharsetUtil.US_ASCII);
+                closing |= start.startsWith("-READONLY You") || start.equals("-UNBLOCKED force");
+                if (closing) context.close();
+                else context.fireChannelRead(reply.retain());
+            }
+        });
+    }
+};
+ClientResources resources = ClientResources.builder()
+    .nettyCustomizer(leaveFormerMaster)
+    .reconnectDelay(Delay.exponential(Duration.ZERO, Duration.ofSeconds(1), 2, TimeUnit.MILLISECONDS))
+    .build();
+// After a reconnect Lettuce resends unanswered commands: an INCR can count twice, and the rest of an
+// interrupted MULTI runs outside the transaction although EXEC fails. A Lua script stays atomic.
+RedisClient client = RedisClient.create(resources, uri);
+)";
 
 std::string lettuce_sentinels(const Access& access) {
     const std::string password =
@@ -66,18 +98,19 @@ std::string lettuce_text(const Access& access) {
     return lettuce_uri(access,
                        access.way == Way::sentinel
                            ? lettuce_sentinels(access)
-                           : fmt::format("    .redis({}, {})\n", literal(access.writes.host), access.writes.port));
+                           : fmt::format("    .redis({}, {})\n", literal(access.writes.host), access.writes.port)) +
+           (follows_master(access) ? kLettuceReconnectingClient : kLettuceClient);
 }
 
 std::string lettuce_reads(const Access& access) {
     if (access.way == Way::sentinel)
-        return lettuce_uri(access, lettuce_sentinels(access)) +
+        return lettuce_uri(access, lettuce_sentinels(access)) + kLettuceClient +
                "StatefulRedisMasterReplicaConnection<String, String> reads =\n"
                "    MasterReplica.connect(client, StringCodec.UTF8, uri);\n"
                "reads.setReadFrom(ReadFrom.REPLICA_PREFERRED);\n";
     std::string before;
     const std::string place = any_replica(access, "    .redis({}, {})\n", before);
-    return before + lettuce_uri(access, place);
+    return before + lettuce_uri(access, place) + kLettuceClient;
 }
 
 std::string jedis_text(const Access& access) {

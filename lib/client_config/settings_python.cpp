@@ -17,18 +17,36 @@ std::string certificates(const Access& access, std::string_view pattern) {
     return out;
 }
 
-// The arguments that every connection to Redis takes, one a line.
-std::string redis_arguments(const Access& access) {
-    std::string out = fmt::format("    db={},\n", access.database);
-    if (!access.user.empty()) out += fmt::format("    username={},\n", literal(access.user));
-    if (access.password.used) out += fmt::format("    password={},\n", value_of(access.password, kPythonVariable));
-    if (access.tls) out += "    ssl=True,\n    " + certificates(access, "{}=\"{}\"") + ",\n";
-    // Connecting again after each of these is what finds the new master.
-    return out +
-           "    # What is repeated may have been done before: an INCR or LPUSH can count twice.\n"
-           "    retry=Retry(ExponentialBackoff(cap=1, base=0.05), 6),\n"
-           "    retry_on_error=[ConnectionError, TimeoutError, ReadOnlyError],\n"
-           "    socket_timeout=2,\n";
+// The imports and the definition of RetryingConnection. `methods` come first in its body.
+std::string retrying_connection(const Access& access, std::string_view imports, std::string_view methods) {
+    const bool sentinels = access.way == Way::sentinel;
+    const std::string base = fmt::format("{}{}Connection", sentinels ? "SentinelManaged" : "", access.tls ? "SSL" : "");
+    // redis-py 8 reopens the socket for a retry without asking the Sentinels, so every retry reaches the old master.
+    constexpr std::string_view rediscover = R"(    def send_packed_command(self, *args, **kwargs):
+        self.connect()  # if the connection was lost, this asks the Sentinels again
+        super().send_packed_command(*args, **kwargs)
+
+)";
+    return fmt::format(R"({0}from redis.backoff import ExponentialBackoff
+from redis.exceptions import ConnectionError, ReadOnlyError, ResponseError, TimeoutError
+from redis.retry import Retry
+from redis.{1} import {2}
+
+
+class RetryingConnection({2}):
+{3}{4}    def read_response(self, *args, **kwargs):
+        try:
+            return super().read_response(*args, **kwargs)
+        except ResponseError as error:
+            # A master that steps down refuses commands with these errors. Reconnect and retry.
+            if isinstance(error, ReadOnlyError) or str(error).startswith(("NOREPLICAS", "UNBLOCKED force")):
+                self.disconnect()
+                raise ConnectionError(str(error)) from error
+            raise
+
+
+)",
+                       imports, sentinels ? "sentinel" : "connection", base, methods, sentinels ? rediscover : "");
 }
 
 std::string sentinel_kwargs(const Access& access) {
@@ -40,15 +58,10 @@ std::string sentinel_kwargs(const Access& access) {
     return out;
 }
 
-std::string python_imports(const Access& access) {
+std::string import_os(const Access& access) {
     const bool variables = (access.password.used && !access.password.shown) ||
                            (access.sentinel_password.used && !access.sentinel_password.shown);
-    std::string out = variables ? "import os\n" : "";
-    out += access.way == Way::sentinel ? "from redis.sentinel import Sentinel\n" : "from redis import Redis\n";
-    return out +
-           "from redis.backoff import ExponentialBackoff\n"
-           "from redis.exceptions import ConnectionError, ReadOnlyError, TimeoutError\n"
-           "from redis.retry import Retry\n\n";
+    return variables ? "import os\n" : "";
 }
 
 std::string python_pairs(const std::vector<net::HostPort>& addresses) {
@@ -64,14 +77,61 @@ std::string python_sentinel(const Access& access) {
                        kwargs.empty() ? std::string() : fmt::format(", sentinel_kwargs={{{}}}", kwargs));
 }
 
-std::string from_sentinel(std::string_view variable, std::string_view asks_for, const Access& access) {
-    return fmt::format("{} = sentinel.{}(\n    {},\n{})\n", variable, asks_for, literal(access.master_name),
-                       redis_arguments(access));
+// Everything before the clients: imports, the connection class, the shared options, the Sentinels.
+std::string redis_py_preamble(const Access& access) {
+    const bool sentinels = access.way == Way::sentinel;
+    std::string out = import_os(access);
+    out += retrying_connection(
+        access, sentinels ? "from redis import Sentinel\n" : "from redis import ConnectionPool, Redis\n", "");
+    out += fmt::format("options = dict(\n    db={},\n", access.database);
+    if (!access.user.empty()) out += fmt::format("    username={},\n", literal(access.user));
+    if (access.password.used) out += fmt::format("    password={},\n", value_of(access.password, kPythonVariable));
+    if (access.tls) out += "    " + certificates(access, "{}=\"{}\"") + ",\n";
+    out += R"(    connection_class=RetryingConnection,
+    # A retried command may have run already: an INCR or LPUSH can count twice.
+    retry=Retry(ExponentialBackoff(cap=1, base=0.01), 10),
+    retry_on_error=[ConnectionError, TimeoutError],
+    socket_connect_timeout=2,
+    socket_keepalive=True,
+)
+)";
+    return sentinels ? out + python_sentinel(access) : out;
 }
 
-std::string at_address(std::string_view variable, const net::HostPort& address, const Access& access) {
-    return fmt::format("{} = Redis(\n    host={}, port={},\n{})\n", variable, literal(address.host), address.port,
-                       redis_arguments(access));
+// Longer than the default --handover-timeout, so that a write that a switch holds does not time out.
+constexpr std::string_view kSocketTimeout = "5";
+
+std::string from_sentinel(std::string_view variable, std::string_view method, const Access& access,
+                          std::string_view timeout = kSocketTimeout) {
+    return fmt::format("{} = sentinel.{}({}, socket_timeout={}, **options)\n", variable, method,
+                       literal(access.master_name), timeout);
+}
+
+// `place`: the host and port arguments. Only a pool accepts a connection class.
+std::string from_pool(std::string_view variable, std::string_view place, std::string_view timeout = kSocketTimeout) {
+    return fmt::format("{} = Redis(connection_pool=ConnectionPool({}, socket_timeout={}, **options))\n", variable,
+                       place, timeout);
+}
+
+std::string host_and_port(const net::HostPort& address) {
+    return fmt::format("host={}, port={}", literal(address.host), address.port);
+}
+
+// Kombu pops a task and then records it as unacknowledged. If a switch closes the connection in between, the task is
+// lost, unless the second command is retried. Kombu has no option for such a retry.
+std::string celery_connection(const Access& access) {
+    const std::string_view channel = access.way == Way::sentinel ? "SentinelChannel" : "Channel";
+    constexpr std::string_view constructor = R"(    def __init__(self, **kwargs):
+        # Kombu uses a subclass in the worker's event loop, and must reconnect that one itself.
+        retries = 10 if type(self) is RetryingConnection else 0
+        super().__init__(retry=Retry(ExponentialBackoff(cap=1, base=0.01), retries), **kwargs)
+
+)";
+    return retrying_connection(access, fmt::format("from kombu.transport.redis import {}\n", channel), constructor) +
+           fmt::format(
+               "# Without retries, a worker can lose the task that it is taking from the queue during a switch.\n"
+               "{}.connection_class{} = RetryingConnection\n\n",
+               channel, access.tls ? "_ssl" : "");
 }
 
 // A password in a URL of Celery: quoted where it is put in.
@@ -84,30 +144,32 @@ std::string celery_login(const Access& access) {
 }  // namespace
 
 std::string redis_py_text(const Access& access) {
+    const std::string blocking =
+        "# Use this client for BLPOP, XREAD BLOCK and subscriptions: socket_timeout would cut a longer wait short.\n";
     if (access.way == Way::sentinel)
-        return python_imports(access) + python_sentinel(access) + from_sentinel("redis", "master_for", access) +
-               from_sentinel("reads", "slave_for", access);
-    std::string out = python_imports(access) + at_address("redis", access.writes, access);
-    return access.reads ? out + at_address("reads", *access.reads, access) : out;
+        return redis_py_preamble(access) + from_sentinel("redis", "master_for", access) +
+               from_sentinel("reads", "slave_for", access) + blocking +
+               from_sentinel("blocking", "master_for", access, "None");
+    std::string out = redis_py_preamble(access) + from_pool("redis", host_and_port(access.writes));
+    if (access.reads) out += from_pool("reads", host_and_port(*access.reads));
+    return out + blocking + from_pool("blocking", host_and_port(access.writes), "None");
 }
 
 std::string redis_py_reads(const Access& access) {
-    if (access.way == Way::sentinel)
-        return python_imports(access) + python_sentinel(access) + from_sentinel("reads", "slave_for", access);
+    if (access.way == Way::sentinel) return redis_py_preamble(access) + from_sentinel("reads", "slave_for", access);
     if (access.replicas.size() == 1)
-        return python_imports(access) + at_address("reads", access.replicas.front(), access);
-    return "import random\n" + python_imports(access) +
-           fmt::format("host, port = random.choice([{}])\nreads = Redis(\n    host=host, port=port,\n{})\n",
-                       python_pairs(access.replicas), redis_arguments(access));
+        return redis_py_preamble(access) + from_pool("reads", host_and_port(access.replicas.front()));
+    return "import random\n" + redis_py_preamble(access) +
+           fmt::format("host, port = random.choice([{}])\n", python_pairs(access.replicas)) +
+           from_pool("reads", "host=host, port=port");
 }
 
 std::string celery_text(const Access& access) {
-    std::string out, url;
+    std::string out = import_os(access), url;
     const bool variable = access.password.used && !access.password.shown;
-    if (variable || (access.sentinel_password.used && !access.sentinel_password.shown)) out += "import os\n";
     if (variable) out += "from urllib.parse import quote\n";
     if (access.tls) out += "import ssl\n";
-    if (!out.empty()) out += '\n';
+    out += celery_connection(access);
     if (variable) out += fmt::format("password = quote({}, safe=\"\")\n", value_of(access.password, kPythonVariable));
     const std::string f = variable ? "f" : "";
     if (access.way == Way::sentinel) {
@@ -123,13 +185,19 @@ std::string celery_text(const Access& access) {
         const std::string kwargs = sentinel_kwargs(access);
         out += fmt::format("broker_transport_options = {{\"master_name\": {}{}}}\n", literal(access.master_name),
                            kwargs.empty() ? std::string() : fmt::format(", \"sentinel_kwargs\": {{{}}}", kwargs));
-        out += "result_backend_transport_options = broker_transport_options\n";
     }
+    out += fmt::format(
+        "result_backend_transport_options = {{{}\"additional_connection_errors\": "
+        "[\"redis.exceptions.ResponseError\"]}}\n",
+        access.way == Way::sentinel ? "**broker_transport_options, " : "");
     if (access.tls)
         out += fmt::format(
             "broker_use_ssl = {{\"ssl_cert_reqs\": ssl.CERT_REQUIRED, {}}}\nredis_backend_use_ssl = broker_use_ssl\n",
             certificates(access, "\"{}\": \"{}\""));
-    return out + "broker_connection_retry_on_startup = True\n";
+    return out +
+           "broker_connection_retry_on_startup = True\n"
+           "# Without this, an error reply from a master that steps down ends the worker.\n"
+           "broker_channel_error_retry = True\n";
 }
 
 }  // namespace redisctl::clients

@@ -85,8 +85,11 @@ std::string go_options(const Access& access) {
             "tls.LoadX509KeyPair(\"tls.crt\", \"tls.key\")\n";
     else if (access.tls)
         out += "\tTLSConfig: &tls.Config{RootCAs: pool}, // pool holds the CA of Redis' certificates\n";
-    // It repeats by itself what is answered with READONLY, and leaves that connection.
-    return out + "\tMaxRetries: 5, MinRetryBackoff: 50 * time.Millisecond, MaxRetryBackoff: time.Second,\n})\n";
+    // go-redis retries READONLY and NOREPLICAS by itself. It also spends all retries on the HELLO of a connection that
+    // was closed during its handshake, so a longer backoff would stall the client for that long.
+    return out +
+           "\t// A retried command may have run already: an INCR or LPUSH can count twice.\n"
+           "\tMaxRetries: 10, MinRetryBackoff: 10 * time.Millisecond, MaxRetryBackoff: 200 * time.Millisecond,\n})\n";
 }
 
 }  // namespace

@@ -29,6 +29,11 @@ std::string lettuce_reads(const Access& access);
 std::string jedis_reads(const Access& access);
 std::string go_redis_reads(const Access& access);
 
+// Whether a new connection reaches the new master after a switch. If not, unlimited retries would only hide the error.
+inline bool follows_master(const Access& access) {
+    return access.way != Way::host;
+}
+
 // As a URI has it: "$REDIS_PASSWORD", or percent-encoded where it is shown.
 std::string in_uri(const Password& password);
 // An expression of the language: `variable`, a pattern like os.environ["{}"], or the text as a literal.

@@ -51,7 +51,8 @@ TEST_CASE("The Service that leads to the master is what clients are told") {
     CHECK(settings.text == "redis://redis-master.shop.svc:6379/0\n");
     CHECK(settings.access.reads->host == "redis-replicas.shop.svc");
     CHECK(codes(settings) == Texts{"CLIENTS_MUST_RETRY", "CLIENTS_INSIDE_ONLY"});
-    CHECK(of(upstream, "redis-py").text.find("reads = Redis(\n    host=\"redis-replicas.shop.svc\"") !=
+    CHECK(of(upstream, "redis-py")
+              .text.find("reads = Redis(connection_pool=ConnectionPool(host=\"redis-replicas.shop.svc\"") !=
           std::string::npos);
     upstream.master_service->leads_there = false;
     CHECK(codes(of(upstream, "go-redis")) == Texts{"CLIENTS_SERVICE_ASTRAY", "CLIENTS_INSIDE_ONLY"});
@@ -109,7 +110,8 @@ TEST_CASE("Sentinels: their Service where there is one, else each of them") {
           "\tSentinelAddrs: []string{\"redis.shop.svc:26379\"},\n\tSentinelPassword: "
           "os.Getenv(\"REDIS_SENTINEL_PASSWORD\"),\n"
           "\tPassword: os.Getenv(\"REDIS_PASSWORD\"),\n\tDB: 0,\n"
-          "\tMaxRetries: 5, MinRetryBackoff: 50 * time.Millisecond, MaxRetryBackoff: time.Second,\n})\n");
+          "\t// A retried command may have run already: an INCR or LPUSH can count twice.\n"
+          "\tMaxRetries: 10, MinRetryBackoff: 10 * time.Millisecond, MaxRetryBackoff: 200 * time.Millisecond,\n})\n");
     CHECK(codes(settings) == Texts{"CLIENTS_INSIDE_ONLY"});
 }
 
