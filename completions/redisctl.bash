@@ -41,7 +41,7 @@ _redisctl() {
     if [[ $cur == --*=* ]]; then before=${cur%%=*} cur=${cur#*=}; fi
     for ((i = 1; i < ${#typed[@]} - 1; i++)); do
         case ${typed[i]} in
-            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --from | --for | --idle-timeout | --into | --top | --db | --rate | --by | --fail-on | --value-file | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --give-up | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --failover-after | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --max-saved | --read-timeout | --wait | --limit | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-host | --to-namespace | --to-instance | --to-context | --to-kubeconfig | --to-sentinel | --link | --max | --new-password-file | --label | --image | --max-seconds | --container | --server | --work-dir | --load-wait | --like | --class | --storage-class | --over | --fewer-keys | --database) ((i++)) ;;
+            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --from | --for | --idle-timeout | --into | --top | --db | --rate | --by | --fail-on | --value-file | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --give-up | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --failover-after | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --max-saved | --read-timeout | --wait | --limit | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-host | --to-namespace | --to-instance | --to-context | --to-kubeconfig | --to-sentinel | --link | --max | --new-password-file | --label | --image | --max-seconds | --container | --server | --work-dir | --load-wait | --like | --class | --storage-class | --over | --fewer-keys | --database | --haproxy) ((i++)) ;;
             -*) ;;
             *)
                 [[ -z $command ]] && { command=${typed[i]}; continue; }
@@ -83,6 +83,7 @@ _redisctl() {
         --from) _redisctl_words $'replica\nmaster'; return ;;
         --give-up) :; return ;;
         --handover-timeout) :; return ;;
+        --haproxy) :; return ;;
         --hold) :; return ;;
         --host) :; return ;;
         --idle-timeout) :; return ;;
@@ -464,7 +465,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--max-bytes\n--fewer-keys'$'\n'"$flags4"; else _redisctl_file; fi
             ;;
         uri | redis-uri)
-            if [[ $cur == -* ]]; then _redisctl_words $'--for\n--database\n--reads\n--outside\n--with-secrets'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--for\n--database\n--reads\n--outside\n--haproxy\n--haproxy-tls\n--with-secrets'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         version | redis-version)
             if [[ $cur == -* ]]; then _redisctl_words $'--client'$'\n'"$flags1"; else _redisctl_live; fi

@@ -1,4 +1,5 @@
 #include "base/json_values.h"
+#include "client_config/haproxy_generate.h"
 #include "client_config/settings.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/flags.h"
@@ -19,8 +20,8 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 struct UriOptions {
-    std::string library, database;
-    bool reads = false, outside = false, with_secrets = false;
+    std::string library, database, haproxy;
+    bool reads = false, outside = false, haproxy_tls = false, with_secrets = false;
 };
 
 Json item_of(const clients::Upstream& upstream, const clients::SettingsWish& wish, const clients::Settings& settings) {
@@ -52,6 +53,21 @@ Json item_of(const clients::Upstream& upstream, const clients::SettingsWish& wis
     return item;
 }
 
+Result<void> read_haproxy_flags(const UriOptions& options, clients::SettingsWish& wish) {
+    if (options.haproxy.empty()) {
+        if (!options.haproxy_tls) return {};
+        return fail(ErrorCode::usage, "--haproxy-tls needs --haproxy", {}, "add --haproxy HOST:PORT");
+    }
+    if (options.outside)
+        return fail(ErrorCode::usage, "--outside cannot be used with --haproxy", "clients use the address of HAProxy",
+                    "omit --outside, and give --haproxy an address that works outside the cluster");
+    const clients::HaproxyWish defaults;
+    TRY_ASSIGN(wish.haproxy,
+               net::parse_host_port(options.haproxy, options.reads ? defaults.read_port : defaults.write_port));
+    wish.haproxy_tls = options.haproxy_tls;
+    return {};
+}
+
 Result<ExitCode> run(Context& context, const UriOptions& options) {
     clients::SettingsWish wish;
     if (!options.library.empty()) wish.library = options.library;
@@ -62,7 +78,9 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
                     "it writes to Redis, and replicas refuse writes", "redisctl uri --reads --for redis-py");
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--database", options.database));
     if (database) wish.database = static_cast<int>(*database);
-    TRY_ASSIGN(const Look seen, look(context));
+    TRY(read_haproxy_flags(options, wish));
+    TRY_ASSIGN(const Look seen,
+               wish.haproxy ? look_at_one(context, "--haproxy works on one at a time") : look(context));
     output::Document document("ClientSettings", context.kube_context());
     std::string all;
     const bool several = seen.pictures.size() > 1;
@@ -97,8 +115,12 @@ void bind_uri(Spec& spec) {
         {"--reads", "", "Show how clients read from the replicas instead", &options->reads},
         {"--outside", "", "Show addresses that work outside the cluster: load balancers, node ports",
          &options->outside},
+        {"--haproxy", "HOST[:PORT]",
+         "Connect through the HAProxy at this address (default port: 6379, with --reads 6380)", &options->haproxy},
+        {"--haproxy-tls", "", "Use TLS to that HAProxy, for one generated with --bind-tls", &options->haproxy_tls},
         {"--with-secrets", "", "Show passwords instead of the variables that hold them", &options->with_secrets}};
-    spec.examples = {"redisctl uri", "redisctl uri --for redis-py", "redisctl uri --reads --outside",
+    spec.examples = {"redisctl uri", "redisctl uri --for redis-py",
+                     "redisctl uri --for ioredis --haproxy haproxy.shop.svc", "redisctl uri --reads --outside",
                      "redisctl uri --instance cache --for env --with-secrets"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }

@@ -17,9 +17,9 @@ using Text = std::string (*)(const Access&);
 struct Library {
     std::string_view name;
     Text text;
-    Text reads;            // from the replicas; nullptr: it cannot
-    bool repeats;          // what it prints repeats a write that a switch interrupted
-    bool sentinels_reads;  // it asks the Sentinels for replicas too
+    Text reads;                   // from the replicas; nullptr: it cannot
+    bool sentinels_reads;         // it asks the Sentinels for replicas too
+    std::string_view retry_hint;  // empty: its settings retry a write that a switch interrupted
 };
 
 std::string only_uris(const Access& access) {
@@ -34,13 +34,19 @@ std::string only_read_uris(const Access& access) {
     return out;
 }
 
-constexpr std::array<Library, 7> kLibraries{{{"uri", only_uris, only_read_uris, false, false},
-                                             {"env", env_text, env_reads, false, false},
-                                             {"redis-py", redis_py_text, redis_py_reads, true, true},
-                                             {"celery", celery_text, nullptr, false, false},
-                                             {"lettuce", lettuce_text, lettuce_reads, false, true},
-                                             {"jedis", jedis_text, jedis_reads, false, false},
-                                             {"go-redis", go_redis_text, go_redis_reads, true, true}}};
+constexpr std::string_view kNameTheLibrary =
+    "for settings that do this, name your library with --for: redis-py, celery, lettuce, go-redis or ioredis";
+
+constexpr std::array<Library, 8> kLibraries{
+    {{"uri", only_uris, only_read_uris, false, kNameTheLibrary},
+     {"env", env_text, env_reads, false, kNameTheLibrary},
+     {"redis-py", redis_py_text, redis_py_reads, true, ""},
+     {"celery", celery_text, nullptr, false, ""},
+     {"lettuce", lettuce_text, lettuce_reads, true, ""},
+     {"jedis", jedis_text, jedis_reads, false,
+      "retry in the application after a JedisConnectionException, or a JedisDataException with READONLY"},
+     {"go-redis", go_redis_text, go_redis_reads, true, ""},
+     {"ioredis", ioredis_text, ioredis_reads, true, ""}}};
 
 const Library& library_called(std::string_view name) {
     const auto found = std::ranges::find(kLibraries, name, &Library::name);
@@ -66,6 +72,20 @@ bool asks_sentinels(const Upstream& upstream) {
     if (upstream.master_name.empty()) return false;
     return !upstream.outside ||
            (upstream.told_inside.empty() && (upstream.sentinel_service || !upstream.sentinels.empty()));
+}
+
+// For its clients, HAProxy is a Service that follows the master or the replicas. Only the login is passed through.
+Upstream behind_haproxy(const Upstream& instance, const SettingsWish& options, const net::HostPort& address) {
+    Upstream proxy;
+    proxy.name = instance.name;
+    proxy.ns = instance.ns;
+    proxy.outside = true;  // the user gave the address, so it is not reported as cluster-internal
+    proxy.redis = instance.redis;
+    proxy.passwords_differ = instance.passwords_differ;
+    proxy.tls = options.haproxy_tls;
+    (options.reads ? proxy.replica_service : proxy.master_service) =
+        UpstreamService{address.host, address.port, true, "haproxy"};
+    return proxy;
 }
 
 Access access_to(const Upstream& upstream, const SettingsWish& options) {
@@ -117,10 +137,10 @@ class Findings {
         if (upstream_.passwords_differ)
             add(Severity::warning, "CLIENTS_PASSWORDS_DIFFER", "the nodes have different passwords",
                 "use one password for all nodes; otherwise clients cannot log in after a switch");
-        if (!library.repeats && !reads && access.way != Way::none)
+        if (!library.retry_hint.empty() && !reads && access.way != Way::none)
             add(Severity::info, "CLIENTS_MUST_RETRY",
                 "after a switch clients get READONLY or a closed connection: they have to reconnect and retry",
-                "for settings that do this: redisctl uri --for redis-py, redisctl uri --for go-redis");
+                std::string(library.retry_hint));
         if (upstream_.in_kubernetes() && !upstream_.outside &&
             (reads ? !access.replicas.empty() : access.way != Way::none))
             add(Severity::info, "CLIENTS_INSIDE_ONLY", "these addresses work only inside the cluster",
@@ -265,7 +285,8 @@ bool has_reads(std::string_view library) {
     return library_called(library).reads != nullptr;
 }
 
-Settings client_settings(const Upstream& upstream, const SettingsWish& options) {
+Settings client_settings(const Upstream& instance, const SettingsWish& options) {
+    const Upstream upstream = options.haproxy ? behind_haproxy(instance, options, *options.haproxy) : instance;
     const Library& library = library_called(options.library);
     const bool reads = options.reads && library.reads != nullptr;
     Settings settings;
@@ -278,6 +299,10 @@ Settings client_settings(const Upstream& upstream, const SettingsWish& options) 
         settings.text = library.text(settings.access);
     }
     settings.findings = Findings(upstream).about(settings.access, library, reads);
+    if (instance.tls && !upstream.tls)
+        settings.findings.push_back({"HAPROXY_PLAIN_CLIENTS", Severity::warning, instance.full_name(), "",
+                                     "Redis uses TLS, but these settings connect to HAProxy without TLS",
+                                     "add --haproxy-tls if its configuration was generated with --bind-tls"});
     return settings;
 }
 

@@ -1,5 +1,6 @@
 // What a client needs to reach an instance and to stay with its master: as URIs, environment or code. Pure.
-// The libraries' own names are those of redis-py 4, Celery 5, Lettuce 6, Jedis 5 and go-redis 9.
+// The libraries' own names are those of redis-py 4, Celery 5, Lettuce 6, Jedis 5, go-redis 9 and ioredis 6.
+// tests/clients runs the settings through switches.
 #pragma once
 
 #include "base/finding.h"
@@ -17,6 +18,9 @@ struct SettingsWish {
     int database = 0;
     bool reads = false;  // to read from the replicas, instead of writing to the master
     bool with_secrets = false;
+    // Clients connect to this HAProxy instead of the instance: to its write port, or with `reads` to its read port.
+    std::optional<net::HostPort> haproxy;
+    bool haproxy_tls = false;  // HAProxy accepts TLS from clients
     std::string password_variable = "REDIS_PASSWORD", sentinel_password_variable = "REDIS_SENTINEL_PASSWORD";
 };
 
@@ -52,12 +56,12 @@ struct Settings {
     std::vector<Finding> findings;
 };
 
-// "uri", "env", "redis-py", "celery", "lettuce", "jedis", "go-redis"
+// "uri", "env", "redis-py", "celery", "lettuce", "jedis", "go-redis", "ioredis"
 const std::vector<std::string>& client_libraries();
 // Celery has none: a broker is written to.
 bool has_reads(std::string_view library);
 
 // The library is one of client_libraries(). Passwords are named, "$REDIS_PASSWORD", unless with_secrets.
-Settings client_settings(const Upstream& upstream, const SettingsWish& options);
+Settings client_settings(const Upstream& instance, const SettingsWish& options);
 
 }  // namespace redisctl::clients

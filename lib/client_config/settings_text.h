@@ -20,6 +20,7 @@ std::string celery_text(const Access& access);
 std::string lettuce_text(const Access& access);
 std::string jedis_text(const Access& access);
 std::string go_redis_text(const Access& access);
+std::string ioredis_text(const Access& access);
 
 // The same for a client that only reads, from one of access.replicas, taken at random where there are several; or from
 // the replica that the Sentinels name, where the library can ask for one.
@@ -28,6 +29,7 @@ std::string redis_py_reads(const Access& access);
 std::string lettuce_reads(const Access& access);
 std::string jedis_reads(const Access& access);
 std::string go_redis_reads(const Access& access);
+std::string ioredis_reads(const Access& access);
 
 // Whether a new connection reaches the new master after a switch. If not, unlimited retries would only hide the error.
 inline bool follows_master(const Access& access) {
@@ -38,7 +40,7 @@ inline bool follows_master(const Access& access) {
 std::string in_uri(const Password& password);
 // An expression of the language: `variable`, a pattern like os.environ["{}"], or the text as a literal.
 std::string value_of(const Password& password, std::string_view variable);
-// A string literal that Python, Java and Go read alike.
+// A string literal that Python, Java, Go and JavaScript read alike.
 std::string literal(std::string_view text);
 
 }  // namespace redisctl::clients

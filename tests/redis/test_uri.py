@@ -8,7 +8,7 @@ from asking import PASSWORD, Asking, codes
 from program import environment, redisctl
 from servers import Authority, Sentinel, Server, eventually
 
-LIBRARIES = ("uri", "env", "redis-py", "celery", "lettuce", "jedis", "go-redis")
+LIBRARIES = ("uri", "env", "redis-py", "celery", "lettuce", "jedis", "go-redis", "ioredis")
 SENTINEL_PASSWORD = "pa55-of-sentinel"
 # Debian's own, for which python3-redis is a package.
 PYTHON = "/usr/bin/python3"
@@ -87,6 +87,17 @@ class Settings(Asking):
         master, _ = self.system()
         item, _ = self.item("--host", master.address, "--for", "redis-py")
         self.assertEqual(self.run_python(item["text"], REDIS_PASSWORD=PASSWORD), f"True {master.port} \n")
+
+    def test_behind_haproxy(self):
+        master, _ = self.system()
+        item, found = self.item("--host", master.address, "--haproxy", "proxy.test")
+        self.assertEqual((item["way"], item["writes"], item["uris"]), ("service", "proxy.test:6379", ["redis://:$REDIS_PASSWORD@proxy.test:6379/0"]))
+        self.assertEqual(found, {("CLIENTS_MUST_RETRY", "info")})
+        item, found = self.item("--host", master.address, "--haproxy", "proxy.test", "--haproxy-tls", "--reads")
+        self.assertEqual((item["reads"], item["uris"], found), ("proxy.test:6380", ["rediss://:$REDIS_PASSWORD@proxy.test:6380/0"], set()))
+        for flags, message in ((["--haproxy", "proxy.test:http"], "invalid address 'proxy.test:http'"), (["--haproxy-tls"], "--haproxy-tls needs --haproxy"),
+                               (["--haproxy", "proxy.test", "--outside"], "--outside cannot be used with --haproxy")):
+            self.assertIn(message, self.ask("uri", "--host", master.address, *flags, code=2, env=self.env).err)
 
     def test_open_sentinels_and_few_of_them(self):
         _, sentinels = self.watched()

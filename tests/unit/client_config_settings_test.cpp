@@ -194,3 +194,31 @@ TEST_CASE("Outside the cluster Sentinels help only who gets to the master that t
     upstream.nodes.clear();
     CHECK(codes(client_settings(upstream, {})) == Texts{"CLIENTS_SENTINELS_TELL_INSIDE", "CLIENTS_NO_WAY_IN"});
 }
+
+TEST_CASE("Behind HAProxy, clients need its address and the Redis login, and nothing of the Sentinels or of TLS") {
+    auto upstream = with_sentinels();
+    upstream.tls = upstream.sentinel_tls = upstream.client_certificate = true;
+    SettingsWish options;
+    options.haproxy = net::HostPort{"proxy", 7000};
+    CHECK(client_settings(upstream, options).text == "redis://:$REDIS_PASSWORD@proxy:7000/0\n");
+    CHECK(codes(client_settings(upstream, options)) == Texts{"CLIENTS_MUST_RETRY", "HAPROXY_PLAIN_CLIENTS"});
+    options.haproxy_tls = options.reads = true;
+    CHECK(client_settings(upstream, options).text == "rediss://:$REDIS_PASSWORD@proxy:7000/0\n");
+    CHECK(codes(client_settings(upstream, options)).empty());
+    options.reads = false;
+    for (const std::string& library : client_libraries()) {
+        options.library = library;
+        const std::string text = client_settings(upstream, options).text;
+        INFO(text);
+        CHECK(text.find("proxy") != std::string::npos);
+        CHECK(text.find("SENTINEL") == std::string::npos);
+        CHECK(text.find("tls.crt") == std::string::npos);
+    }
+}
+
+TEST_CASE("Unlimited retries on READONLY are printed only where a reconnect reaches the new master") {
+    for (const char* library : {"ioredis", "lettuce"}) {
+        CHECK(of(with_sentinels(), library).text.find("READONLY") != std::string::npos);
+        CHECK(of(pods(2), library).text.find("READONLY") == std::string::npos);
+    }
+}
