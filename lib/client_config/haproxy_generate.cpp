@@ -97,6 +97,7 @@ class Writer {
             "# Run at least two HAProxys, because clients lose their connections if the only one fails. Clients must "
             "reconnect and");
         line("# retry when a connection ends or a write gets READONLY: this happens during a switch.");
+        line("# For client settings that do: redisctl uri --haproxy HOST:{} --for LIBRARY", options_.write_port);
         if (needs_variable()) password_comment();
         if (upstream_.redis.login && shows_password())
             line("#\n# This file contains the password: only HAProxy may be able to read it (chmod 600).");
@@ -170,12 +171,16 @@ class Writer {
         line("\nfrontend redis_write");
         line("    bind {}:{}{}", options_.bind, options_.write_port, tls);
         line(
-            "    # Two masters at once: a split brain, an old master that came back, or HAProxy has just started and "
-            "not asked all");
+            "    # During a switch HAProxy sees no master, or two, until it has checked both nodes again. New "
+            "connections");
+        line("    # wait for that: some clients take seconds to recover from a connection that is closed at once.");
+        // HAProxy evaluates the rules again only when data arrives or the delay ends, so the delay is kept short.
+        line("    tcp-request inspect-delay {}ms", std::min(options_.interval * 3 / 2, Millis(2000)).count());
+        line("    tcp-request content accept if {{ nbsrv(redis_write) eq 1 }}");
         line(
-            "    # nodes yet. Writes to the wrong one are lost, so new connections are refused until only one is "
-            "left.");
-        line("    tcp-request connection reject if {{ nbsrv(redis_write) gt 1 }}");
+            "    # If two masters remain (a split brain), writes to the wrong one would be lost, so refuse the "
+            "connection.");
+        line("    tcp-request content reject if WAIT_END");
         line("    default_backend redis_write");
         line("\nfrontend redis_read");
         line("    bind {}:{}{}", options_.bind, options_.read_port, tls);

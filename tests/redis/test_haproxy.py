@@ -196,6 +196,14 @@ class Writing(WithHaproxy):
         except OSError:
             return True
 
+    def test_a_new_connection_waits_for_a_master(self):
+        master, replica = self.system(replicas=1)
+        haproxy, write, _ = self.running(master, "--interval", "1s")
+        master.command("REPLICAOF", "127.0.0.1", replica.port)
+        haproxy.until_up(f"redis_write/{master.address}", "DOWN")
+        replica.command("REPLICAOF", "NO", "ONE")
+        self.assertEqual(writes_taken(write, 1), 1)
+
     def test_two_masters_get_no_new_clients(self):
         master, replica = self.system(replicas=1)
         haproxy, write, _ = self.running(master)
