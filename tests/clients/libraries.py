@@ -1,0 +1,105 @@
+"""The client libraries at pinned versions, installed into the test cache, and the commands that run an application on each."""
+import shutil
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from failures import SetupError
+from onenode import programs
+from onenode.cache import kept
+
+APPS = Path(__file__).resolve().parent / "apps"
+VERSIONS = {"redis-py": "8.2.1", "celery": "5.7.0", "go-redis": "9.24.1", "lettuce": "7.9.0.RELEASE", "ioredis": "6.2.0"}
+KOMBU = "5.7.0"  # Celery's Redis transport
+POM = f"""<project>
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>redisctl.test</groupId><artifactId>clients</artifactId><version>1</version>
+  <dependencies>
+    <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>{VERSIONS["lettuce"]}</version></dependency>
+  </dependencies>
+</project>
+"""
+
+Command = list[str | Path]
+
+
+def tool(name: str) -> str:
+    if not (path := shutil.which(name)):
+        raise unittest.SkipTest(f"{name} is not installed")
+    return path
+
+
+def run(directory: Path, *command: str | Path) -> None:
+    done = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise SetupError(f"{' '.join(map(str, command))}: exit {done.returncode}\n{(done.stdout + done.stderr)[-3000:]}")
+
+
+def with_settings(source: str, settings: str, directory: Path) -> Path:
+    """Copies an application's source into the directory, with the settings in place of its marker."""
+    (directory / source).write_text((APPS / source).read_text().replace("// SETTINGS", settings))
+    return directory / source
+
+
+def python(source: str, settings: str, directory: Path) -> Path:
+    """Copies a Python application into the directory. Returns the interpreter that has its libraries."""
+    packages = [f"redis=={VERSIONS['redis-py']}", f"celery[redis]=={VERSIONS['celery']}", f"kombu=={KOMBU}"]
+
+    def install(target: Path) -> None:
+        run(target, sys.executable, "-m", "venv", ".")
+        run(target, target / "bin/python", "-m", "pip", "install", "--quiet", *packages)
+
+    (directory / "settings.py").write_text(settings)
+    for name in (source, "events.py"):
+        shutil.copy(APPS / name, directory)
+    return kept("clients", "python", [sys.executable, sys.version, *packages], install) / "bin/python"
+
+
+def redis_py(settings: str, directory: Path) -> list[Command]:
+    return [[python("redis_py_app.py", settings, directory), "redis_py_app.py"]]
+
+
+def celery(settings: str, directory: Path) -> list[Command]:
+    interpreter = python("celery_app.py", settings, directory)
+    return [[interpreter, "-m", "celery", "--quiet", "--app", "celery_app", "worker", "--concurrency", "1"], [interpreter, "celery_app.py"]]
+
+
+def go_redis(settings: str, directory: Path) -> list[Command]:
+    go = programs.go()
+    module = f"github.com/redis/go-redis/v9@v{VERSIONS['go-redis']}"
+
+    def install(target: Path) -> None:
+        run(target, go, "mod", "init", "redisctl.test/clients")
+        run(target, go, "get", module)
+
+    shutil.copytree(kept("clients", "go-redis", [module], install), directory, dirs_exist_ok=True)
+    run(directory, go, "build", "-ldflags=-s -w", "-o", "app", with_settings("go_redis_app.go", settings, directory))
+    return [[directory / "app"]]
+
+
+def lettuce(settings: str, directory: Path) -> list[Command]:
+    def install(target: Path) -> None:
+        (target / "pom.xml").write_text(POM)
+        run(target, tool("mvn"), "--batch-mode", "--quiet", "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies",
+            "-DoutputDirectory=jars")
+
+    compiler = tool("javac")
+    jars = kept("clients", "lettuce", [POM], install) / "jars/*"
+    run(directory, compiler, "-J-XX:TieredStopAtLevel=1", "-cp", jars, with_settings("LettuceApp.java", settings, directory))
+    # The optimizing compiler would take the processor from the other applications.
+    return [[tool("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{jars}:.", "LettuceApp"]]
+
+
+def ioredis(settings: str, directory: Path) -> list[Command]:
+    package = f"ioredis@{VERSIONS['ioredis']}"
+
+    def install(target: Path) -> None:
+        run(target, tool("npm"), "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund", package)
+
+    (directory / "node_modules").symlink_to(kept("clients", "ioredis", [package], install) / "node_modules")
+    return [[tool("node"), with_settings("ioredis_app.mjs", settings, directory)]]
+
+
+# The value of `uri --for` → a function that builds the application in a directory and returns the commands of its processes.
+BUILDERS = {"redis-py": redis_py, "celery": celery, "go-redis": go_redis, "lettuce": lettuce, "ioredis": ioredis}

@@ -1,0 +1,108 @@
+"""Each situation that the printed settings must handle, caused on purpose. In a real switch, timing decides which of them occur."""
+import os
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+import libraries
+from applications import Application
+from program import redisctl
+from scenario import Scenario
+from servers import Authority, Sentinel, Server, eventually
+
+
+def settings(*arguments):
+    answer = redisctl("uri", *arguments)
+    assert answer.code == 0, answer
+    return answer.out
+
+
+def unavoidable(library, error):
+    if library == "go-redis" and error.value.startswith("UNBLOCKED"):  # it has no setting to retry this
+        return True
+    if library == "lettuce" and error.workload != "consume":  # on a shared connection, an error can follow another reply in the same read
+        return True
+    return error.workload == "multi"
+
+
+class ErrorReplies(unittest.TestCase):
+    @contextmanager
+    def without_errors(self, *names):
+        """Yields a server with these applications on it. Afterwards they must work, without avoidable errors."""
+        with Server() as server, ExitStack() as stack:
+            # The server takes the place of HAProxy: an address that leads to a master again after a moment.
+            applications = [stack.enter_context(Application(name, settings("--host", server.address, "--haproxy", server.address, "--for", name)))
+                            for name in names]
+            for application in applications:
+                application.wait_for_progress(time.time(), seconds=120)
+            yield server
+            since = time.time()
+            for application in applications:
+                with self.subTest(application.library):
+                    application.wait_for_progress(since)
+                    self.assertEqual([error for error in application.errors() if not unavoidable(application.library, error)], [])
+
+    def test_readonly_and_unblocked(self):
+        with Server("repl-diskless-sync-delay 600") as other, self.without_errors("redis-py", "go-redis", "lettuce", "ioredis") as server:
+            server.command("REPLICAOF", "127.0.0.1", other.port)
+            eventually("writes are refused", lambda: "errorstat_READONLY" in server.info("errorstats"))
+            time.sleep(0.3)  # every workload writes in this time
+            server.command("REPLICAOF", "NO", "ONE")
+
+    def test_noreplicas(self):
+        with self.without_errors("redis-py", "celery", "go-redis") as server:
+            server.command("CONFIG", "SET", "min-replicas-to-write", 1)
+            eventually("writes are refused", lambda: "errorstat_NOREPLICAS" in server.info("errorstats"))
+            time.sleep(0.3)
+            server.command("CONFIG", "SET", "min-replicas-to-write", 0)
+
+
+class Celery(unittest.TestCase):
+    def test_a_task_survives_a_disconnect_right_after_it_was_popped(self):
+        with Scenario("sentinels", ["celery"]) as scenario, scenario.master.client() as master:
+            worker = scenario.applications[0].processes[0]
+
+            def blocked(*commands):
+                lines = master.command("CLIENT", "LIST").decode().splitlines()
+                return any(" flags=N " not in line and f" cmd={command} " in line for line in lines for command in commands)
+
+            def stopped_in_brpop():
+                os.kill(worker.pid, signal.SIGCONT)
+                eventually("the worker waits for a task", lambda: blocked("brpop"))
+                os.kill(worker.pid, signal.SIGSTOP)
+                return blocked("brpop")
+
+            eventually("the worker is stopped while it waits", stopped_in_brpop)
+            eventually("the server has popped a task for it", lambda: not blocked("brpop"))
+            master.command("CLIENT", "PAUSE", 30000, "WRITE")
+            os.kill(worker.pid, signal.SIGCONT)
+            eventually("the worker tries to record the task", lambda: blocked("zadd"))
+            master.command("CLIENT", "KILL", "TYPE", "normal")
+            master.command("CLIENT", "UNPAUSE")
+            scenario.wait_for_progress()
+            self.assertEqual(scenario.applications[0].finish(scenario.master).lost, 0)
+
+
+class RedisPy(unittest.TestCase):
+    def test_a_blocking_read_outlasts_the_socket_timeout(self):
+        with Server() as server, tempfile.TemporaryDirectory() as directory:
+            python = libraries.python("redis_py_app.py", settings("--host", server.address, "--for", "redis-py"), Path(directory))
+            done = subprocess.run([python, "-c", "from settings import blocking; print(blocking.blpop('empty', 6))"], cwd=directory, capture_output=True,
+                                  text=True, timeout=120)
+            self.assertEqual((done.stdout, done.stderr), ("None\n", ""))
+
+
+class Tls(unittest.TestCase):
+    def test_with_and_without_sentinels(self):
+        # The Go and Java settings leave the certificates to the application, so they cannot run unchanged.
+        with Authority() as ca, Server(tls=ca) as server, Sentinel("tls-replication yes", monitors={"mymaster": server}, tls=ca) as sentinel:
+            flags = ["--tls", "--cacert", ca["ca.crt"], "--cert", ca["client.crt"], "--key", ca["client.key"]]
+            files = {"ca.crt": ca["ca.crt"], "tls.crt": ca["client.crt"], "tls.key": ca["client.key"]}
+            for target in (["--host", server.address], ["--sentinel", sentinel.address]):
+                for library in ("redis-py", "celery", "ioredis"):
+                    with self.subTest(library, target=target), Application(library, settings(*target, *flags, "--for", library), files) as application:
+                        application.wait_for_progress(time.time(), seconds=60)
