@@ -72,6 +72,8 @@ std::vector<std::string> LiveInstanceClient::nodes_with_abandoned_changes() cons
     for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
         for (const fleet::Node& node : *nodes)
             if (fleet_.has_abandoned_change(node)) names.push_back(node.name);
+    for (const auto& [kind, name] : abandoned_patches_)
+        names.push_back((kind == ObjectKind::service ? "Service " : "pod ") + name);
     return names;
 }
 
@@ -115,14 +117,54 @@ Result<kube::Pod> LiveInstanceClient::pod(const std::string& name) {
     return kube::await(*client_, kube::read_pod(*client_, instance_.ns, name, deadline), deadline);
 }
 
+Result<std::string> LiveInstanceClient::resource_version(ObjectKind kind, const std::string& name) {
+    if (kind == ObjectKind::pod)
+        return pod(name).map([](const kube::Pod& found) { return found.meta.resource_version; });
+    return service(name).map([](const kube::Service& found) { return found.meta.resource_version; });
+}
+
+// Any write changes the resourceVersion, which the abandoned patch tests.
+Result<void> LiveInstanceClient::invalidate_abandoned_patch(ObjectKind kind, const std::string& name) {
+    constexpr const char* marker = "redisctl.io/abandoned-patch";
+    if (!abandoned_patches_.contains({kind, name})) return {};
+    for (const bool add : {true, false}) {
+        if (kind == ObjectKind::service) {
+            TRY(annotate(name, {{marker, add ? "true" : ""}}));
+            continue;
+        }
+        const kube::PatchOp op{add ? "add" : "remove", kube::json_pointer({"metadata", "labels", marker}),
+                               add ? kube::json_text("true") : ""};
+        TRY(kube::guarded_patch(*client_, kube::resource::pods, instance_.ns, name, {op},
+                                Deadline::after(api_request)));
+    }
+    abandoned_patches_.erase({kind, name});
+    return {};
+}
+
+// A patch that a proxy delivers after its undo would pass its own tests again, so it also tests the resourceVersion.
 Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name, const std::vector<PatchOp>& ops) {
+    constexpr int most_attempts = 5;
     if (!client_) return no_kubernetes();
+    TRY(invalidate_abandoned_patch(kind, name));
     const kube::Resource& resource = kind == ObjectKind::service ? kube::resource::services : kube::resource::pods;
-    auto patched =
-        kube::guarded_patch(*client_, resource, instance_.ns, name, kube_ops(ops), Deadline::after(api_request));
-    if (patched) return {};
-    if (patched.error().reason == kube::unknown_outcome) patched.error().reason = uncertain;
-    return fail(std::move(patched).error());
+    TRY_ASSIGN(std::string version, resource_version(kind, name));
+    for (int attempt = 1;; attempt++) {
+        std::vector<kube::PatchOp> guarded = kube_ops(ops);
+        guarded.insert(guarded.begin(), {"test", "/metadata/resourceVersion", kube::json_text(version)});
+        auto patched =
+            kube::guarded_patch(*client_, resource, instance_.ns, name, guarded, Deadline::after(api_request));
+        if (patched) return {};
+        Error& error = patched.error();
+        if (error.reason == kube::unknown_outcome) {
+            error.reason = uncertain;
+            abandoned_patches_.emplace(kind, name);
+        }
+        if (error.reason != "PATCH_TEST" || attempt == most_attempts) return fail(std::move(error));
+        // The kubelet's status updates change the version too.
+        const Result<std::string> current = resource_version(kind, name);
+        if (!current || *current == version) return fail(std::move(error));
+        version = *current;
+    }
 }
 
 Result<void> LiveInstanceClient::annotate(const std::string& name, const std::map<std::string, std::string>& values) {

@@ -8,6 +8,7 @@
 #include "operations/instance_client.h"
 
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -51,6 +52,8 @@ class LiveInstanceClient final : public InstanceClient {
 
   private:
     const fleet::Node* find(const std::string& name) const;
+    Result<std::string> resource_version(ObjectKind kind, const std::string& name);
+    Result<void> invalidate_abandoned_patch(ObjectKind kind, const std::string& name);
 
     net::Loop& loop_;
     fleet::Fleet& fleet_;
@@ -58,6 +61,7 @@ class LiveInstanceClient final : public InstanceClient {
     kube::Client* client_;
     Lock* lock_ = nullptr;
     SaveAll save_;
+    std::set<std::pair<ObjectKind, std::string>> abandoned_patches_;  // unanswered, and may still arrive
 };
 
 }  // namespace redisctl::failover
