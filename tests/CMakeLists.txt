@@ -27,6 +27,9 @@ function(redisctl_python_test name layer label)
   if(layer STREQUAL cluster)
     # A kubelet that waits for the processor takes healthy pods for dead ones.
     set_tests_properties(${name} PROPERTIES TIMEOUT 3600 RUN_SERIAL TRUE)
+  elseif(layer MATCHES "^(network|clients)$")
+    # Each of these fills the machine by itself.
+    set_tests_properties(${name} PROPERTIES TIMEOUT 10800 RUN_SERIAL TRUE)
   endif()
 endfunction()
 
@@ -39,7 +42,7 @@ add_test(NAME includes COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/
 set_tests_properties(includes PROPERTIES LABELS unit)
 
 # One entry for each module, labelled with its layer. A build with sanitizers is not packed.
-set(layers harness redis kube failover terminal)
+set(layers harness redis kube failover network clients terminal)
 if(NOT REDISCTL_SANITIZE)
   list(APPEND layers packages)
 endif()

@@ -282,10 +282,14 @@ class TwoMachines(Migrating):
         self.remember(source, target)
         source.command("SET", "one", "1")
         there = {"inside": net.inside(source)}
-        change = self.change("migrate start", "--host", f"127.0.0.1:{source.port}", "--to-host", target.address, "--yes", code=6, outcome="refused", **there)
+        by_loopback = ("migrate start", "--host", f"127.0.0.1:{source.port}", "--to-host", target.address, "--yes")
+        source.command("CONFIG", "SET", "bind", "127.0.0.1")
+        change = self.change(*by_loopback, code=6, outcome="refused", **there)
+        source.command("CONFIG", "SET", "bind", f"127.0.0.1 {source.place.address}")
         self.assert_says(change, "CHECK_FAILED", "refused by: source-address", f"127.0.0.1:{source.port}, required: one that the target can use")
         self.assert_apart(source, target)
-        self.migrate("start", pair, **there)
+        self.change(*by_loopback, **there)
+        self.assertEqual(target.info()["master_host"], source.place.address)
         for verb, _master, other in (("switch", target, source), ("back", source, target)):
             moved = self.migrate(verb, pair, **there)
             self.assertEqual((moved.result["lostBytes"], moved.result["proof"]["resyncs"]), (0, {other.address: "partial"}), moved)
