@@ -67,6 +67,12 @@ NettyCustomizer leaveFormerMaster = new NettyCustomizer() {
                 if (closing) context.close();
                 else context.fireChannelRead(reply.retain());
             }
+
+            // Lettuce fails the oldest command after a reset, but resends it after a close.
+            public void exceptionCaught(ChannelHandlerContext context, Throwable error) {
+                if (String.valueOf(error.getMessage()).contains("Connection reset")) context.close();
+                else context.fireExceptionCaught(error);
+            }
         });
     }
 };

@@ -24,7 +24,8 @@ def settings(*arguments):
 def unavoidable(library, error):
     if library == "go-redis" and error.value.startswith("UNBLOCKED"):  # it has no setting to retry this
         return True
-    if library == "lettuce" and error.workload != "consume":  # on a shared connection, an error can follow another reply in the same read
+    # On a shared connection, the error can follow another reply in the same read.
+    if library == "lettuce" and error.workload != "consume" and "READONLY" in error.value:
         return True
     return error.workload == "multi"
 
@@ -52,6 +53,14 @@ class ErrorReplies(unittest.TestCase):
             eventually("writes are refused", lambda: "errorstat_READONLY" in server.info("errorstats"))
             time.sleep(0.3)  # every workload writes in this time
             server.command("REPLICAOF", "NO", "ONE")
+
+    def test_connection_reset(self):
+        with self.without_errors("lettuce") as server:
+            # The kernel resets a connection that is closed with unread data.
+            server.freeze()
+            time.sleep(0.3)
+            server.stop()
+            self.assertTrue(server.start())
 
     def test_noreplicas(self):
         with self.without_errors("redis-py", "celery", "go-redis") as server:
