@@ -2,9 +2,9 @@
 #pragma once
 
 #include "base/exit_code.h"
+#include "changes/proof.h"
 #include "operations/executor.h"
 #include "operations/plan.h"
-#include "operations/proof.h"
 
 #include <nlohmann/json.hpp>
 

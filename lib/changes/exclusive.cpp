@@ -2,8 +2,8 @@
 
 #include "base/interrupt.h"
 #include "base/text.h"
+#include "changes/instance_lock.h"
 #include "changes/unfinished.h"
-#include "operations/instance_lock.h"
 #include "operations/journal.h"
 
 #include <fmt/core.h>

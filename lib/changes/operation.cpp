@@ -5,14 +5,14 @@
 #include "base/text.h"
 #include "changes/final_state.h"
 #include "changes/guardian.h"
+#include "changes/instance_lock.h"
+#include "changes/other_choice.h"
+#include "changes/proof.h"
 #include "changes/unfinished.h"
 #include "locks/lease_lock.h"
 #include "operations/clients.h"
 #include "operations/divergent_writes.h"
-#include "operations/instance_lock.h"
 #include "operations/live_instance_client.h"
-#include "operations/other_choice.h"
-#include "operations/proof.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>

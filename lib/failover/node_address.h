@@ -3,7 +3,6 @@
 #pragma once
 
 #include "health/facts.h"
-#include "net/endpoint.h"
 
 #include <cstddef>
 #include <optional>

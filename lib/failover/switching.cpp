@@ -1,5 +1,6 @@
 #include "failover/switching.h"
 
+#include "changes/other_choice.h"
 #include "changes/unfinished.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
@@ -14,7 +15,6 @@
 #include "health/survey_sentinels.h"
 #include "operations/journal.h"
 #include "operations/live_instance_client.h"
-#include "operations/other_choice.h"
 #include "operations/same_system.h"
 #include "session/look.h"
 #include "topology/home.h"

@@ -41,8 +41,9 @@ std::string key_of(const Node& node) {
 }  // namespace
 
 bool is_refused(const Error& error) {
-    return error.reason == "PORT_REFUSED" || error.reason == "NOT_RUNNING" ||
-           error.cause == std::strerror(ECONNREFUSED);
+    // A port-forward reports its other failures with the same reason.
+    if (error.reason == "PORT_REFUSED") return error.cause.find("connection refused") != std::string::npos;
+    return error.reason == "NOT_RUNNING" || error.cause == std::strerror(ECONNREFUSED);
 }
 
 Fleet::Fleet(Dialer& dialer, Keyring& keyring, std::string client_name)

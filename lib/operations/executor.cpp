@@ -379,6 +379,17 @@ class Run {
         return deleted && detached;
     }
 
+    // A process that was restarted may be empty, and its replicas would copy that.
+    bool restores_restarted_master(const Step& step) {
+        for (const Condition& undone : step.undone)
+            if (const auto* role = std::get_if<RoleIs>(&undone); role != nullptr && role->role == "master")
+                for (const Condition& before : step.before)
+                    if (const auto* process = std::get_if<SameProcess>(&before); process && process->node == role->node)
+                        return all_hold(world_, plan_, {&before, 1}, Deadline::after(condition_answered_in)).truth ==
+                               Truth::no;
+        return false;
+    }
+
     // Undoes what was begun, also by an earlier run, newest first.
     Report back(std::optional<Error> why) {
         if (why && only_forward_is_safe()) {
@@ -391,12 +402,13 @@ class Run {
         bool clean = true;
         for (size_t i = plan_.steps.size(); i-- > 0;) {
             const Step& step = plan_.steps[i];
-            if (!begun_.contains(step.id) || step.undo.empty()) continue;
+            if (!begun_.contains(step.id) || step.undo.empty() || restores_restarted_master(step)) continue;
             clean = undo(step) && clean;
         }
         if (clean)
             if (Result<void> ended = end_abandoned_changes(); !ended) return unknown(std::move(ended).error());
-        report_.outcome = !clean ? Outcome::incomplete : report_.changed ? Outcome::rolled_back : Outcome::refused;
+        const Outcome unclean = undo_unanswered_ && !plan_.engine.empty() ? Outcome::unknown : Outcome::incomplete;
+        report_.outcome = !clean ? unclean : report_.changed ? Outcome::rolled_back : Outcome::refused;
         return std::move(report_);
     }
 
@@ -435,6 +447,7 @@ class Run {
             error = undone ? not_so(step, holds, "after the undo of") : std::move(undone).error();
             error->message = fmt::format("it is unknown whether {} was undone: {}", step.id, error->message);
             error->hint = "redisctl abort";
+            undo_unanswered_ = undo_unanswered_ || holds.truth == Truth::unknown;
             report_.errors.push_back(*error);
         }
         tell(step, error ? StepStatus::undo_failed : StepStatus::undone,
@@ -455,7 +468,7 @@ class Run {
     const Millis limit_;
     std::set<std::string> begun_;
     std::map<std::string, std::string> refused_;  // by step, with which word
-    bool new_master_died_ = false;
+    bool new_master_died_ = false, undo_unanswered_ = false;
     std::optional<Deadline> network_due_;
     Report report_;
 };

@@ -142,7 +142,15 @@ class Doctor {
         if (!watched_by_sentinels(facts_))
             return refuse(all, "a reachable Sentinel",
                           "name a Sentinel: --sentinel HOST:PORT; or let the Sentinels repair it: redisctl status");
-        if (masters.empty()) return refuse(all, "a master (the Sentinels elect one)", "redisctl failover");
+        // If every node answers as a replica, the Sentinels take long to notice, and the one with all data can be
+        // chosen.
+        const bool they_may_act = facts_.picture.traits().has_operator() ||
+                                  std::ranges::any_of(facts_.sentinels, [](const SentinelFacts& one) {
+                                      return !one.word || redis::has_flag(one.word->master.flags, "s_down");
+                                  });
+        if (masters.empty() && (result_.survivor.empty() || they_may_act))
+            return refuse(all, "a master (the Sentinels elect one)", "redisctl failover --accept-data-loss");
+        if (masters.empty()) result_.notify_sentinels = !settled_on(facts_, result_.survivor);
         bool named = false;
         for (size_t i = 0; i < facts_.sentinels.size(); i++) {
             const SentinelFacts& sentinel = facts_.sentinels[i];

@@ -5,11 +5,11 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/instance_lock.h"
 #include "changes/observer.h"
 #include "changes/operation.h"
 #include "fleet/node.h"
 #include "health/one_instance.h"
-#include "operations/instance_lock.h"
 #include "repair/outage.h"
 #include "session/context.h"
 #include "session/views.h"

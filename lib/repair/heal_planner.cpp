@@ -246,7 +246,7 @@ class Healer {
         if (!diagnosis_.notify_sentinels) return;
         const SwitchInput input = switch_input_for(facts_, plan_.to);
         add_step(plan_, "tell-sentinels", fmt::format("Notify the Sentinels that {} is the master.", plan_.to), "",
-                 sentinel_notice(*input.watch, input.target));
+                 sentinel_notice(*input.watch, players_.at(plan_.to)));
     }
 
     void kill_clients() {

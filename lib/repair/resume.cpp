@@ -1,15 +1,15 @@
 #include "repair/resume.h"
 
 #include "base/text.h"
+#include "changes/instance_lock.h"
+#include "changes/other_choice.h"
 #include "changes/read_only.h"
 #include "health/one_instance.h"
 #include "locks/lease_lock.h"
 #include "net/endpoint.h"
 #include "operations/conditions.h"
-#include "operations/instance_lock.h"
 #include "operations/journal.h"
 #include "operations/live_instance_client.h"
-#include "operations/other_choice.h"
 #include "operations/same_system.h"
 #include "session/look.h"
 

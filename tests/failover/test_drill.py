@@ -43,8 +43,8 @@ class Drill(Drilled):
         self.assert_nothing_left(council)
         self.assertEqual([self.settings(node) for node in (council.master, *council.replicas)], before)
         # The next one is compared with it.
-        again = self.report("switch", *flags, "--baseline", "2s", "--settle", "3s", "--expect", "away=0s", code=1)
-        self.assertEqual((again["comparedWith"], again["expected"][0]["holds"]), (report["id"], False), again)
+        again = self.report("switch", *flags, "--baseline", "2s", "--settle", "3s", "--expect", "lost=0")
+        self.assertEqual((again["comparedWith"], again["expected"][0]["holds"]), (report["id"], True), again)
 
     def test_limits_hold_for_the_only_client_there_is(self):
         """Without Sentinels and proxy no client follows the master: that is no reason for a pipeline to pass."""

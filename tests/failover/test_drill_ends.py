@@ -107,15 +107,15 @@ class Ends(Drilled):
                 self.assert_one_master(nodes, nodes[0], seconds=3)
         self.assertEqual(self.report("hang", *flags, *BRIEFLY)["clients"][0]["lost"], 0, "what was killed is not in the way of the next one")
 
-    def test_a_killed_switch_is_undone(self):
-        """By its guardian, while writers are refused: what the drill had locked does not keep it out."""
+    def test_a_killed_switch_is_finished(self):
+        """By its watchdog: what the drill had locked does not keep it out."""
         council, flags = self.allowed()
         nodes = [council.master, *council.replicas]
         self.remember(*nodes)
-        killed = self.start("drill switch", *flags, "--baseline", "1s", env=dying.at_intent("fence", "die")).finish()
+        killed = self.start("drill switch", *flags, "--baseline", "1s", env=dying.at_intent("hand-over", "die")).finish()
         self.assertEqual(killed.code, dying.KILLED, killed)
         eventually("its guardian has ended it", lambda: [records[-1]["record"] for records in self.journals().values()] == ["end"], 20)
-        self.assert_untouched(nodes)
+        self.assert_one_master(nodes, next(node for node in council.replicas if node.info()["role"] == "master"))
 
     def test_commands_that_do_not_end(self):
         council, flags = self.allowed()

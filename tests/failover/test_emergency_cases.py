@@ -45,6 +45,16 @@ class WithoutAMaster(Watched):
         self.assert_one_master(nodes, new, seconds=10)
         self.assert_sentinels_name(new)
 
+    def test_heal_promotes_a_node_of_that_circle_and_notifies_the_sentinels(self):
+        nodes = self.written()
+        nodes[2].command("CONFIG", "SET", "replica-priority", 10)
+        self.remember(*nodes)
+        nodes[0].command("REPLICAOF", "127.0.0.1", nodes[1].port)
+        eventually("the circle is linked", lambda: nodes[0].info()["master_link_status"] == "up")
+        self.change("heal", "--apply", "--yes", nodes=nodes)
+        self.assert_one_master(nodes, nodes[2], seconds=10)
+        self.assert_sentinels_name(nodes[2])
+
 
 class Logins(Watched):
     sentinel_options = (f"sentinel auth-user {NAME} watcher", f"sentinel auth-pass {NAME} of-the-watcher")

@@ -108,7 +108,8 @@ class Cables(Changing):
         self.net.cut(Net.TOOL, master)
         running.go_on()
         change = self.finished(running, 9, "unknown")
-        self.assert_says(change, "UNCERTAIN", f"{master.address} has not answered since FAILOVER began", f"{target.address} is still a replica", "redisctl resume")
+        self.assert_says(change, "NO_ANSWER", f"no answer from {master.address}")
+        self.assertIsNone(change.result["lostBytes"], change)
         self.assertEqual([is_master(node) for node in nodes], [True, False, False])
         self.assert_nothing_lost(writer, master)
 
@@ -122,7 +123,7 @@ class Cables(Changing):
                                  inside=self.net.inside(Net.TOOL), env=dying.at_intent(step)).until_stopped()
             self.net.cut(Net.TOOL, nodes[0])
             begun.append((step, nodes, writer, running.go_on()))
-        ended = [self.finished(running, 9, "incomplete") for *_, running in begun]
+        ended = [self.finished(running, 9, "unknown") for *_, running in begun]
         self.net.mend()
         for (step, nodes, writer, _), change in zip(begun, ended):
             with self.subTest(step=step):

@@ -185,7 +185,7 @@ class NewMasterDiesUnderSentinels(Watched, NewMasterDies):
     test_behind_failover = test_behind_a_fence = None
 
     def test_behind_their_failover(self):
-        self.dies_at("demote")
+        self.dies_at("demote", "--engine", "sentinel")
 
 
 class BesideAnotherSystem(Walking):

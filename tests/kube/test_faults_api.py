@@ -139,12 +139,13 @@ class Login(Switching):
         self.gives_up("exec sleep 1000", "did not end in time")
 
     def test_the_login_hangs_behind_the_promotion(self):
-        """The switch is done, only what tells people is missing."""
+        """The roles are switched, but the Services cannot be observed any more."""
         running = self.switch("--settle", "1s")
         self.cluster.when(FIRST, b"*6\r\n$6\r\nCLIENT\r\n$4\r\nKILL", lambda *_: self.expire("exec sleep 1000"))
         change = self.read(running.finish())
         self.assertLess(change.answer.seconds, 40, change)
-        self.assertEqual((change.code, change.result["outcome"], change.result["lostBytes"]), (0, "done", 0), change)
+        self.assertEqual((change.code, change.result["outcome"], change.result["proof"]["nothingLost"]), (9, "unknown", True), change)
+        self.assert_says(change, "UNCERTAIN", "it is unknown whether clients are directed to")
         self.assertEqual(len(change.result["warnings"]), 2, change)
 
 

@@ -140,7 +140,7 @@ class TargetIsNotHeard(Tunnels):
         running = self.switch()
         change = self.left_open(running, "unknown")
         self.assertLess(change.answer.seconds, 20, change)
-        self.assert_says(change, "UNCERTAIN", f"it is unknown whether {SECOND} was promoted", "", "redisctl resume")
+        self.assert_says(change, "UNCERTAIN", f"hand-over: .* of pod {SECOND} is unreachable")
         self.find_again()
         self.resume()
 

@@ -1,4 +1,4 @@
-#include "operations/proof.h"
+#include "changes/proof.h"
 
 #include "base/json_values.h"
 #include "operations/conditions.h"

@@ -1,4 +1,4 @@
-#include "operations/instance_lock.h"
+#include "changes/instance_lock.h"
 
 #include "locks/lease_lock.h"
 #include "redis/value.h"

@@ -1,4 +1,4 @@
-#include "operations/other_choice.h"
+#include "changes/other_choice.h"
 
 #include "operations/conditions.h"
 
