@@ -117,15 +117,15 @@ class PortForwards(Trouble):
         self.done(running)
 
     def test_they_stay_broken_before_the_hand_over(self):
-        """Then it is not begun, and the Services go back."""
+        """Then it is not begun, and the Services go back. No node can be observed afterwards, so the outcome is unknown."""
         running = self.switch("--settle", "3s")
         running.until("endpoints-my-redis-master", "started")
         self.api.on("GET", "/portforward", *[refused(500, "InternalError")] * 1000)
         self.api.cut()
-        answer = running.end()
+        running.end()
         self.api.rules.clear()
-        self.assertEqual(answer.code, 8, answer)
-        self.rolled_back(running)
+        change = self.ended(running, 9, "unknown", "my-redis-0")
+        self.assertEqual((change.result["lostBytes"], self.redis.lease()["holder"] or ""), (None, ""), change)
 
 
 class Credentials(Trouble):
