@@ -194,11 +194,10 @@ void SwitchSteps::delete_old_pod() {
     const SwitchNode& old = cast_.old;
     if (cast_.old_lost_role) return;
     if (!options_.delete_old_pod || old.pod.empty()) {
-        plan_.notes.push_back(
-            fmt::format("the old master{} may only be hanging or cut off: connected clients could still write to it, "
-                        "and those writes would be lost{}",
-                        old.name.empty() ? "" : " " + old.name,
-                        old.pod.empty() ? "" : "; to prevent that, use --delete-old-pod"));
+        plan_.notes.push_back(fmt::format(
+            "the old master{} may only be hanging or cut off: connected clients could still write to it, "
+            "and those writes would be lost{}",
+            old.name.empty() ? "" : " " + old.name, old.pod.empty() ? "" : "; to prevent that, use --delete-old-pod"));
         return;
     }
     detach_replicas();
@@ -531,6 +530,7 @@ std::vector<std::string> SwitchSteps::services_that_lead() const {
 
 std::vector<std::string> SwitchSteps::names_of_services() const {
     std::vector<std::string> names;
+    names.reserve(cast_.services.size());
     for (const MovedService& service : cast_.services) names.push_back(service.name);
     return names;
 }

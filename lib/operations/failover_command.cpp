@@ -158,8 +158,10 @@ class Supervision {
         const Millis limit = Millis(over_.timeout_ms) + hand_over_grace;
         if (!old) {
             if (since(started_) < limit) return {};
-            return fail(unsure_hand_over(fmt::format("{} has not answered since FAILOVER began", over_.from),
-                                         fmt::format("{}; {} is still a replica", old.error().message, over_.to)));
+            return fail(unsure_hand_over(
+                fmt::format("{} has not answered since FAILOVER began", over_.from),
+                fmt::format("{}; {} {}", old.error().message, over_.to,
+                            target_role_ == Role::replica ? "is still a replica" : "does not answer either")));
         }
         const bool ended = old->role == Role::master && (old->failover_state == "no-failover");
         if (old->failover_state == "waiting-for-sync") waiting_replid_ = old->replid;

@@ -28,6 +28,7 @@ Error no_such(const std::string& node) {
 
 std::vector<kube::PatchOp> kube_ops(const std::vector<PatchOp>& ops) {
     std::vector<kube::PatchOp> result;
+    result.reserve(ops.size());
     for (const PatchOp& op : ops) result.push_back({op.op, op.path, op.value});
     return result;
 }

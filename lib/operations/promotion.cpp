@@ -106,7 +106,7 @@ Result<bool> was_promoted(InstanceClient& client, const Plan& plan, const std::f
     PromotionCheck check(client, plan);
     const Deadline end = Deadline::after(promotion_wait);
     for (bool relaxed = false;;) {
-        const Result<bool> promoted = check.observe();
+        Result<bool> promoted = check.observe();
         if (promoted) return promoted;
         const bool final = promoted.error().code == ErrorCode::conflict;
         if (!final && !relaxed) relaxed = check.relax_fence(before_writes);

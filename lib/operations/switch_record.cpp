@@ -18,6 +18,8 @@ using Json = nlohmann::ordered_json;
 
 constexpr int64_t record_version = 1;
 constexpr size_t largest_record = 1 << 20;
+// A week: long enough for somebody to come and heal. A record of temporary settings never expires.
+constexpr const char* seconds_without_settings = "604800";
 constexpr Millis record_timeout{1'000};
 // A switch polls the nodes at least twice a second while a temporary setting is in place.
 constexpr int64_t abandoned_after_seconds = 3;
@@ -155,7 +157,7 @@ void store_switch_record(InstanceClient& client, const std::string& master, cons
     Words set{"SET", switch_record_key, text};
     if (!record || record->settings.empty()) {
         if (plan.probe_key.empty() || plan.mode == Mode::emergency) return;
-        set.insert(set.end(), {"EX", "600"});
+        set.insert(set.end(), {"EX", seconds_without_settings});
     }
     (void)client.ask_one({master, {std::move(set)}}, record_timeout);
 }

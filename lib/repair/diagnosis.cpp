@@ -68,6 +68,7 @@ class Doctor {
             if (master != chosen.node && !chosen.node.empty()) result_.losers.push_back(master);
         look_at_replicas();
         look_for_leftovers();
+        if (hearsay_.record && !hearsay_.record_is_running) look_at_interrupted_switch(masters);
         if (!sentinels_.empty()) ask_sentinels(masters);
         if (hearsay_.record_is_running && !result_.troubles.empty())
             block("operation", "", fmt::format("switch {} is running", hearsay_.record->operation()),
@@ -127,6 +128,26 @@ class Doctor {
         return hearsay_.record && hearsay_.record->to.is(facts_.instance.nodes[i], facts_.nodes[i].view->run_id);
     }
 
+    void look_at_interrupted_switch(const std::vector<std::string>& masters) {
+        const SwitchRecord& record = *hearsay_.record;
+        const bool target_is_known = std::ranges::any_of(facts_.instance.nodes, [&](const fleet::Node& node) {
+            const redis::NodeView* view = facts_.view_of(node.name);
+            return record.to.is(node, view == nullptr ? "" : view->run_id);
+        });
+        // Any client can write the record, so the user decides whether the login is sent to its address.
+        if (result_.promote && !target_is_known && facts_.picture.ns.empty() && !record.to.addresses.empty()) {
+            const std::string address = printable(record.to.addresses.front());
+            block("operation", "",
+                  fmt::format("switch {} may have promoted {}, which was not examined", record.operation(), address),
+                  "the target of an interrupted switch is known", fmt::format("add --host {}", address));
+        }
+        result_.save_roles =
+            facts_.picture.traits().config_stays && masters.size() == 1 && was_promoted_by_record(masters.front());
+        if (result_.save_roles)
+            trouble("switch {} was interrupted: the configuration files may still hold the old roles",
+                    record.operation());
+    }
+
     // What they want themselves may be done for them, at once and with what would be lost saved before; nothing else.
     void ask_sentinels(const std::vector<std::string>& masters) {
         if (masters.size() == 1 && was_promoted_by_record(masters.front()) && watched_by_sentinels(facts_) &&
@@ -148,7 +169,11 @@ class Doctor {
                                   std::ranges::any_of(facts_.sentinels, [](const SentinelFacts& one) {
                                       return !one.word || redis::has_flag(one.word->master.flags, "s_down");
                                   });
-        if (masters.empty() && (result_.survivor.empty() || they_may_act))
+        // With every link down the master was lost, and replacing it is an emergency failover.
+        const bool master_was_lost = !hearsay_.record && std::ranges::none_of(facts_.nodes, [](const NodeFacts& node) {
+            return node.view && node.view->link_up == true;
+        });
+        if (masters.empty() && (result_.survivor.empty() || they_may_act || master_was_lost))
             return refuse(all, "a master (the Sentinels elect one)", "redisctl failover --accept-data-loss");
         if (masters.empty()) result_.notify_sentinels = !settled_on(facts_, result_.survivor);
         bool named = false;

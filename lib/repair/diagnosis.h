@@ -38,6 +38,7 @@ struct Diagnosis {
     std::vector<Leftover> leftovers;
     std::vector<std::string> paused;
     bool notify_sentinels = false;      // an interrupted switch promoted the survivor, and they do not know
+    bool save_roles = false;            // such a switch ended before it rewrote the configuration files
     std::vector<std::string> troubles;  // each in a sentence
     std::vector<Check> checks;          // what stands in the way; a good one is not listed
     std::vector<DivergentWrites> unshared;  // what is lost with the survivor as it is

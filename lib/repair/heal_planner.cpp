@@ -364,7 +364,7 @@ class Healer {
     // Without it a restarted process goes back to what its file says.
     void persist() {
         const bool stays = topology::traits_of(plan_.system).config_stays;
-        if (plan_.steps.empty()) return;
+        if (plan_.steps.empty() && !diagnosis_.save_roles) return;
         Send send;
         for (const auto& [name, player] : players_) {
             const bool misled = std::any_of(diagnosis_.misled.begin(), diagnosis_.misled.end(),
@@ -373,8 +373,8 @@ class Healer {
             const bool survivor = name == plan_.to && (diagnosis_.promote || !diagnosis_.losers.empty());
             // A Sentinel's CONFIG REWRITE may have saved a temporary setting.
             const bool restored = std::ranges::count(diagnosis_.leftovers, name, &Leftover::node) > 0;
-            const bool touched =
-                (stays && (survivor || misled || is_loser(name))) || (restored && (stays || !facts_.sentinels.empty()));
+            const bool touched = diagnosis_.save_roles || (stays && (survivor || misled || is_loser(name))) ||
+                                 (restored && (stays || !facts_.sentinels.empty()));
             if (touched && player.has_config_file) send.to.push_back({name, {{"CONFIG", "REWRITE"}}});
         }
         if (send.to.empty()) return;

@@ -88,6 +88,9 @@ class Borders {
             take_clients(outcomes[i].replies->front(), ties_[node]);
             const redis::Value& keyspace = outcomes[i].replies->back();
             if (!keyspace.is_error() && redis::count_keys(redis::parse_info(keyspace.text)) == 0) empty_.insert(node);
+            // The same rule as for what the Sentinels remember: it is the old master, restarted without data.
+            if (instance_.nodes[node].remembered && empty_.contains(node) && ties_[node].other_name.empty())
+                ties_[node].watched = true;
         }
         for (Ties& ties : ties_)
             if (ties.watched) ties.other_name.clear();

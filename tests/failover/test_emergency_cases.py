@@ -80,14 +80,16 @@ class Addresses(Changing):
         _, target, other = nodes = self.written(net=net)
         self.kill(nodes)
         local = f"localhost:{target.port}"
-        self.change("failover", "--host", local, "--host", other.address, "--promote", local, "--accept-data-loss", "--confirm", local, inside=net.inside(target))
+        hosts = ("--host", local, "--host", other.address)
+        self.change("failover", *hosts, "--promote", local, "--accept-data-loss", "--confirm", local, inside=net.inside(target))
         self.assert_one_master([target, other], target)
 
     def test_the_port_of_a_tunnel_is_not_given_to_a_replica(self):
         _, target, other = nodes = self.written()
         self.kill(nodes)
         tunnel = self.enterContext(Relay(target.address))
-        self.change("failover", "--host", tunnel.address, "--host", other.address, "--promote", tunnel.address, "--accept-data-loss", "--confirm", tunnel.address)
+        hosts = ("--host", tunnel.address, "--host", other.address)
+        self.change("failover", *hosts, "--promote", tunnel.address, "--accept-data-loss", "--confirm", tunnel.address)
         self.assert_one_master([target, other], target)
 
     def test_the_lower_priority_wins_between_equal_replicas(self):
@@ -113,3 +115,12 @@ class OldMaster(Changing):
         hint = next(warning["hint"] for warning in change.result["warnings"] if warning["code"] == "OLD_MASTER_AWAY")
         elsewhere = self.environment({"XDG_STATE_HOME": str(self.state / "other-machine")})
         self.assertIn(old.address, redisctl(*shlex.split(hint)[1:], env=elsewhere).out)
+
+    def test_status_sees_it_when_it_returns_without_data(self):
+        old, *replicas = nodes = self.written()
+        self.kill(nodes)
+        self.change("failover", "--accept-data-loss", "--confirm", replicas[0].address, nodes=replicas)
+        (old.folder / "dump.rdb").unlink(missing_ok=True)
+        old.start()
+        status = redisctl("status", *self.hosts(replicas), "--json", env=self.environment())
+        self.assertIn("SPLIT_BRAIN", [finding["code"] for finding in status.document["findings"]], status)
