@@ -20,11 +20,11 @@ using redis::Role;
 using redis::Value;
 
 constexpr Millis hand_over_answered_in{1'000};  // to each question on the way
-constexpr Millis hand_over_grace{2'000};  // behind the server's own TIMEOUT, for the handshake
-constexpr Millis silent_at_most{10'000};  // then we stop waiting for a node that does not say what it is
-constexpr Millis of_the_silent{250};      // to each question, from one that was silent before: writes are held
-constexpr Millis given_up_late{500};      // behind the server's own TIMEOUT: it does not hold here
-constexpr Millis held_writes{2'000};      // while we look a last time at the target
+constexpr Millis hand_over_grace{2'000};        // behind the server's own TIMEOUT, for the handshake
+constexpr Millis silent_at_most{10'000};        // then we stop waiting for a node that does not say what it is
+constexpr Millis of_the_silent{250};            // to each question, from one that was silent before: writes are held
+constexpr Millis given_up_late{500};            // behind the server's own TIMEOUT: it does not hold here
+constexpr Millis held_writes{2'000};            // while we look a last time at the target
 constexpr const char* gave_up = "GAVE_UP";
 
 Error unsure_hand_over(std::string message, std::string cause) {
@@ -62,7 +62,7 @@ class Supervision {
             return {};
         }
         if (!promoted_) {
-            const Result<void> aborted = abort_safely();
+            Result<void> aborted = abort_safely();
             if (!aborted && aborted.error().reason == gave_up) return {};
             if (!aborted) return aborted;
         }
@@ -236,7 +236,7 @@ class Supervision {
     const HandOver over_;
     Readings& readings_;
     TimePoint started_{};
-    std::string unanswered_;  // why FAILOVER was not answered
+    std::string unanswered_;      // why FAILOVER was not answered
     std::string waiting_replid_;  // while it is unchanged, the old master has not contacted the target
     std::optional<Result<NodeView>> old_;
     Role target_role_ = Role::unknown;

@@ -58,5 +58,5 @@ class NoMaster(Watched):
         for replica in nodes[1:]:
             eventually("noticed", lambda: replica.info()["master_link_status"] == "down")
         change = self.change("heal", "--apply", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "heal is refused by: watchers", "a master", "redisctl failover --host")
+        self.assert_says(change, "CHECK_FAILED", "heal is refused by: watchers", "a master", "redisctl failover --accept-data-loss --host")
         self.assertEqual([is_master(node) for node in nodes], [False, False, False])
