@@ -263,8 +263,9 @@ class Operated(Switching):
 
             eventually("its container is back", restarted, 60, 0.05)
             began = time.monotonic()
-            masters = [name for name, role in self.redis.roles().items() if role == "master"]
-            # On a busy machine its container takes longer than the Sentinels' five seconds: then they have replaced it.
+            # On a busy machine its container takes longer than the Sentinels' five seconds. They then replace it, even after it is back.
+            eventually("the Sentinels have replaced it or see it alive", lambda: self.sentinels_are_idle() or self.masters(), 60, 0.1)
+            masters = self.masters()
             new = masters[0] if masters else self.promoted()
             took = time.monotonic() - began
             print(f"\nthe container was back after {began - killed:.1f} s; {'the Sentinels were first' if masters else f'failover took {took:.1f} s in all'}")
@@ -276,6 +277,14 @@ class Operated(Switching):
             written = writer.stop(f"{self.redis.ip(new)}:6379")
         self.assertGreater(written.acked, 500)
         self.assertLessEqual(written.lost, 20, written)
+
+    def masters(self) -> list:
+        return [name for name, role in self.redis.roles().items() if role == "master"]
+
+    def sentinels_are_idle(self) -> bool:
+        """No Sentinel runs a failover, or is about to start one."""
+        views = self.seen().said.values()
+        return len(views) == 3 and all(view["flags"] == "master" and int(view["last-ok-ping-reply"]) < 2_000 for view in views)
 
     def promoted(self) -> str:
         """By redisctl, where nobody is the master."""
