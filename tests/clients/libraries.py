@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path
 
 from failures import SetupError
-from onenode import programs
+from onenode import conda, programs
 from onenode.cache import kept
 
 APPS = Path(__file__).resolve().parent / "apps"
@@ -28,6 +28,16 @@ def tool(name: str) -> str:
     if not (path := shutil.which(name)):
         raise unittest.SkipTest(f"{name} is not installed")
     return path
+
+
+def node_directory() -> Path:
+    """Where node and npm are. ioredis needs Node.js 20, and Debian 12 has 18."""
+    if (node := shutil.which("node")) and shutil.which("npm", path=Path(node).parent):
+        version = subprocess.run([node, "--version"], capture_output=True, text=True, check=True).stdout
+        if int(version.removeprefix("v").split(".")[0]) >= 20:
+            return Path(node).parent
+    tool("micromamba")
+    return kept("clients", "node", ["nodejs>=20"], lambda target: conda.install(target / "prefix", "nodejs>=20")) / "prefix" / "bin"
 
 
 def run(directory: Path, *command: str | Path) -> None:
@@ -92,13 +102,14 @@ def lettuce(settings: str, directory: Path) -> list[Command]:
 
 
 def ioredis(settings: str, directory: Path) -> list[Command]:
-    package = f"ioredis@{VERSIONS['ioredis']}"
+    package, programs_of_node = f"ioredis@{VERSIONS['ioredis']}", node_directory()
+    node = programs_of_node / "node"
 
     def install(target: Path) -> None:
-        run(target, tool("npm"), "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund", package)
+        run(target, node, (programs_of_node / "npm").resolve(), "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund", package)
 
     (directory / "node_modules").symlink_to(kept("clients", "ioredis", [package], install) / "node_modules")
-    return [[tool("node"), with_settings("ioredis_app.mjs", settings, directory)]]
+    return [[node, with_settings("ioredis_app.mjs", settings, directory)]]
 
 
 # The value of `uri --for` → a function that builds the application in a directory and returns the commands of its processes.
