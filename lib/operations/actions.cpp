@@ -6,6 +6,7 @@
 #include "operations/conditions.h"
 #include "operations/divergent_writes.h"
 #include "operations/passwords.h"
+#include "operations/sentinel_login.h"
 #include "operations/switch_record.h"
 #include "redis/reply_error.h"
 
@@ -298,7 +299,7 @@ class Performer {
     Result<void> operator()(const Monitor& monitor) {
         Ask ask{monitor.node, monitor_words(monitor)};
         if (!monitor.auth_of.empty()) {
-            TRY_ASSIGN(const std::optional<redis::Login> login, world_.login(monitor.auth_of));
+            TRY_ASSIGN(const std::optional<redis::Login> login, login_for_sentinels(world_, monitor.auth_of));
             if (login && !login->user.empty())
                 ask.requests.push_back({"SENTINEL", "SET", monitor.master, "auth-user", login->user});
             if (login && !login->password.empty())

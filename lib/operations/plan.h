@@ -305,8 +305,8 @@ struct SaveUnshared {
     // The last byte that both have. A replica that was made a master to be read cannot tell any more.
     std::optional<int64_t> shared = {};
 };
-// A Sentinel watches this master from now on, in one go. Its password for Redis is the one that we log in with at
-// `auth_of`; it is read when it is needed, and stands in no plan.
+// A Sentinel watches this master from now on, in one go. Its login is login_for_sentinels(auth_of), which is read
+// when it is needed and is stored in no plan.
 struct Monitor {
     std::string node;
     std::vector<std::string> forget;  // names that it watches and is not to watch any more: SENTINEL REMOVE

@@ -55,9 +55,8 @@ std::vector<std::string> lines_of_monitor(const Monitor& monitor) {
     std::vector<std::string> lines;
     for (const Words& words : monitor_words(monitor)) lines.push_back(command_line(monitor.node, words));
     if (!monitor.auth_of.empty())
-        lines.push_back(
-            fmt::format("{}> SENTINEL SET {} auth-pass …: the password that redisctl uses for {}, if it needs one",
-                        monitor.node, quoted(monitor.master), monitor.auth_of));
+        lines.push_back(fmt::format("{}> SENTINEL SET {} auth-pass …: the password of {}, if it needs one",
+                                    monitor.node, quoted(monitor.master), monitor.auth_of));
     return lines;
 }
 

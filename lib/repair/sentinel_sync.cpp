@@ -278,8 +278,8 @@ Plan plan_sync(const CouncilFacts& facts, const Agreement& agreement, const Sync
                             "them again: reset both sides at once, or rename one master",
                             same_name->host, same_name->port.value_or(0), name, agreement.name));
         plan.notes.push_back(
-            fmt::format("{} will log in to Redis like redisctl, because auth-user and auth-pass of another user cannot "
-                        "be read back",
+            fmt::format("{} will log in to Redis as the default user (like the replicas if that user is off), because "
+                        "its auth-user and auth-pass cannot be read back",
                         name));
     }
     if (facts.picture.traits().has_operator())

@@ -105,6 +105,16 @@ class Astray(Syncing):
         self.journals()
         self.assert_in_step(council)
 
+    def test_the_operators_own_login_is_not_written(self):
+        council = self.council(password=PASSWORD)
+        for server in council.master, *council.replicas, *council.sentinels:
+            server.command("ACL", "SETUSER", "alice", "on", ">pa55-of-alice", "allkeys", "allchannels", "+@all")
+        odd = council.sentinels[0]
+        self.monitor(odd, free_port())
+        self.change("sentinel sync", *council.flags(), "--user", "alice", "--yes", env={"REDISCLI_AUTH": "pa55-of-alice"})
+        logins = [line for line in (odd.folder / "server.conf").read_text().splitlines() if line.startswith("sentinel auth-")]
+        self.assertEqual((logins, master(odd)["flags"]), ([f"sentinel auth-pass {NAME} {PASSWORD}"], "master"))
+
     def test_all_of_them_watch_an_address_where_nobody_answers(self):
         """As after every pod got a new address: nobody votes against the master."""
         council, nowhere = self.council(), free_port()
