@@ -359,6 +359,7 @@ Result<Ended> carry_out(Context& context, Operation operation, ChangeObserver& o
     result.journal = journal->path();
     const Plan& plan = operation.plan;
     const bool is_switch = !plan.engine.empty();
+    const std::string first_record_holder = plan.mode == failover::Mode::planned ? plan.from : plan.to;
     Teller teller(observer, operation.id);
     FinalState state;
     bool undone = false;
@@ -368,9 +369,11 @@ Result<Ended> carry_out(Context& context, Operation operation, ChangeObserver& o
         const auto store_record = [&](const std::string& master) {
             failover::store_switch_record(world, master, plan, context.connection_name());
         };
-        if (is_switch && !operation.recorded && plan.mode == failover::Mode::planned) store_record(plan.from);
-        if (is_switch && !operation.recorded && plan.mode == failover::Mode::emergency)
-            teller.after_commit = [&] { store_record(plan.to); };
+        if (is_switch && !operation.recorded) {
+            store_record(first_record_holder);
+            // What was written on a replica reaches the others only when it is written again on the new master.
+            if (plan.mode == failover::Mode::emergency) teller.after_commit = [&] { store_record(plan.to); };
+        }
         const std::set<std::string> begun = operation.recorded ? operation.recorded->intended : std::set<std::string>{};
         const auto final_offset = operation.recorded ? operation.recorded->final_offset : std::nullopt;
         result.report =
@@ -390,9 +393,10 @@ Result<Ended> carry_out(Context& context, Operation operation, ChangeObserver& o
                                  result.report.outcome != Outcome::unknown);
     if (over) {
         const interrupt::Patience patience(3);
-        if (is_switch && (result.report.committed || plan.mode == failover::Mode::planned))
-            failover::remove_switch_record(world, result.report.committed ? plan.to : plan.from,
-                                           context.connection_name());
+        const std::string& holder = result.report.committed ? plan.to : first_record_holder;
+        if (is_switch) failover::remove_switch_record(world, holder, context.connection_name());
+        if (is_switch && plan.mode == failover::Mode::emergency && holder != first_record_holder)
+            failover::remove_switch_record(world, first_record_holder, context.connection_name());
         if (operation.abandoned && result.report.outcome == Outcome::done)
             (void)world.ask_one({plan.to, {{"DEL", failover::switch_record_key}}}, Millis(1'000));
     }

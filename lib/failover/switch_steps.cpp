@@ -500,8 +500,7 @@ Step& SwitchSteps::hand_over() {
     }
     const std::string why = fmt::format(
         "Pause writes on {} until {} has every byte, switch their roles, {}and close the clients; after {} ms the "
-        "server "
-        "gives up by itself.",
+        "server gives up by itself. If the target stops answering, writes stay blocked until its role is known.",
         old.name, target.name, cast_.watch ? "notify the Sentinels, " : "", over.timeout_ms);
     Step& step = add_step(plan_, "hand-over", why, old.name, std::move(over));
     step.before = {SameProcess{old.name, old.run_id}, SameProcess{target.name, target.run_id}};

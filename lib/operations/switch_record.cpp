@@ -74,6 +74,22 @@ std::string stored_record(InstanceClient& client, const std::string& node) {
     return answer && !answer->front().is_error() ? answer->front().text : std::string();
 }
 
+// An emergency failover has no master to write to. The transaction makes its target writable for this one command; the
+// script is needed because a replica refuses to queue a write.
+void write_record(InstanceClient& client, const std::string& node, const Words& command) {
+    const Answer answer = client.ask_one({node, {command}}, record_timeout);
+    if (!answer || !answer->front().is_error() || !answer->front().text.starts_with("READONLY")) return;
+    Words script{"EVAL", "return redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2))", "1", command[1], command[0]};
+    script.insert(script.end(), command.begin() + 2, command.end());
+    (void)client.ask_one({node,
+                          {{"MULTI"},
+                           {"CONFIG", "SET", "replica-read-only", "no"},
+                           std::move(script),
+                           {"CONFIG", "SET", "replica-read-only", "yes"},
+                           {"EXEC"}}},
+                         record_timeout);
+}
+
 // False if every node of the plan has the values that the record would restore, so that it is of no more use.
 bool has_leftovers(InstanceClient& client, const Plan& plan, const SwitchRecord& record) {
     return std::ranges::any_of(record.settings, [&](const SwitchRecord::Setting& setting) {
@@ -147,28 +163,28 @@ std::vector<Leftover> find_leftovers(const fleet::Node& node, std::string_view r
     return leftovers;
 }
 
-void store_switch_record(InstanceClient& client, const std::string& master, const Plan& plan,
+void store_switch_record(InstanceClient& client, const std::string& node, const Plan& plan,
                          const std::string& connection) {
-    std::string previous = stored_record(client, master);
-    if (const auto earlier = parse_switch_record(previous); earlier && !has_leftovers(client, plan, *earlier))
-        previous.clear();
-    const std::string text = switch_record_text(plan, connection, previous);
+    std::string text = stored_record(client, node);
+    const std::optional<SwitchRecord> earlier = parse_switch_record(text);
+    if (!earlier || earlier->connection != connection)
+        text = switch_record_text(plan, connection, earlier && has_leftovers(client, plan, *earlier) ? text : "");
     const std::optional<SwitchRecord> record = parse_switch_record(text);
     Words set{"SET", switch_record_key, text};
     if (!record || record->settings.empty()) {
         if (plan.probe_key.empty() || plan.mode == Mode::emergency) return;
         set.insert(set.end(), {"EX", seconds_without_settings});
     }
-    (void)client.ask_one({master, {std::move(set)}}, record_timeout);
+    write_record(client, node, set);
 }
 
-void remove_switch_record(InstanceClient& client, const std::string& master, const std::string& connection) {
-    Json json = record_json(stored_record(client, master));
+void remove_switch_record(InstanceClient& client, const std::string& node, const std::string& connection) {
+    Json json = record_json(stored_record(client, node));
     if (json.is_null() || text_at(json, "connection") != connection) return;
     json["settings"] = Json::array();
     const Words command = array_at(json, "inherited").empty() ? Words{"DEL", switch_record_key}
                                                               : Words{"SET", switch_record_key, json.dump()};
-    (void)client.ask_one({master, {command}}, record_timeout);
+    write_record(client, node, command);
 }
 
 std::optional<SwitchRecord> read_switch_record(InstanceClient& client, const std::vector<std::string>& nodes) {

@@ -54,11 +54,12 @@ std::vector<Leftover> find_leftovers(const fleet::Node& node, std::string_view r
                                      const std::map<std::string, std::string, std::less<>>& settings,
                                      const std::optional<SwitchRecord>& record);
 
-// A master that refuses the write does not stop the switch: a leftover fence is also recognized by its value.
-void store_switch_record(InstanceClient& client, const std::string& master, const Plan& plan,
+// On the master, or on the target of an emergency failover. A node that refuses the write does not stop the switch: a
+// leftover fence is also recognized by its value.
+void store_switch_record(InstanceClient& client, const std::string& node, const Plan& plan,
                          const std::string& connection);
 // Removes the record of this run; one that it had replaced comes back.
-void remove_switch_record(InstanceClient& client, const std::string& master, const std::string& connection);
+void remove_switch_record(InstanceClient& client, const std::string& node, const std::string& connection);
 // From the first of these nodes that has one.
 std::optional<SwitchRecord> read_switch_record(InstanceClient& client, const std::vector<std::string>& nodes);
 // Whether the run has used one of its connections to these nodes in the last seconds.

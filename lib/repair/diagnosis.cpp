@@ -66,6 +66,7 @@ class Doctor {
             !chosen.node.empty() && std::find(masters.begin(), masters.end(), chosen.node) == masters.end();
         for (const std::string& master : masters)
             if (master != chosen.node && !chosen.node.empty()) result_.losers.push_back(master);
+        look_at_loading_master();
         look_at_replicas();
         look_for_leftovers();
         if (hearsay_.record && !hearsay_.record_is_running) look_at_interrupted_switch(masters);
@@ -128,6 +129,23 @@ class Doctor {
         return hearsay_.record && hearsay_.record->to.is(facts_.instance.nodes[i], facts_.nodes[i].view->run_id);
     }
 
+    // The recorded switch stopped halfway: a node already follows its target, which has not restarted since.
+    bool follows_recorded_target() const {
+        return hearsay_.record && std::ranges::any_of(graph_.master, [&](const std::optional<size_t>& followed) {
+                   return followed && facts_.nodes[*followed].view &&
+                          facts_.nodes[*followed].view->run_id == hearsay_.record->to.run_id;
+               });
+    }
+
+    // Its replicas may hold newer data than the file that it loads, and copy it as soon as it has finished.
+    void look_at_loading_master() {
+        const NodeView* survivor = facts_.view_of(result_.survivor);
+        if (survivor == nullptr || survivor->loading != true) return;
+        trouble("{} is loading its data", result_.survivor);
+        block("master-loading", result_.survivor, "loading", "not loading",
+              "wait until it has loaded its data; or promote a replica: redisctl failover --accept-data-loss");
+    }
+
     void look_at_interrupted_switch(const std::vector<std::string>& masters) {
         const SwitchRecord& record = *hearsay_.record;
         const bool target_is_known = std::ranges::any_of(facts_.instance.nodes, [&](const fleet::Node& node) {
@@ -170,9 +188,10 @@ class Doctor {
                                       return !one.word || redis::has_flag(one.word->master.flags, "s_down");
                                   });
         // With every link down the master was lost, and replacing it is an emergency failover.
-        const bool master_was_lost = !hearsay_.record && std::ranges::none_of(facts_.nodes, [](const NodeFacts& node) {
-            return node.view && node.view->link_up == true;
-        });
+        const bool master_was_lost =
+            !follows_recorded_target() && std::ranges::none_of(facts_.nodes, [](const NodeFacts& node) {
+                return node.view && node.view->link_up == true;
+            });
         if (masters.empty() && (result_.survivor.empty() || they_may_act || master_was_lost))
             return refuse(all, "a master (the Sentinels elect one)", "redisctl failover --accept-data-loss");
         if (masters.empty()) result_.notify_sentinels = !settled_on(facts_, result_.survivor);
@@ -357,6 +376,10 @@ std::vector<std::string> followers_of(const Diagnosis& diagnosis) {
 }
 
 }  // namespace
+
+bool Diagnosis::changes_servers() const {
+    return promote || notify_sentinels || save_roles || !leftovers.empty() || !misled.empty() || !losers.empty();
+}
 
 bool Diagnosis::loses() const {
     return std::any_of(unshared.begin(), unshared.end(), may_hold_writes);

@@ -46,6 +46,8 @@ struct Diagnosis {
     std::vector<std::string> notes;
 
     bool healthy() const { return troubles.empty(); }
+    // False if only Services or labels are wrong.
+    bool changes_servers() const;
     // Can writes be lost that somebody was told are safe?
     bool loses() const;
 };

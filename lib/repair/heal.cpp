@@ -70,9 +70,7 @@ class Heal {
         if (diagnosis.loses()) operation.proposal.warning = "Recent writes can be lost. ";
         operation.proposal.supersedes = std::move(superseded_);
         // A switch that only waits for a Service is idle too, but has changed nothing on the nodes.
-        if (!diagnosis.leftovers.empty() || diagnosis.notify_sentinels || diagnosis.save_roles || diagnosis.promote ||
-            !diagnosis.misled.empty() || !diagnosis.losers.empty())
-            operation.abandoned = hearsay.record;
+        if (diagnosis.changes_servers()) operation.abandoned = hearsay.record;
         TRY_ASSIGN(Ended ended, carry_out(context_, std::move(operation), observer_));
         return Healed{std::move(ended), {}};
     }

@@ -88,8 +88,7 @@ class Borders {
             take_clients(outcomes[i].replies->front(), ties_[node]);
             const redis::Value& keyspace = outcomes[i].replies->back();
             if (!keyspace.is_error() && redis::count_keys(redis::parse_info(keyspace.text)) == 0) empty_.insert(node);
-            // The same rule as for what the Sentinels remember: it is the old master, restarted without data.
-            if (instance_.nodes[node].remembered && empty_.contains(node) && ties_[node].other_name.empty())
+            if (instance_.nodes[node].remembered && is_restarted_member(node) && ties_[node].other_name.empty())
                 ties_[node].watched = true;
         }
         for (Ties& ties : ties_)
@@ -117,18 +116,19 @@ class Borders {
         return static_cast<size_t>(found - instance_.nodes.begin());
     }
 
+    // An empty master at a remembered address is the old one, restarted. One with keys may only have got the address.
+    bool is_restarted_member(size_t node) const { return empty_.contains(node); }
+
     void take_memory(const std::vector<redis::Value>& replies, const fleet::Node& speaker) {
         const Result<redis::SentinelMemory> memory = redis::parse_sentinel_memory(replies);
         if (!memory) return;
         if (!memory->my_id.empty()) sentinels_.insert(short_id(memory->my_id));
         for (const redis::Remembered& other : memory->sentinels)
             if (!other.id.empty()) known_.insert(short_id(other.id));
-        // A master that they have as a replica is the old one, restarted with nothing; one that holds something may
-        // only have got the address.
         for (const redis::Remembered& replica : memory->replicas)
             if (const auto node = node_at(replica.host, replica.port, speaker);
                 node && views_.nodes[*node] &&
-                (views_.nodes[*node]->role == redis::Role::replica || empty_.contains(*node)))
+                (views_.nodes[*node]->role == redis::Role::replica || is_restarted_member(*node)))
                 ties_[*node].watched = true;
     }
 

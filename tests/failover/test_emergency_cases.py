@@ -31,6 +31,8 @@ class WithoutAMaster(Watched):
                 master.options, master.wait = ["key-load-delay 100000", "loading-process-events-interval-bytes 1024"], False
                 master.start()
                 self.assertIn("redisctl failover --accept-data-loss", self.hint_of_status(nodes, "LOADING"))
+                heal = self.start("heal", nodes=nodes).finish()
+                self.assertIn("redisctl failover --accept-data-loss", heal.out + heal.err, heal)
                 change = self.emergency(nodes)
                 new = next(node for node in replicas if is_master(node))
                 self.assertEqual((change.result["to"], new.command("EXISTS", "late")), (new.address, 1), change)

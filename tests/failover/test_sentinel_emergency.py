@@ -93,6 +93,22 @@ class TheyDoNotAct(Dead):
         self.assert_one_master(nodes[1:], nodes[1])
         self.assert_calm(nodes[1:], nodes[1], 12)
 
+    def test_another_machine_restores_the_priorities_of_a_lost_run(self):
+        nodes = self.written()
+        nodes[2].command("CONFIG", "SET", "replica-priority", "10")
+        self.remember(*nodes)
+        self.kill(nodes)
+        lost = {"XDG_STATE_HOME": str(self.state / "lost"), **dying.at_intent("sentinel-failover", "die")}
+        self.assertEqual(self.emergency(nodes, "--promote", nodes[1].address, env=lost, code=None).code, dying.KILLED)
+        self.assertEqual([self.settings(node)["replica-read-only"] for node in nodes[1:]], ["yes", "yes"])
+        self.sentinels[0].command("SENTINEL", "FAILOVER", NAME)
+        eventually("the Sentinels have finished", lambda: all(self.said(one)["port"] == str(nodes[1].port) for one in self.sentinels), 30)
+        status = self.start("status", nodes=nodes[1:]).finish()
+        self.assertIn("CHANGE_LEFTOVER", [finding["code"] for finding in status.document["findings"]], status)
+        self.change("heal", "--apply", "--yes", nodes=nodes[1:])
+        self.assert_one_master(nodes[1:], nodes[1])
+        self.assertEqual([node.command("EXISTS", "redisctl:switch") for node in nodes[1:]], [0, 0])
+
     def test_row_42_they_disagree(self):
         """One names a replica: it is no judge of this. The others' epoch convinces it."""
         nodes = self.written()
