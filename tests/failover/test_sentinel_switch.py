@@ -274,10 +274,11 @@ class Faults(BySentinel):
         nodes = self.system()
         writer = self.writing(nodes)
         self.sentinels[0].command("SENTINEL", "SIMULATE-FAILURE", "crash-after-promotion")
-        self.sentinels[0].command("ACL", "SETUSER", "default", "-publish")  # a hello would end its failover before the crash
-        change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes, code=None)
+        # A hello would end its failover before the crash.
+        running = self.start("failover", "--promote", nodes[1].address, "--yes", nodes=nodes, env=dying.at_intent("tell-sentinels")).until_stopped()
+        eventually("it has crashed", lambda: self.sentinels[0].process.poll() is not None)
+        change = self.read(running.go_on().finish())
         self.assertEqual((change.code, change.result["outcome"], change.result["lostBytes"]), (0, "done", 0), change)
-        self.assertIsNotNone(self.sentinels[0].process.poll(), "it lives")
         time.sleep(8)  # longer than a Sentinel of the old opinion takes to act on it
         self.assertEqual([is_master(node) for node in nodes], [False, True, False], change)
         self.assert_sentinels_name(nodes[1])
