@@ -106,7 +106,7 @@ std::string_view argument_at(std::string_view text) {
 
 std::vector<Option> options_of(const Command& command) {
     Spec spec;
-    command.bind(spec);
+    bind_command(command, spec);
     TypedFlags typed;
     std::vector<Option> options = spec.options;
     for (FlagGroup& group : shared_flags(typed, command.uses, command.group))
@@ -130,7 +130,7 @@ bool is_repeatable(const Option& option) {
 // only where the line ends or an option follows.
 size_t arguments_length(std::string_view text, const Command& command) {
     Spec spec;
-    command.bind(spec);
+    bind_command(command, spec);
     const std::vector<Option> options = options_of(command);
     const auto takes_value = [&](std::string_view word) {
         const Option* option = find_option(options, word);
@@ -243,6 +243,7 @@ std::string whole_line(std::string_view hint, const Command& command, const std:
     // Anything else behind it is a sentence about it.
     if (option == nullptr || option->value.empty() != value.empty() || value.find(' ') != value.npos)
         return std::string(hint);
+    if (typed.size() == 1 && typed.front() == not_repeatable) return "run it again with " + std::string(hint);
     std::vector<std::string> words{"redisctl"};
     for (const std::string_view word : split(command.name, ' ')) words.emplace_back(word);
     words.emplace_back(flag);

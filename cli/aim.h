@@ -21,6 +21,9 @@ struct AimFlag {
 // What leads to the target. A password from stdin or a prompt cannot be repeated, and --read-only is no part of it.
 std::vector<AimFlag> aim_flags(const Globals& globals);
 
+// Stands for all of the typed words if one of them is a secret.
+inline constexpr std::string_view not_repeatable{"\0", 1};
+
 // A line of a hint that is one flag, "--confirm shop", becomes the line as it was typed with it, "redisctl flush
 // --confirm shop --async"; any other stays. `typed`: the command's own flags and arguments.
 std::string whole_line(std::string_view hint, const Command& command, const std::vector<std::string>& typed);

@@ -1,5 +1,7 @@
 #include "cli/exit_codes.h"
 
+#include "base/interrupt.h"
+
 #include <array>
 
 #include <signal.h>
@@ -24,7 +26,7 @@ ExitCode exit_code(const Error& error, int signal) {
         case ErrorCode::conflict:
             return ExitCode::refused;
         case ErrorCode::interrupted:
-            return signal == SIGTERM ? ExitCode::terminated : ExitCode::interrupted;
+            return interrupt::exit_code(signal);
         case ErrorCode::io:
             return ExitCode::output;
         case ErrorCode::internal:
@@ -34,7 +36,7 @@ ExitCode exit_code(const Error& error, int signal) {
 }
 
 std::span<const ExitMeaning> exit_meanings() {
-    static constexpr std::array<ExitMeaning, 14> meanings{{
+    static constexpr std::array<ExitMeaning, 15> meanings{{
         {ExitCode::ok, "success (also: nothing to do)", "as asked"},
         {ExitCode::bad_answer, "check failed: unhealthy, split brain, or lag over the limit or unknown", "no"},
         {ExitCode::usage, "wrong usage or configuration (also: no kubeconfig, no host)", "no"},
@@ -47,6 +49,7 @@ std::span<const ExitMeaning> exit_meanings() {
         {ExitCode::incomplete, "only partly done, or unknown: run `redisctl resume`, or check it yourself", "yes"},
         {ExitCode::internal, "internal error in redisctl", ""},
         {ExitCode::output, "output could not be written to stdout or to the given file", ""},
+        {ExitCode::hung_up, "the terminal hung up (SIGHUP), nothing changed", "no"},
         {ExitCode::interrupted, "interrupted by Ctrl-C (SIGINT), nothing changed", "no"},
         {ExitCode::terminated, "terminated (SIGTERM), nothing changed", "no"},
     }};

@@ -18,6 +18,7 @@ namespace redisctl::cli {
 
 // The values as they were typed; the options of shared_flags() write here.
 struct TypedFlags {
+    ChangeFlags change;
     std::string ns, selector, instance, master_name, system, config;
     std::vector<std::string> nodes, hosts, sentinels, as_groups, ignored;
     bool all_namespaces = false;

@@ -20,7 +20,7 @@ using Texts = std::vector<std::string>;
 // What a command has for make's variables.
 class Places {
   public:
-    explicit Places(const Command& command) : command_(command) { command.bind(spec_); }
+    explicit Places(const Command& command) : command_(command) { bind_command(command, spec_); }
 
     // Adds the variable as words of ours to `words`, or to `rest`, which stands behind "--". False: it has no place.
     Result<bool> take(std::string_view name, const std::string& value, Texts& words, Texts& rest) const {

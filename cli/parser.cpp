@@ -2,6 +2,7 @@
 
 #include "base/shell_words.h"
 #include "base/text.h"
+#include "cli/aim.h"
 #include "cli/systems_file.h"
 #include "cli/words.h"
 #include "redis/sensitive.h"
@@ -227,7 +228,7 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
     const Command& command = *invocation.command;
     Spec& spec = invocation.spec;
     TypedFlags typed;
-    command.bind(spec);
+    bind_command(command, spec, typed.change);
     std::vector<Option> options = spec.options;
     KnownFlags known, target;
     for (const FlagGroup& group : shared_flags(typed, command.uses, command.group)) {
@@ -256,8 +257,12 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
     }
     if (!words.rest.empty()) {
         typed.own_words.emplace_back("--");
-        for (std::string& word : redis::without_secrets({words.rest.begin(), words.rest.end()}))
-            typed.own_words.push_back(std::move(word));
+        const std::vector<std::string> rest(words.rest.begin(), words.rest.end());
+        // A hint must neither show a secret nor set its mask as the password.
+        if (redis::without_secrets(rest) == rest)
+            typed.own_words.insert(typed.own_words.end(), rest.begin(), rest.end());
+        else
+            typed.own_words = {std::string(not_repeatable)};
     }
     std::vector<std::string> arguments;
     for (Word& word : words.words)
@@ -278,6 +283,10 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
         return invocation;
     }
     TRY_ASSIGN(invocation.flags, check(typed));
+    invocation.flags.globals.change = typed.change;
+    if (command.group == Group::change && !invocation.spec.obeys_node && !invocation.flags.globals.nodes.empty())
+        return fail(ErrorCode::usage, fmt::format("--node cannot be used with {}", command.name),
+                    "it does not act on single nodes, or takes them as arguments", help_hint(&command));
     invocation.flags.globals.part_of_name = command.group == Group::look || command.group == Group::judge;
     return invocation;
 }
@@ -295,7 +304,7 @@ Result<Invocation> parse_member(const Command* bare, Family family, std::vector<
                                 KnownFlags known, const Commands& commands, const Environment& environment) {
     for (const Command* member : family.members) {
         Spec spec;
-        member->bind(spec);
+        bind_command(*member, spec);
         known.add(spec.options);
     }
     // What is wrong with the flags is told when they are read with the command.

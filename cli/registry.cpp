@@ -65,9 +65,25 @@ bool takes_instance(const Command& command, const Spec& spec, const Commands& co
            !find_family(commands, command.name);
 }
 
+void bind_command(const Command& command, Spec& spec, ChangeFlags& change) {
+    command.bind(spec);
+    if (command.group != Group::change) return;
+    spec.options.insert(
+        spec.options.end(),
+        {{"--dry-run", "", "Show the plan, and change nothing", &change.dry_run},
+         {"-y,--yes", "", "Do not ask for confirmation, unless the change can lose data", &change.yes},
+         {"--confirm", "NAME", "Instance name; confirms a change that can lose data", &change.confirm, {}, "instance"},
+         {"--step", "", "Ask before every step", &change.step}});
+}
+
+void bind_command(const Command& command, Spec& spec) {
+    static ChangeFlags unused;
+    bind_command(command, spec, unused);
+}
+
 Spec shown_spec(const Command& command, const Commands& commands) {
     Spec spec;
-    command.bind(spec);
+    bind_command(command, spec);
     if (takes_instance(command, spec, commands))
         spec.positionals.push_back(
             {"INSTANCE", "Name of an instance, or of a system in config.yaml", nullptr, false, false, "instance"});

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "session/command.h"
+#include "session/globals.h"
 
 #include <optional>
 #include <string>
@@ -35,6 +36,12 @@ std::optional<Family> find_family(const Commands& commands, std::string_view nam
 
 // Does it take the name of an instance as its argument? Those that ask servers do, where they want no other one.
 bool takes_instance(const Command& command, const Spec& spec, const Commands& commands);
+
+// Fills the spec with what the command declares. A changing command also gets --dry-run, --yes, --confirm and --step,
+// which are parsed into `change`.
+void bind_command(const Command& command, Spec& spec, ChangeFlags& change);
+// For those who only read the options.
+void bind_command(const Command& command, Spec& spec);
 
 // What it declares, for those who show it: with that argument, and with targets that must not be used.
 Spec shown_spec(const Command& command, const Commands& commands);

@@ -4,7 +4,6 @@
 #include "base/shell_words.h"
 #include "base/version.h"
 #include "changes/read_only.h"
-#include "report/result_view.h"
 #include "cli/aim.h"
 #include "cli/called_as.h"
 #include "cli/complete.h"
@@ -16,10 +15,12 @@
 #include "output/messages.h"
 #include "output/output.h"
 #include "output/terminal.h"
+#include "report/result_view.h"
 #include "session/context.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <exception>
 #include <optional>
 #include <string_view>
@@ -56,7 +57,9 @@ Settings settings_for(const CheckedFlags& flags, const Environment& environment)
 ExitCode failed(const Error& error, const Command& command, std::string_view context, Output& output) {
     output.error(error);
     ExitCode code = exit_code(error, interrupt::signal_number());
-    bool wanted = output::is_whole_document(output.settings().format) && !command.kind.empty() && !output.printed();
+    // A stream of events ends with its result.
+    const bool is_open = !output.printed() || (command.kind == "OperationResult" && code != ExitCode::output);
+    const bool wanted = output::is_whole_document(output.settings().format) && !command.kind.empty() && is_open;
     if (!wanted || code == ExitCode::usage || code == ExitCode::internal) return code;
     Result<void> printed;
     if (command.kind == "OperationResult") {
@@ -71,14 +74,11 @@ ExitCode failed(const Error& error, const Command& command, std::string_view con
     return exit_code(printed.error(), interrupt::signal_number());
 }
 
-// A change that was not asked for: its plan is.
-bool only_looks(const Spec& spec) {
-    for (const Option& option : spec.options) {
-        const auto* flag = std::get_if<bool*>(&option.target);
-        if (flag && option.names == "--dry-run" && **flag) return true;
-        if (flag && option.names == "--apply" && !**flag) return true;
-    }
-    return false;
+// heal only shows its plan without --apply.
+bool lacks_apply(const Spec& spec) {
+    return std::ranges::any_of(spec.options, [](const Option& option) {
+        return option.names == "--apply" && !*std::get<bool*>(option.target);
+    });
 }
 
 // --read-only as the variable that says the same.
@@ -93,13 +93,15 @@ Environment with_read_only(const Environment& environment, bool read_only) {
 ExitCode run_command(const Invocation& invocation, const Environment& outside, Output& output) {
     const Command& command = *invocation.command;
     const Environment environment = with_read_only(outside, invocation.flags.read_only);
+    Globals globals = invocation.flags.globals;
+    globals.change.dry_run = globals.change.dry_run || lacks_apply(invocation.spec);
     // Here, so that no command can forget it. Those that change something only at times ask for themselves.
-    if (command.group == Group::change && !only_looks(invocation.spec))
+    if (command.group == Group::change && !globals.change.dry_run)
         if (const Result<void> allowed = changes_allowed(environment); !allowed)
             return failed(allowed.error(), command, {}, output);
     // The tools wait for nothing, so Ctrl-C may end them as it ends any program.
     if (command.uses == Uses::target) interrupt::install();
-    Context context(command.name, invocation.flags.globals, output, environment);
+    Context context(command.name, std::move(globals), output, environment);
     if (command.group == Group::change) context.track_changes();
     // An operation that is taken up again knows its target only when its journal is read.
     output.complete_hints_by([&](std::string_view hint) {

@@ -26,15 +26,18 @@ std::span<const Setting> environment_settings() {
 }
 
 std::span<const Setting> files() {
-    static constexpr std::array<Setting, 6> all{{
+    static constexpr std::array<Setting, 7> all{{
         {"~/.config/redisctl/config.yaml", "Your names of systems."},
         {"~/.local/state/redisctl/ops/OPERATION.jsonl",
          "Journal of a change. `resume`, `abort`, `history` and `report` read it."},
         {"~/.local/state/redisctl/ops/OPERATION-lost-NODE.resp",
-         "Writes that only a demoted master had. `redis-cli --pipe` writes them again."},
+         "Writes that only a demoted master had. `restore aof FILE --replay` writes them again."},
         {"~/.local/state/redisctl/ops/INSTANCE-ID.rdb",
          "All data of a demoted master, if its own writes could not be told apart. `restore rdb --merge` writes them "
          "again."},
+        {"~/.local/state/redisctl/journal-index",
+         "List of the finished journals, rebuilt if it is missing. A change deletes those older than 90 days, except "
+         "the newest 100, those with saved data, and those of `migrate` and `password`."},
         {"~/.local/state/redisctl/locks", "Locks of changes on plain hosts. In Kubernetes a Lease is the lock."},
         {"~/.cache/redisctl/names", "Names that completion offers, kept for ten seconds."},
     }};

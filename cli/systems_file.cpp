@@ -1,5 +1,6 @@
 #include "cli/systems_file.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/login/local_file.h"
 
@@ -91,7 +92,7 @@ Result<std::optional<std::vector<std::string>>> flags_of_system(const std::strin
     if (!named) file = usual_path(environment);
     if (file.empty()) return std::nullopt;
     const Result<std::string> text = kube::read_local_text(file, most_bytes);
-    if (!text && !named && text.error().reason == "MISSING") return std::nullopt;
+    if (!text && !named && text.error().reason == reasons::missing) return std::nullopt;
     TRY(text);
     try {
         const YAML::Node root = YAML::Load(*text);

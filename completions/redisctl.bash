@@ -66,7 +66,7 @@ _redisctl() {
         --cluster-domain) :; return ;;
         --color) _redisctl_words $'auto\nalways\nnever'; return ;;
         --config) _redisctl_file; return ;;
-        --confirm) :; return ;;
+        --confirm) _redisctl_live; return ;;
         --container) :; return ;;
         --context) _redisctl_live; return ;;
         --database) :; return ;;
@@ -162,10 +162,10 @@ _redisctl() {
     case $command in
         '') [[ $cur == -* ]] || _redisctl_words $'abort\naof-rewrite\nbackup\nbgsave\nbigkeys\nclients\ncompletion\nconfig\ndbsize\ndelete-check\ndoctor\ndrill\nevents\nexec\nexplain\nfailover\nflush\nforward\nguard\nhaproxy\nheal\nhelp\nhistory\ninfo\nkeys\nlabel\nlatency\nlogs\nmake-targets\nman\nmaster-info\nmemory\nmetrics\nmigrate\nmonitor\npassword\npersistence\nping\npods\npromote-replica\nreach\nreplica-lag\nreplication-info\nreport\nrestart\nrestore\nresume\nresync-replica\nreturn-home\nrole\nscale\nschema\nsentinel\nservices\nshell\nslowlog\nsnapshot\nstats\nstatus\nswitchover\nupgrade\nuri\nversion\nwait\nwatch' ;;
         abort | redis-abort)
-            if [[ $cur == -* ]]; then _redisctl_words $'--yes\n--confirm\n--step\n--forget'$'\n'"$flags1"; else :; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--forget\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
             ;;
         aof-rewrite | redis-aof-rewrite)
-            if [[ $cur == -* ]]; then _redisctl_words $'--wait'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         backup-all | redis-backup-all | full-backup)
             if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--with-secrets\n--passphrase-file\n--retain\n--from'$'\n'"$flags1"; else _redisctl_live; fi
@@ -192,7 +192,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--dir'$'\n'"$flags2"; else _redisctl_file; fi
             ;;
         bgsave | redis-bgsave | save)
-            if [[ $cur == -* ]]; then _redisctl_words $'--wait'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         bigkeys | redis-bigkeys)
             if [[ $cur == -* ]]; then _redisctl_words $'--top\n--db\n--rate'$'\n'"$flags1"; else :; fi
@@ -213,7 +213,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words "$flags1"; else :; fi
             ;;
         config-set | redis-config-set)
-            if [[ $cur == -* ]]; then _redisctl_words $'--value-stdin\n--value-file\n--rewrite\n--dry-run\n--yes'$'\n'"$flags1"; else :; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--value-stdin\n--value-file\n--rewrite\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
             ;;
         dbsize | redis-dbsize)
             if [[ $cur == -* ]]; then _redisctl_words "$flags1"; else _redisctl_live; fi
@@ -225,16 +225,16 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words "$flags4"; else _redisctl_live; fi
             ;;
         drill-allow | redis-drill-allow)
-            if [[ $cur == -* ]]; then _redisctl_words $'--for\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--for\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         drill-hang | redis-drill-hang)
-            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         drill-isolate | redis-drill-isolate)
-            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--give-up\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--give-up\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         drill-kill | redis-drill-kill)
-            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--give-up\n--backups\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--give-up\n--backups\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         drill-list | redis-drill-list)
             if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else :; fi
@@ -243,10 +243,10 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else :; fi
             ;;
         drill-stop | redis-drill-stop)
-            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--give-up\n--backups\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--hold\n--fault-command\n--undo-command\n--give-up\n--backups\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         drill-switch | redis-drill-switch)
-            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--expect\n--client\n--baseline\n--settle\n--override\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         events | redis-events)
             if [[ $cur == -* ]]; then _redisctl_words $'--follow\n--warnings'$'\n'"$flags1"; else _redisctl_live; fi
@@ -255,19 +255,19 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--master\n--replicas\n--all\n--db\n--confirm'$'\n'"$flags1"; else :; fi
             ;;
         explain)
-            if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else _redisctl_words $'NODE_UNREACHABLE\nNODE_NOT_RUNNING\nNODE_DENIED\nNODE_ERROR\nLOADING\nSAME_PROCESS\nMIXED_VERSIONS\nCLUSTER_MODE\nREPLICA_LINK_DOWN\nREPLICA_SYNCING\nREPLICA_ON_OTHER_HISTORY\nREPLICA_OF_REPLICA\nREPLICATION_LOOP\nSELF_FOLLOWING\nORPHAN\nOTHER_SYSTEM\nMASTER_TERMINATING\nWRITABLE_REPLICA\nLAG_OVER_LIMIT\nLAG_UNKNOWN\nNO_REPLICAS\nFAILOVER_IN_PROGRESS\nNO_MASTER\nCHANGE_UNFINISHED\nCHANGE_LEFTOVER\nCHANGE_UNDER_WAY\nSPLIT_BRAIN\nUNRELATED_MASTERS\nMASTER_DISAGREEMENT\nHOME_DRIFT\nROLE_LABEL_MISMATCH\nSENTINEL_DISAGREEMENT\nSENTINEL_MASTER_DOWN\nSENTINEL_NO_QUORUM\nSENTINEL_GHOSTS\nSENTINEL_WATCHES_NOTHING\nSENTINEL_CANNOT_FAIL_OVER\nSENTINEL_CROSSED\nSENTINEL_DEAD_ADDRESS\nSENTINEL_LOOPBACK\nSENTINEL_TILT\nSENTINEL_DRIFT\nSENTINEL_EPOCHS\nSENTINEL_QUORUM\nSENTINEL_UNKNOWN_PEER\nSENTINEL_SAME_ID\nSENTINEL_FAILOVER\nOPERATOR_STANDS_STILL\nOPERATOR_WAITS\nOPERATOR_COUNT\nOPERATOR_RESOURCE_MISSING\nOPERATOR_RESOURCE_UNKNOWN\nOPERATOR_CONFIG_DIFFERS\nAOF_NOT_LOADED\nOPERATOR_BOOTSTRAP_PORT\nOPERATOR_NOT_READY\nOPERATOR_FORBIDDEN\nOPERATOR_UNKNOWN\nSERVICE_ROUTES_TO_REPLICA\nSERVICE_WITHOUT_ENDPOINTS\nSERVICES_UNKNOWN\nCONDITION_UNKNOWN\nUPGRADE_UNFINISHED\nMASTER_NOT_PERSISTENT\nSAVE_FAILED\nAOF_WRITE_FAILED\nAOF_REWRITE_FAILED\nEVICTS_KEYS\nMEMORY_NEARLY_FULL\nLIMIT_NEARLY_REACHED\nFORK_MAY_NOT_FIT\nOOM_KILLED\nCONTAINER_RESTARTED\nDATA_WITHOUT_VOLUME\nWRITES_TO_REPLICA\nWRITES_REFUSED\nREPLICA_CANNOT_LOG_IN\nMASTER_CANNOT_LOG_IN\nREPLICA_EMPTY\nREPLICA_LAGS\nBACKLOG_SHORT\nFULL_COPIES\nSETTINGS_DIFFER\nFAILOVER_CAN_LOSE_WRITES\nNO_PASSWORD\nNAME_NOT_IN_DNS\nPOD_NOT_SCHEDULED\nINIT_CONTAINER_FAILED\nSIDECAR_NOT_RUNNING\nPOLICY_FORBIDS_LINK\nMIGRATION_DIVERGED\nMIGRATION_LINK_DOWN\nMIGRATION_CLIENTS_LEFT\nHAPROXY_NO_BACKEND\nHAPROXY_NO_ROLE_CHECK\nHAPROXY_NOT_CHECKED\nHAPROXY_NO_AUTH\nHAPROXY_BARE_VARIABLE\nHAPROXY_NO_TLS\nHAPROXY_HTTP_MODE\nHAPROXY_SESSIONS_STAY\nHAPROXY_NO_RESOLVERS\nHAPROXY_INIT_ADDR\nHAPROXY_MISSING_NODE\nHAPROXY_UNKNOWN_SERVER\nHAPROXY_SLOW_CHECK\nHAPROXY_LONG_INTERVAL\nHAPROXY_TLS_TIMEOUT\nHAPROXY_PASSWORD_IN_FILE\nHAPROXY_TWO_MASTERS\nHAPROXY_SHORT_TIMEOUT\nHAPROXY_EXTERNAL_CHECK\nHAPROXY_STRANGE_ADDRESS\nHAPROXY_POD_IP\nHAPROXY_PASSWORD_UNREAD\nHAPROXY_PASSWORDS_DIFFER\nHAPROXY_PASSWORD_QUOTES\nHAPROXY_PLAIN_CLIENTS\nHAPROXY_UNVERIFIED\nCLIENTS_NO_MASTER\nCLIENTS_FOLLOW_NO_SWITCH\nCLIENTS_SERVICE_ASTRAY\nCLIENTS_CERTIFICATE_NAME\nCLIENTS_POD_IP\nCLIENTS_FEW_SENTINELS\nCLIENTS_SENTINEL_OPEN\nCLIENTS_SENTINEL_BLIND\nCLIENTS_PASSWORDS_DIFFER\nCLIENTS_MUST_RETRY\nCLIENTS_INSIDE_ONLY\nCLIENTS_CANNOT_REACH\nCLIENTS_NO_REPLICA\nCLIENTS_NO_WAY_IN\nCLIENTS_SENTINELS_TELL_INSIDE\nBACKUP_NOT_COUNTED\nBACKUP_NO_CHECKSUM\nBACKUP_UNFINISHED\nSNAPSHOT_AS_AFTER_A_CRASH\nDELETE_WITHOUT_BACKUP\nDELETE_TAKES_OTHERS\nDELETE_LOSES_DATA\nDELETE_HAS_CLIENTS\nDRILL_LOST_WRITES\nDRILL_EMPTIED\nDRILL_TWO_MASTERS\nMANIFEST_REFUSED\nMANIFEST_SEVERAL_MASTERS\nMANIFEST_DROPS_PASSWORD\nMANIFEST_MOVES_SERVICE\nMANIFEST_REMOVES_MASTER\nMANIFEST_AUTOSCALES\nBUSY\nCLUSTERDOWN\nDENIED\nINPROG\nMASTERDOWN\nMISCONF\nMOVED\nNOAUTH\nNOGOODSLAVE\nNOMASTERLINK\nNOPERM\nNOQUORUM\nNOREPLICAS\nOOM\nREADONLY\nUNBLOCKED\nWRONGPASS'; fi
+            if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else _redisctl_words $'NODE_UNREACHABLE\nNODE_NOT_RUNNING\nNODE_DENIED\nNODE_ERROR\nLOADING\nSAME_PROCESS\nMIXED_VERSIONS\nCLUSTER_MODE\nREPLICA_LINK_DOWN\nREPLICA_SYNCING\nREPLICA_ON_OTHER_HISTORY\nREPLICA_OF_REPLICA\nREPLICATION_LOOP\nSELF_FOLLOWING\nORPHAN\nOTHER_SYSTEM\nMASTER_TERMINATING\nWRITABLE_REPLICA\nLAG_OVER_LIMIT\nLAG_UNKNOWN\nNO_REPLICAS\nFAILOVER_IN_PROGRESS\nNO_MASTER\nRESTORE_UNFINISHED\nCHANGE_UNFINISHED\nCHANGE_LEFTOVER\nCHANGE_UNDER_WAY\nSPLIT_BRAIN\nUNRELATED_MASTERS\nMASTER_DISAGREEMENT\nHOME_DRIFT\nROLE_LABEL_MISMATCH\nSENTINEL_DISAGREEMENT\nSENTINEL_MASTER_DOWN\nSENTINEL_NO_QUORUM\nSENTINEL_GHOSTS\nSENTINEL_WATCHES_NOTHING\nSENTINEL_CANNOT_FAIL_OVER\nSENTINEL_CROSSED\nSENTINEL_DEAD_ADDRESS\nSENTINEL_LOOPBACK\nSENTINEL_TILT\nSENTINEL_DRIFT\nSENTINEL_EPOCHS\nSENTINEL_QUORUM\nSENTINEL_UNKNOWN_PEER\nSENTINEL_SAME_ID\nSENTINEL_FAILOVER\nOPERATOR_STANDS_STILL\nOPERATOR_WAITS\nOPERATOR_COUNT\nOPERATOR_RESOURCE_MISSING\nOPERATOR_RESOURCE_UNKNOWN\nOPERATOR_CONFIG_DIFFERS\nAOF_NOT_LOADED\nOPERATOR_BOOTSTRAP_PORT\nOPERATOR_NOT_READY\nOPERATOR_FORBIDDEN\nOPERATOR_UNKNOWN\nSERVICE_ROUTES_TO_REPLICA\nSERVICE_WITHOUT_ENDPOINTS\nSERVICES_UNKNOWN\nCONDITION_UNKNOWN\nUPGRADE_UNFINISHED\nMASTER_NOT_PERSISTENT\nSAVE_FAILED\nAOF_WRITE_FAILED\nAOF_REWRITE_FAILED\nEVICTS_KEYS\nMEMORY_NEARLY_FULL\nLIMIT_NEARLY_REACHED\nFORK_MAY_NOT_FIT\nOOM_KILLED\nCONTAINER_RESTARTED\nDATA_WITHOUT_VOLUME\nWRITES_TO_REPLICA\nWRITES_REFUSED\nREPLICA_CANNOT_LOG_IN\nMASTER_CANNOT_LOG_IN\nREPLICA_EMPTY\nREPLICA_LAGS\nBACKLOG_SHORT\nFULL_COPIES\nSETTINGS_DIFFER\nFAILOVER_CAN_LOSE_WRITES\nNO_PASSWORD\nNAME_NOT_IN_DNS\nPOD_NOT_SCHEDULED\nINIT_CONTAINER_FAILED\nSIDECAR_NOT_RUNNING\nPOLICY_FORBIDS_LINK\nMIGRATION_DIVERGED\nMIGRATION_LINK_DOWN\nMIGRATION_CLIENTS_LEFT\nHAPROXY_NO_BACKEND\nHAPROXY_NO_ROLE_CHECK\nHAPROXY_NOT_CHECKED\nHAPROXY_NO_AUTH\nHAPROXY_BARE_VARIABLE\nHAPROXY_NO_TLS\nHAPROXY_HTTP_MODE\nHAPROXY_SESSIONS_STAY\nHAPROXY_NO_RESOLVERS\nHAPROXY_INIT_ADDR\nHAPROXY_MISSING_NODE\nHAPROXY_UNKNOWN_SERVER\nHAPROXY_SLOW_CHECK\nHAPROXY_LONG_INTERVAL\nHAPROXY_TLS_TIMEOUT\nHAPROXY_PASSWORD_IN_FILE\nHAPROXY_TWO_MASTERS\nHAPROXY_SHORT_TIMEOUT\nHAPROXY_EXTERNAL_CHECK\nHAPROXY_STRANGE_ADDRESS\nHAPROXY_POD_IP\nHAPROXY_PASSWORD_UNREAD\nHAPROXY_PASSWORDS_DIFFER\nHAPROXY_PASSWORD_QUOTES\nHAPROXY_PLAIN_CLIENTS\nHAPROXY_UNVERIFIED\nCLIENTS_NO_MASTER\nCLIENTS_FOLLOW_NO_SWITCH\nCLIENTS_SERVICE_ASTRAY\nCLIENTS_CERTIFICATE_NAME\nCLIENTS_POD_IP\nCLIENTS_FEW_SENTINELS\nCLIENTS_SENTINEL_OPEN\nCLIENTS_SENTINEL_BLIND\nCLIENTS_PASSWORDS_DIFFER\nCLIENTS_MUST_RETRY\nCLIENTS_INSIDE_ONLY\nCLIENTS_CANNOT_REACH\nCLIENTS_NO_REPLICA\nCLIENTS_NO_WAY_IN\nCLIENTS_SENTINELS_TELL_INSIDE\nBACKUP_NOT_COUNTED\nBACKUP_NO_CHECKSUM\nBACKUP_UNFINISHED\nSNAPSHOT_AS_AFTER_A_CRASH\nDELETE_WITHOUT_BACKUP\nDELETE_TAKES_OTHERS\nDELETE_LOSES_DATA\nDELETE_HAS_CLIENTS\nDRILL_LOST_WRITES\nDRILL_EMPTIED\nDRILL_TWO_MASTERS\nMANIFEST_REFUSED\nMANIFEST_SEVERAL_MASTERS\nMANIFEST_DROPS_PASSWORD\nMANIFEST_MOVES_SERVICE\nMANIFEST_REMOVES_MASTER\nMANIFEST_AUTOSCALES\nBUSY\nCLUSTERDOWN\nDENIED\nINPROG\nMASTERDOWN\nMISCONF\nMOVED\nNOAUTH\nNOGOODSLAVE\nNOMASTERLINK\nNOPERM\nNOQUORUM\nNOREPLICAS\nOOM\nREADONLY\nUNBLOCKED\nWRONGPASS'; fi
             ;;
         failover | redis-failover | force-failover)
-            if [[ $cur == -* ]]; then _redisctl_words $'--promote\n--avoid\n--from\n--engine\n--hold\n--override\n--handover-timeout\n--settle\n--keep-services\n--no-probe\n--dry-run\n--yes\n--confirm\n--step\n--accept-data-loss\n--delete-old-pod'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--promote\n--avoid\n--from\n--engine\n--hold\n--override\n--handover-timeout\n--settle\n--keep-services\n--no-probe\n--accept-data-loss\n--delete-old-pod\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         flush | redis-flush | flushall | flushdb)
-            if [[ $cur == -* ]]; then _redisctl_words $'--db\n--all\n--async\n--dry-run\n--confirm'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--db\n--all\n--async\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         forward | redis-forward | port-forward)
             if [[ $cur == -* ]]; then _redisctl_words $'--interval\n--duration'$'\n'"$flags1"; else :; fi
             ;;
         guard | redis-guard)
-            if [[ $cur == -* ]]; then _redisctl_words $'--interval\n--failover-after\n--yes'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--interval\n--failover-after\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         haproxy-check | redis-haproxy-check)
             if [[ $cur == -* ]]; then _redisctl_words $'--offline'$'\n'"$flags4"; else _redisctl_file; fi
@@ -327,7 +327,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-relay | redis-migrate-relay)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-start | redis-migrate-start)
             if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--to-sentinel\n--copy-users\n--copy-settings\n--replace-all\n--link\n--override\n--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
@@ -357,7 +357,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words "$flags1"; else _redisctl_live; fi
             ;;
         promote-replica | redis-promote-replica | promote)
-            if [[ $cur == -* ]]; then _redisctl_words $'--avoid\n--from\n--engine\n--hold\n--override\n--handover-timeout\n--settle\n--keep-services\n--no-probe\n--dry-run\n--yes\n--confirm\n--step\n--accept-data-loss\n--delete-old-pod'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--avoid\n--from\n--engine\n--hold\n--override\n--handover-timeout\n--settle\n--keep-services\n--no-probe\n--accept-data-loss\n--delete-old-pod\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         reach | redis-reach)
             if [[ $cur == -* ]]; then _redisctl_words $'--from\n--label\n--image\n--wait'$'\n'"$flags4"; else _redisctl_live; fi
@@ -375,19 +375,19 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--container\n--wait\n--max-bytes\n--override\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         restore-all | redis-restore-all | disaster-recovery)
-            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--confirm\n--override\n--wait\n--dry-run\n--resume\n--passphrase-file\n--rewrite'$'\n'"$flags1"; else _redisctl_file; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--wait\n--resume\n--passphrase-file\n--rewrite\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_file; fi
             ;;
         restore-aof | redis-restore-aof)
-            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--confirm\n--override\n--wait\n--dry-run\n--server\n--work-dir\n--load-wait\n--truncated'$'\n'"$flags1"; else _redisctl_file; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--wait\n--server\n--work-dir\n--load-wait\n--truncated\n--replay\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_file; fi
             ;;
         restore-config | redis-restore-config)
-            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--passphrase-file\n--rewrite\n--dry-run\n--yes'$'\n'"$flags1"; else :; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--passphrase-file\n--rewrite\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
             ;;
         restore-rdb | redis-restore-rdb | redis-restore)
-            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--confirm\n--override\n--wait\n--dry-run\n--resume'$'\n'"$flags1"; else _redisctl_file; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--wait\n--resume\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_file; fi
             ;;
         resume | redis-resume)
-            if [[ $cur == -* ]]; then _redisctl_words $'--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
             ;;
         resync-replica | redis-resync-replica | resync)
             if [[ $cur == -* ]]; then _redisctl_words $'--full\n--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
@@ -426,19 +426,19 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words "$flags4"; else _redisctl_live; fi
             ;;
         shell | redis-shell | bash)
-            if [[ $cur == -* ]]; then _redisctl_words $'--container\n--dry-run'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--container\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         slowlog | redis-slowlog)
             if [[ $cur == -* ]]; then _redisctl_words $'--limit\n--by-command'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         snapshot-create | redis-snapshot-create | create-pvc-snapshot)
-            if [[ $cur == -* ]]; then _redisctl_words $'--class\n--wait\n--dry-run'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--class\n--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         snapshot-list | redis-snapshot-list)
             if [[ $cur == -* ]]; then _redisctl_words "$flags1"; else _redisctl_live; fi
             ;;
         snapshot-restore | redis-snapshot-restore | restore-from-pvc-snapshot)
-            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--confirm\n--override\n--wait\n--dry-run\n--load-wait\n--storage-class'$'\n'"$flags1"; else :; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--wait\n--load-wait\n--storage-class\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
             ;;
         stats | redis-stats | top)
             if [[ $cur == -* ]]; then _redisctl_words $'--over\n--watch\n--duration'$'\n'"$flags1"; else _redisctl_live; fi

@@ -1,5 +1,6 @@
 #include "kube/api_error.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/objects.h"
 
@@ -84,13 +85,17 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
             if (!status && !access.resource.starts_with("pods/"))
                 return {ErrorCode::protocol, "the server answered 404 and is not a Kubernetes API server",
                         printable(body.substr(0, 80)), "check the cluster's server in the kubeconfig",
-                        "NOT_KUBERNETES"};
+                        reasons::not_kubernetes};
             return {ErrorCode::not_found, fmt::format("no {}{}", what, where(access)), said, {}, {}};
         case 409:
             return {ErrorCode::conflict, fmt::format("{} was changed by another client", what), said, {}, {}};
         case 422:
             if (access.verb != "patch" || !status || !patch_did_not_apply(*status)) break;
-            return {ErrorCode::conflict, fmt::format("{} has changed since it was read", what), said, {}, "PATCH_TEST"};
+            return {ErrorCode::conflict,
+                    fmt::format("{} has changed since it was read", what),
+                    said,
+                    {},
+                    reasons::patch_test};
         default:
             break;
     }
@@ -101,7 +106,7 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
     if (!status && http_status < 500)
         return {ErrorCode::protocol,
                 fmt::format("the server answered {} and is not a Kubernetes API server", http_status),
-                printable(body.substr(0, 80)), "check the cluster's server in the kubeconfig", "NOT_KUBERNETES"};
+                printable(body.substr(0, 80)), "check the cluster's server in the kubeconfig", reasons::not_kubernetes};
     const std::string cause = status ? said : printable(trim(body.substr(0, 200)));
     return {ErrorCode::server,
             fmt::format("the API server answered {} to {} {}", http_status, access.verb, what),

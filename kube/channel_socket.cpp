@@ -1,5 +1,6 @@
 #include "kube/channel_socket.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
@@ -88,7 +89,7 @@ Result<void> ChannelSocket::pump() {
     }
     if (!below && !upgraded_) return below;
     if (!below || socket_.closed()) {
-        Error closed{ErrorCode::unreachable, fmt::format("{} was closed", request_.what), {}, {}, "CLOSED"};
+        Error closed{ErrorCode::unreachable, fmt::format("{} was closed", request_.what), {}, {}, reasons::closed};
         if (!below) closed.cause = below.error().message;
         return fail(std::move(closed));
     }

@@ -1,5 +1,6 @@
 #include "kube/exec_status.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 
@@ -38,8 +39,8 @@ Result<int> read_exec_status(std::string_view text) {
     const std::string said = printable(text_at(status, "message"));
     // The words of runc and crun: the runtime has no code for it.
     if (says_one_of(said, {"executable file not found", "no such file or directory", "not found in $PATH"}))
-        return fail(
-            Error{ErrorCode::not_found, "the container does not have this program", said, {}, "NO_SUCH_PROGRAM"});
+        return fail(Error{
+            ErrorCode::not_found, "the container does not have this program", said, {}, reasons::no_such_program});
     if (says_one_of(said, {"permission denied", "Permission denied"}))
         return fail(Error{
             ErrorCode::forbidden, "the container is not allowed to run this program", said, {}, "NOT_EXECUTABLE"});

@@ -32,16 +32,18 @@ std::string lease_body(const Lease& lease) {
     return body.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
-Result<Lease> write(Client& client, std::string_view method, std::string_view verb, const Lease& lease,
-                    const std::string& path, Deadline deadline) {
+Question lease_write(std::string_view method, std::string_view verb, const Lease& lease, const std::string& name) {
     Question question;
     question.access = access_to(verb, resource::leases, lease.meta.ns, lease.meta.name);
-    question.path = path + "?fieldManager=redisctl";
+    question.path = path_of(resource::leases, lease.meta.ns, name) + "?fieldManager=redisctl";
     question.method = method;
     question.body = lease_body(lease);
     question.only_reads = false;
-    TRY_ASSIGN(const std::string body, ask(client, std::move(question), deadline));
-    return parse_lease(body);
+    return question;
+}
+
+Question lease_read(const std::string& ns, const std::string& name) {
+    return {access_to("get", resource::leases, ns, name), path_of(resource::leases, ns, name)};
 }
 
 }  // namespace
@@ -60,16 +62,23 @@ Result<Lease> parse_lease(std::string_view text) {
 }
 
 Reading<Lease> read_lease(Client& client, const std::string& ns, const std::string& name, Deadline deadline) {
-    Question question{access_to("get", resource::leases, ns, name), path_of(resource::leases, ns, name)};
-    return {std::make_unique<Request>(client, std::move(question), deadline), parse_lease};
+    return {std::make_unique<Request>(client, lease_read(ns, name), deadline), parse_lease};
 }
 
 Result<Lease> create_lease(Client& client, const Lease& lease, Deadline deadline) {
-    return write(client, "POST", "create", lease, path_of(resource::leases, lease.meta.ns, ""), deadline);
+    return ask(client, lease_write("POST", "create", lease, ""), deadline).and_then(parse_lease);
 }
 
 Result<Lease> update_lease(Client& client, const Lease& lease, Deadline deadline) {
-    return write(client, "PUT", "update", lease, path_of(resource::leases, lease.meta.ns, lease.meta.name), deadline);
+    return ask(client, lease_write("PUT", "update", lease, lease.meta.name), deadline).and_then(parse_lease);
+}
+
+std::unique_ptr<Request> start_lease_read(Client& client, const Lease& lease, Deadline deadline, net::Task& owner) {
+    return std::make_unique<Request>(client, lease_read(lease.meta.ns, lease.meta.name), deadline, &owner);
+}
+
+std::unique_ptr<Request> start_lease_update(Client& client, const Lease& lease, Deadline deadline, net::Task& owner) {
+    return std::make_unique<Request>(client, lease_write("PUT", "update", lease, lease.meta.name), deadline, &owner);
 }
 
 }  // namespace redisctl::kube

@@ -32,4 +32,8 @@ Reading<Lease> read_lease(Client& client, const std::string& ns, const std::stri
 Result<Lease> create_lease(Client& client, const Lease& lease, Deadline deadline);
 Result<Lease> update_lease(Client& client, const Lease& lease, Deadline deadline);
 
+// For a task, which must not wait: it is woken when the request is done, and gives the body to parse_lease().
+std::unique_ptr<Request> start_lease_read(Client& client, const Lease& lease, Deadline deadline, net::Task& owner);
+std::unique_ptr<Request> start_lease_update(Client& client, const Lease& lease, Deadline deadline, net::Task& owner);
+
 }  // namespace redisctl::kube

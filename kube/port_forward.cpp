@@ -1,5 +1,6 @@
 #include "kube/port_forward.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/resource.h"
 
@@ -28,7 +29,7 @@ PortForward::PortForward(Client& client, const std::string& ns, const std::strin
 
 Error PortForward::refused(std::string_view text) const {
     return {ErrorCode::unreachable, fmt::format("port {} of pod {} is unreachable", port_, pod_), printable(trim(text)),
-            fmt::format("kubectl -n {} logs {}", ns_, pod_), "PORT_REFUSED"};
+            fmt::format("kubectl -n {} logs {}", ns_, pod_), reasons::port_refused};
 }
 
 Result<void> PortForward::take_messages(std::string& in) {

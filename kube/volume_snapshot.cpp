@@ -1,5 +1,6 @@
 #include "kube/volume_snapshot.h"
 
+#include "base/reasons.h"
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
 #include "kube/own_objects.h"
@@ -91,7 +92,7 @@ std::unique_ptr<Listing<SnapshotClass>> list_snapshot_classes(Client& client) {
 
 Error snapshot_api_error(Error error) {
     // The second are a proxy's words for the first.
-    if (error.reason != "NOT_KUBERNETES" && error.cause != "the server could not find the requested resource")
+    if (error.reason != reasons::not_kubernetes && error.cause != "the server could not find the requested resource")
         return error;
     return {ErrorCode::refused, "this cluster has no VolumeSnapshots",
             "its API has no group snapshot.storage.k8s.io: the custom resources and the snapshot controller of "

@@ -1,6 +1,7 @@
 #include "backup/backup_part.h"
 #include "backup/find.h"
 #include "backup/reapply.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "session/command.h"
 #include "session/context.h"
@@ -63,7 +64,7 @@ Result<ExitCode> run(Context& context, const BackupShowOptions& options) {
     TRY_ASSIGN(const FoundPart found, find_part(options));
     Result<std::string> text = text_of_part(found.folder, found.part, options.passphrase_file);
     // As backup verify answers.
-    if (!text && text.error().reason == "DAMAGED") {
+    if (!text && text.error().reason == reasons::damaged) {
         context.output().error(text.error());
         return ExitCode::bad_answer;
     }

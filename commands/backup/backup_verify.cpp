@@ -50,7 +50,11 @@ Json item_of(const Named& target, const std::vector<backup::Check>& checks, bool
     item["whole"] = whole;
     item["checks"] = Json::array();
     for (const backup::Check& check : checks)
-        item["checks"].push_back({{"check", check.name}, {"ok", value_or_null(check.ok)}, {"says", check.says}});
+        item["checks"].push_back(
+            {{"check", check.name},
+             {"ok", check.verdict == failover::Verdict::unknown ? nlohmann::ordered_json()
+                                                                : nlohmann::ordered_json(check.is_ok())},
+             {"says", check.value}});
     return item;
 }
 
@@ -58,10 +62,10 @@ output::Table table_of(const Named& target, const std::vector<backup::Check>& ch
     output::Table table{target.path, {{"CHECK"}, {"OK"}, {"SAYS"}}, {}};
     for (const backup::Check& check : checks)
         table.rows.push_back({check.name,
-                              !check.ok   ? output::Cell("unknown", output::Tone::warn)
-                              : *check.ok ? output::Cell("yes", output::Tone::good)
-                                          : output::Cell("no", output::Tone::bad),
-                              check.says});
+                              check.verdict == failover::Verdict::unknown ? output::Cell("unknown", output::Tone::warn)
+                              : check.is_ok()                             ? output::Cell("yes", output::Tone::good)
+                                                                          : output::Cell("no", output::Tone::bad),
+                              check.value});
     return table;
 }
 

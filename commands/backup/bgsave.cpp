@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "report/console.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
 #include "session/command.h"
@@ -10,6 +11,7 @@
 #include "session/node_names.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -22,7 +24,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 using redis::InfoFields;
 
-constexpr Millis longest_wait{3'600'000}, save_looks_again{200}, save_look{2'000};
+constexpr Millis longest_wait{3'600'000}, save_look{2'000};
 
 struct BackgroundSaveOptions {
     std::vector<std::string> nodes;
@@ -37,26 +39,56 @@ class BackgroundSave {
 
     Result<ExitCode> run() {
         context_.begin_operation(lower(kind_.command.front()));
+        TRY_ASSIGN(Look seen, look(context_));
         // Nothing is begun before it is known what can be: a rewrite of an AOF that is off would be of no use.
-        TRY_ASSIGN(asked_, ask_each(context_, options_.nodes, info_requests({"persistence"}), Sentinels::left_out));
+        TRY_ASSIGN(asked_, ask_each(context_, std::move(seen.found), options_.nodes, info_requests({"persistence"}),
+                                    Sentinels::left_out));
         savings_.resize(asked_.nodes.size());
-        std::vector<fleet::Call> calls;
-        std::vector<size_t> called;
-        for (size_t i = 0; i < savings_.size(); i++) {
-            look_before(i);
-            if (savings_[i].error) continue;
-            calls.push_back({asked_.nodes[i].node, requests_to_begin(kind_)});
-            called.push_back(i);
-        }
-        const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
-        for (size_t i = 0; i < called.size(); i++) take_start(kind_, savings_[called[i]], outcomes[i].replies);
-        const bool to_the_end = !options_.wait || wait();
+        for (size_t i = 0; i < savings_.size(); i++) look_before(i);
+        for (size_t i = 0; i < seen.pictures.size(); i++)
+            TRY(save(asked_.found.inventory.instances[i], seen.pictures[i]));
+        if (has_shown_plan_) return ExitCode::ok;
         context_.output().progress({});
         TRY_ASSIGN(const ExitCode code, print());
-        return to_the_end ? code : ExitCode::interrupted;
+        return interrupt::count() > 0 ? interrupt::exit_code(interrupt::signal_number()) : code;
     }
 
   private:
+    Result<void> save(const fleet::Instance& instance, const topology::Picture& picture) {
+        std::vector<size_t> nodes;
+        Task start{.id = "start", .why = fmt::format("Start {}.", kind_.what)};
+        for (size_t i = 0; i < savings_.size(); i++) {
+            if (asked_.nodes[i].instance != &instance || savings_[i].error) continue;
+            nodes.push_back(i);
+            start.lines.push_back(fmt::format("{}> {}", asked_.nodes[i].node->name, fmt::join(kind_.command, " ")));
+        }
+        if (nodes.empty()) return {};
+        start.run = [&](TaskRun& run) {
+            std::vector<fleet::Call> calls;
+            for (const size_t i : nodes) calls.push_back({asked_.nodes[i].node, requests_to_begin(kind_)});
+            const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
+            for (size_t i = 0; i < nodes.size(); i++) take_start(kind_, savings_[nodes[i]], outcomes[i].replies);
+            run.mark_changed();
+            return Result<void>{};
+        };
+        std::vector<Task> tasks{start};
+        if (options_.wait)
+            tasks.push_back({.id = "wait",
+                             .why = "Wait until it has finished.",
+                             .kind = Task::Kind::finishes,
+                             .run = [this](TaskRun& run) { return wait(run); }});
+        DocumentConsole console(context_, {});
+        console.shows_plan = has_shown_plan_ = console.is_dry_run();
+        Change change(context_, &kind_ == &snapshot_saving ? "bgsave" : "aof-rewrite", console);
+        change.examined(instance, picture);
+        // It changes nothing that a finding is about, and reports a failed save itself.
+        const Proposal proposal{.consent = {.is_implied = true},
+                                .lock_is_optional = true,
+                                .writes_lock_key = false,
+                                .checks_findings = false};
+        return console.unless_refused(change.run(change.empty_plan(), proposal, tasks)).map([](const Ended&) {});
+    }
+
     void look_before(size_t i) {
         const Result<InfoFields> info = info_of(asked_.nodes[i].replies, {"persistence"});
         if (!info) {
@@ -70,10 +102,10 @@ class BackgroundSave {
                 "there is nothing to rewrite", "redisctl bgsave, or redisctl config set appendonly yes", "AOF_OFF"};
     }
 
-    // False after Ctrl-C: the servers go on.
-    bool wait() {
-        const Deadline end = Deadline::after(context_.globals().timeout.value_or(longest_wait));
-        for (;;) {
+    // After a signal the servers go on.
+    Result<void> wait(TaskRun& run) {
+        const Millis timeout = context_.globals().timeout.value_or(longest_wait);
+        const Result<void> waited = run.wait_until(fmt::format("{} is still running", kind_.what), timeout, [&] {
             std::vector<fleet::Call> calls;
             std::vector<size_t> called;
             for (size_t i = 0; i < savings_.size(); i++) {
@@ -81,26 +113,25 @@ class BackgroundSave {
                 calls.push_back({asked_.nodes[i].node, requests_to_look(kind_, savings_[i])});
                 called.push_back(i);
             }
-            if (calls.empty()) return true;
-            if (end.passed()) {
-                for (const size_t i : called)
-                    savings_[i].error = Error{ErrorCode::timeout,
-                                              fmt::format("{} is still running", kind_.what),
-                                              "it did not finish in time",
-                                              "redisctl persistence",
-                                              {}};
-                return true;
-            }
             const std::vector<fleet::Outcome> outcomes = context_.fleet().exec(calls, Deadline::after(save_look));
-            if (interrupt::count() > 0) return false;
+            if (interrupt::count() > 0) return std::string("interrupted");
             std::string progress;
             for (size_t i = 0; i < called.size(); i++) {
                 look_at(kind_, savings_[called[i]], outcomes[i].replies);
                 progress += progress_of(called[i], outcomes[i].replies);
             }
-            context_.output().progress(progress);
-            if (!context_.loop().pause(Deadline::after(save_looks_again))) return false;
-        }
+            return progress;
+        });
+        for (Saving& saving : savings_)
+            if (!waited && waited.error().code == ErrorCode::timeout && saving.under_way())
+                saving.error = Error{ErrorCode::timeout,
+                                     fmt::format("{} is still running", kind_.what),
+                                     "it did not finish in time",
+                                     "redisctl persistence",
+                                     {}};
+        for (const Saving& saving : savings_)
+            if (saving.state == SavingState::failed && saving.error) return fail(*saving.error);
+        return waited;
     }
 
     std::string progress_of(size_t i, const Result<std::vector<redis::Value>>& replies) const {
@@ -147,6 +178,7 @@ class BackgroundSave {
     std::string_view document_;
     Asked asked_;
     std::vector<Saving> savings_;
+    bool has_shown_plan_ = false;
 };
 
 template <const SavingKind& kind>
@@ -158,6 +190,7 @@ void bind_background_save(Spec& spec) {
         {"--wait", "", "Wait until it is done and report the result (timeout: --timeout, or 1h)", &options->wait}};
     spec.positionals = {{"NODE", "Nodes (default: all)", &options->nodes, false, true, "node"}};
     spec.examples = {"redisctl " + name + " redis-1 --wait", "redisctl " + name + " --wait --timeout 10m --json"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) {
         return BackgroundSave(context, *options, kind, &kind == &snapshot_saving ? "BackgroundSave" : "AofRewrite").run();
     };

@@ -1,10 +1,9 @@
-#include "commands/backup/restore_flags.h"
 #include "backup/check.h"
-#include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/shell_words.h"
 #include "base/text.h"
-#include "report/consent.h"
 #include "commands/backup/restore_config.h"
+#include "commands/backup/restore_flags.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
@@ -49,8 +48,7 @@ class RestoreAll {
 
     // Both are planned and checked before anything is changed.
     Result<ExitCode> run() {
-        TRY(check_restore_options(context_, restore_));
-        interrupt::install();
+        TRY(check_restore_options(restore_));
         TRY_ASSIGN(named_, backup::find_backups(options_.what.front(), folder()));
         context_.begin_operation("restore-all");
         TRY(find_instance());
@@ -58,9 +56,8 @@ class RestoreAll {
         no_settings_ = parts_of(manifest(), "config").empty();
         if (!json()) TRY(context_.output().write(plan_text()));
         TRY_ASSIGN(const ExitCode planned, do_both(true));
-        if (planned != ExitCode::ok || restore_.dry_run) return planned;
-        TRY(ask_for_name(instance_, restore_.confirm, "Settings and keys of the backup are written to it. "));
-        restore_.confirm = instance_;
+        if (planned != ExitCode::ok || context_.globals().change.dry_run) return planned;
+        TRY(Console(context_).agree(instance_, {"Settings and keys of the backup are written to it. "}));
         return do_both(false);
     }
 
@@ -97,9 +94,9 @@ class RestoreAll {
     Result<void> see_that_it_is_whole() {
         TRY_ASSIGN(const std::vector<backup::Check> checks, backup::check_parts(chosen_.folder(), manifest()));
         for (const backup::Check& check : checks)
-            if (check.ok == false && check.name != "complete")
+            if (check.has_failed() && check.name != backup::complete_check)
                 return fail(
-                    Error{ErrorCode::refused, "the backup does not match its manifest", check.says,
+                    Error{ErrorCode::refused, "the backup does not match its manifest", check.value,
                           fmt::format("redisctl backup verify {}{}", shell_word(options_.what.front()), in_dir()),
                           "NOT_WHOLE"});
         return {};
@@ -135,6 +132,11 @@ class RestoreAll {
         return text;
     }
 
+    // Both parts are shown as a dry run first, and then confirmed together.
+    ChangeFlags flags_for(bool dry) const {
+        return {.dry_run = dry, .step = context_.globals().change.step, .confirm = instance_};
+    }
+
     // Where its nodes have other names, as in a system that was made anew, there is nothing to compare them with.
     Result<SettingsRestored> do_settings(bool dry) {
         if (no_settings_) return SettingsRestored{};
@@ -143,8 +145,8 @@ class RestoreAll {
         config.dir = restore_.dir;
         config.passphrase_file = options_.passphrase_file;
         config.rewrite = options_.rewrite;
-        config.dry_run = dry;
-        config.yes = config.shown = !dry;
+        config.flags = flags_for(dry);
+        config.shown = !dry;
         if (context_.output().settings().format == output::Format::yaml) TRY(context_.output().write("---\n"));
         Result<SettingsRestored> restored = restore_settings(context_, config);
         if (restored) return restored;
@@ -154,7 +156,7 @@ class RestoreAll {
             context_.output().note("settings are not restored: " + printable(error.message));
             return SettingsRestored{};
         }
-        if (error.reason == "NODE_SILENT")
+        if (error.reason == reasons::node_silent)
             error.hint = fmt::format(
                 "redisctl restore rdb {0}{1} restores only the data, redisctl restore config {0}{1} --node NODE "
                 "restores the settings of the nodes that answer",
@@ -170,11 +172,11 @@ class RestoreAll {
                 "redisctl restore rdb");
             return settings.exit;
         }
-        RestoreOptions data = restore_;
-        data.dry_run = dry;
-        data.shown = !dry;
-        TRY_ASSIGN(const ExitCode exit,
-                   restore_and_show(context_, data, [this](const RestorePlace&) { return Result<Named>(chosen_); }));
+        Console console(context_);
+        console.flags = flags_for(dry);
+        console.shows_plan = dry;
+        const auto fetch = [this](const RestorePlace&) { return Result<Named>(chosen_); };
+        TRY_ASSIGN(const ExitCode exit, console.ended(restore_backup(context_, restore_, console, fetch)));
         return exit == ExitCode::ok && settings.only_at_start ? ExitCode::incomplete : exit;
     }
 

@@ -1,11 +1,12 @@
-#include "commands/backup/restore_flags.h"
 #include "backup/aof_set.h"
 #include "backup/private_folder.h"
-#include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/text.h"
+#include "commands/backup/restore_flags.h"
 #include "commands/flags.h"
 #include "report/consent.h"
 #include "restore/load_aof.h"
+#include "restore/replay_writes.h"
 #include "restore/target.h"
 
 #include <fmt/core.h>
@@ -25,7 +26,7 @@ struct RestoreAofOptions {
     RestoreOptions restore;
     std::vector<std::string> what;
     std::string work_dir, server, load_wait;
-    bool truncated = false;
+    bool truncated = false, replay = false;
 };
 
 class RestoreAof {
@@ -34,10 +35,10 @@ class RestoreAof {
         : context_(context), options_(options), restore_(options.restore) {}
 
     Result<ExitCode> run() {
-        TRY(check_restore_options(context_, restore_));
+        TRY(check_restore_options(restore_));
+        if (options_.replay) return replay_writes();
         TRY(read_duration(options_.load_wait, loading_.load_wait));
         // Long before it is known where to: what is named must be there.
-        interrupt::install();
         const std::string folder = restore_.dir.empty() ? "." : restore_.dir;
         TRY_ASSIGN(named_, backup::find_backups(options_.what.front(), folder));
         TRY_ASSIGN(AofSet first, backup::aof_set(named_.front()));
@@ -47,6 +48,14 @@ class RestoreAof {
     }
 
   private:
+    Result<ExitCode> replay_writes() {
+        if (restore_.merge || restore_.replace_all || options_.truncated)
+            return fail(ErrorCode::usage, "--replay cannot be used with --merge, --replace-all or --truncated",
+                        "it sends the commands of the file as they are");
+        Console console(context_);
+        return console.ended(replay_saved_writes(context_, options_.what.front(), console));
+    }
+
     std::vector<std::string> words_again() const {
         const std::string& what = options_.what.front();
         std::error_code failed;
@@ -76,7 +85,7 @@ class RestoreAof {
         context_.output().progress(fmt::format("copying {}", printable(set.path)));
         loading_.truncated = options_.truncated;
         Result<backup::Named> loaded = copy_and_load(set);
-        if (!loaded && loaded.error().reason == "NO_SPACE")
+        if (!loaded && loaded.error().reason == reasons::no_space)
             return fail(
                 std::move(loaded).error().with_hint("free some space, or use another folder: --work-dir FOLDER"));
         TRY(loaded);
@@ -103,8 +112,9 @@ class RestoreAof {
 
     // What would end it later, and is known before a server has loaded everything.
     Result<void> might_be_done(const RestorePlace& place) {
-        if (restore_.dry_run) return {};
-        TRY(can_be_confirmed(place.picture.name, restore_.confirm));
+        const ChangeFlags& flags = context_.globals().change;
+        if (flags.dry_run) return {};
+        TRY(can_be_confirmed(place.picture.name, flags.confirm));
         if (restore_.merge || restore_.replace_all) return {};
         Result<Holding> now = std::move(ask_holdings(context_, {&place.master}).front());
         TRY(now);
@@ -127,7 +137,7 @@ class RestoreAof {
             return fail(Error{ErrorCode::refused, fmt::format("not enough free space in {}", printable(above)),
                               fmt::format("{} are free, but {} are needed to copy and load the AOF", human_bytes(free),
                                           human_bytes(needed)),
-                              "use another folder: --work-dir FOLDER", "NO_SPACE"});
+                              "use another folder: --work-dir FOLDER", reasons::no_space});
         TRY_ASSIGN(PrivateFolder made, PrivateFolder::create(above, "redisctl-restore-aof"));
         work_.emplace(std::move(made));
         loading_.folder = work_->path();
@@ -170,7 +180,9 @@ void bind_restore_aof(Spec& spec) {
          "file"},
         {"--load-wait", "DURATION", "Timeout for the server to load the AOF (default: 30m)", &options->load_wait},
         {"--truncated", "", "If the AOF ends in the middle of a command, load everything before it",
-         &options->truncated}};
+         &options->truncated},
+        {"--replay", "", "Send the file's commands to the master as they are: for writes that heal has saved",
+         &options->replay}};
     spec.options.insert(spec.options.end(), own.begin(), own.end());
     spec.positionals = {{"BACKUP", "ID of a `backup aof`, its folder, a server's appendonlydir, or an appendonly.aof",
                          &options->what, true, false, "file"}};

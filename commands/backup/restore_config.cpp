@@ -9,7 +9,7 @@
 #include "config/parameters.h"
 #include "redis/directives.h"
 #include "redis/sensitive.h"
-#include "report/consent.h"
+#include "report/console.h"
 #include "report/plan_view.h"
 #include "session/command.h"
 #include "session/info_fields.h"
@@ -68,7 +68,11 @@ class RestoreConfig {
 
     Result<SettingsRestored> run() {
         for (const std::string& name : options_.parameters) wanted_.insert(lower(name));
-        context_.begin_operation("restore-config");
+        DocumentConsole console(
+            context_, [this] { return plan_text(); }, "Set them?");
+        console.flags = options_.flags;
+        console.shows_plan = !options_.shown;
+        Change change(context_, "restore config", console);
         TRY_ASSIGN(seen_, look_at_one(context_, "restore config works on one at a time"));
         TRY(read_backup());
         TRY(compare());
@@ -84,14 +88,10 @@ class RestoreConfig {
         TRY_ASSIGN(const std::vector<std::string> lasting,
                    lasting_of(context_, seen_, values_of_changes(), options_.rewrite));
         notes_.insert(notes_.end(), lasting.begin(), lasting.end());
-        if (!json() && !options_.shown) TRY(context_.output().write(plan_text()));
-        if (options_.dry_run) {
-            TRY(print("planned"));
-            return SettingsRestored{};
-        }
-        if (!options_.yes) TRY(agree_to_plan(context_.output(), plan_text(), "Set them?"));
-        TRY_ASSIGN(set_,
-                   set_everywhere(context_, seen_, "restore config", changes_, AtStart::passes, options_.rewrite));
+        TRY_ASSIGN(const auto set,
+                   set_everywhere(context_, change, seen_, changes_, AtStart::passes, options_.rewrite));
+        if (!set) return print("planned").map([] { return SettingsRestored{}; });
+        set_ = *set;
         using enum SettingsSet::Outcome;
         TRY(print(set_.outcome == done ? "done" : set_.outcome == rolled_back ? "rolled-back" : "incomplete"));
         if (set_.outcome == done) return SettingsRestored{};
@@ -197,9 +197,9 @@ class RestoreConfig {
 
     // All else was set, and is kept.
     bool only_at_start() const {
-        return set_.not_rewritten.empty() && std::ranges::all_of(changes_, [](const SettingChange& change) {
-                   return !change.error || change.only_at_start;
-               });
+        return set_.not_rewritten.empty() && set_.others.empty() &&
+               std::ranges::all_of(changes_,
+                                   [](const SettingChange& change) { return !change.error || change.only_at_start; });
     }
 
     Result<void> print(std::string_view outcome) {
@@ -223,6 +223,7 @@ class RestoreConfig {
                                   change.after ? output::Cell(shown_value(name, *change.after)) : output::Cell()});
         }
         for (const auto& [node, error] : set_.not_rewritten) document.add_error({picture().full_name(), node, error});
+        for (const Error& error : set_.others) document.add_error({picture().full_name(), "", error});
         document.add_item(std::move(item));
         if (outcome != "planned" && outcome != "noop") document.add_table(std::move(table));
         document.add_name(picture().full_name());
@@ -258,16 +259,16 @@ void bind_restore_config(Spec& spec) {
          &options->passphrase_file,
          {},
          "file"},
-        {"--rewrite", "", "Also write them to the servers' configuration files (CONFIG REWRITE)", &options->rewrite},
-        {"--dry-run", "", "Show what differs; change nothing", &options->dry_run},
-        {"-y,--yes", "", "Do not ask for confirmation", &options->yes}};
+        {"--rewrite", "", "Also write them to the servers' configuration files (CONFIG REWRITE)", &options->rewrite}};
     spec.positionals = {
         {"BACKUP", "ID or manifest of a backup", &options->backup, true, false, "file"},
         {"PARAMETER", "Parameters to restore (default: all that differ)", &options->parameters, false, true}};
     spec.examples = {"redisctl restore config 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore config 20261122T033000Z-1a2b3c4d maxmemory maxmemory-policy --node redis-0",
                      "redisctl restore config 20261122T033000Z-1a2b3c4d --rewrite --yes --json"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) -> Result<ExitCode> {
+        options->flags = context.globals().change;
         TRY_ASSIGN(const SettingsRestored restored, restore_settings(context, *options));
         return restored.exit;
     };

@@ -13,7 +13,8 @@ namespace redisctl {
 struct RestoreConfigOptions {
     std::vector<std::string> backup, parameters;  // parameters: empty: all that differ
     std::string dir, passphrase_file;
-    bool rewrite = false, dry_run = false, yes = false;
+    bool rewrite = false;
+    ChangeFlags flags;
     bool shown = false;  // who is to agree has seen the plan: it is not shown once more
 };
 

@@ -9,15 +9,8 @@ std::vector<Option> restore_options(RestoreOptions& options, std::string dir_hel
             {"--replace-all", "", "Delete all current keys and functions first (FLUSHALL ASYNC)", &options.replace_all},
             {"--dir", "FOLDER", std::move(dir_help), &options.dir, {}, "file"},
             {"--no-safety-backup", "", "Do not back up the current data first", &options.no_safety_backup},
-            {"--confirm",
-             "NAME",
-             "Instance name; confirms the restore, instead of typing it",
-             &options.confirm,
-             {},
-             "instance"},
             {"--override", "CHECK", "Ignore this failed check (only memory)", &options.overrides},
-            {"--wait", "DURATION", "Longest time for replicas to catch up at the end (default 60s)", &options.wait},
-            {"--dry-run", "", "Show the plan with its checks and commands, and change nothing", &options.dry_run}};
+            {"--wait", "DURATION", "Longest time for replicas to catch up at the end (default 60s)", &options.wait}};
 }
 
 Option resume_option(RestoreOptions& options) {
@@ -25,9 +18,7 @@ Option resume_option(RestoreOptions& options) {
 }
 
 Result<ExitCode> restore_and_show(Context& context, const RestoreOptions& options, const FetchBackup& fetch) {
-    ChangeFlags flags;
-    flags.confirm = options.confirm;
-    Console console(context.output(), flags);
+    Console console(context);
     return console.ended(restore_backup(context, options, console, fetch));
 }
 

@@ -12,7 +12,7 @@ struct RestoreRdbOptions {
 };
 
 Result<ExitCode> run(Context& context, const RestoreRdbOptions& options) {
-    TRY(check_restore_options(context, options.restore));
+    TRY(check_restore_options(options.restore));
     const std::string& folder = options.restore.dir;
     TRY_ASSIGN(const std::vector<backup::Named> named,
                backup::find_backups(options.what.front(), folder.empty() ? "." : folder));

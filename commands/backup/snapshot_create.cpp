@@ -1,8 +1,9 @@
 #include "backup/make_snapshot.h"
 #include "base/json_values.h"
+#include "base/reasons.h"
 #include "base/text.h"
-#include "changes/exclusive.h"
 #include "commands/flags.h"
+#include "report/console.h"
 #include "report/plan_view.h"
 #include "session/command.h"
 
@@ -23,7 +24,6 @@ using Json = nlohmann::ordered_json;
 struct SnapshotCreateOptions {
     std::vector<std::string> node;
     std::string snapshot_class, wait;
-    bool dry_run = false;
 };
 
 std::string plan_text(const Context& context, const SnapshotPlan& plan) {
@@ -105,18 +105,28 @@ Result<void> print(Context& context, const SnapshotPlan& plan, const SnapshotMad
 Result<ExitCode> run(Context& context, const SnapshotCreateOptions& options) {
     Millis patience{300'000};
     TRY(read_duration(options.wait, patience));
-    TRY_ASSIGN(SnapshotPlan plan, plan_snapshot(context, options.node, options.snapshot_class));
+    SnapshotPlan plan;
+    DocumentConsole console(context, [&] { return plan_text(context, plan); });
+    Change change(context, "snapshot create", console);
+    TRY_ASSIGN(plan, plan_snapshot(context, options.node, options.snapshot_class));
+    change.examined(plan.instance(), plan.picture());
+    SnapshotMade made;
+    const Task task{.id = "snapshot",
+                    .why = fmt::format("Save the data to disk, and create VolumeSnapshot {}.", plan.name()),
+                    .node = plan.source.node->name,
+                    .run = [&](TaskRun& run) -> Result<void> {
+                        TRY_ASSIGN(made, make_snapshot(context, plan, patience));
+                        run.mark_changed();
+                        return made.error ? fail(*made.error) : Result<void>{};
+                    }};
+    const Proposal proposal{.consent = {.is_implied = true}, .lock_is_optional = true};
+    TRY_ASSIGN(const Ended ended, console.unless_refused(change.run(change.empty_plan(), proposal, {task})));
+    if (!ended) return print(context, plan, {}, "planned").map([] { return ExitCode::ok; });
+    if (!ended->new_findings.empty()) made.error = ended->new_findings.front();
     const bool json = output::is_document(context.output().settings().format);
-    if (!json) TRY(context.output().write(plan_text(context, plan)));
-    if (options.dry_run) {
-        TRY(print(context, plan, {}, "planned"));
-        return ExitCode::ok;
-    }
-    TRY_ASSIGN(const Exclusive alone, Exclusive::take(context, plan.seen, "snapshot create"));
-    TRY_ASSIGN(const SnapshotMade made, make_snapshot(context, plan, patience));
     TRY(print(context, plan, made, made.error ? "incomplete" : "ready"));
     if (!made.error) return ExitCode::ok;
-    if (!json && made.error->reason != "GONE")
+    if (!json && !made.snapshot.ready && made.error->reason != reasons::gone)
         context.output().note("the snapshot is kept and may still become ready; to remove it: " + plan.removal());
     return ExitCode::incomplete;
 }
@@ -127,13 +137,13 @@ void bind_snapshot_create(Spec& spec) {
         {"--class", "NAME", "VolumeSnapshotClass (default: the default class of the volume's driver, or its only one)",
          &options->snapshot_class},
         {"--wait", "DURATION", "Timeout for the server to save, and again for the snapshot to be ready (default: 5m)",
-         &options->wait},
-        {"--dry-run", "", "Show the node, the volume and the class; create nothing", &options->dry_run}};
+         &options->wait}};
     spec.positionals = {
         {"NODE", "Node whose volume is copied (default: the freshest replica, or the master if no replica is usable)",
          &options->node, false, false, "node"}};
     spec.examples = {"redisctl snapshot create --dry-run", "redisctl snapshot create redis-1 --class csi-snapclass",
                      "redisctl snapshot create --instance redis --wait 15m --json"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

@@ -20,9 +20,7 @@ Result<ExitCode> run(Context& context, const SnapshotRestoreFlags& flags) {
     SnapshotRestoreOptions options = flags.options;
     options.snapshot = flags.what.front();
     TRY(read_duration(flags.load_wait.empty() ? options.restore.wait : flags.load_wait, options.load_wait));
-    ChangeFlags change;
-    change.confirm = options.restore.confirm;
-    Console console(context.output(), change);
+    Console console(context);
     return console.ended(restore_snapshot(context, options, console));
 }
 

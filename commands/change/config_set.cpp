@@ -5,7 +5,7 @@
 #include "config/owner.h"
 #include "config/parameters.h"
 #include "redis/sensitive.h"
-#include "report/consent.h"
+#include "report/console.h"
 #include "report/node_rows.h"
 #include "report/plan_view.h"
 #include "session/command.h"
@@ -27,7 +27,7 @@ using Json = nlohmann::ordered_json;
 struct ConfigSetOptions {
     std::vector<std::string> parameter, value;
     std::string value_file;
-    bool value_stdin = false, rewrite = false, dry_run = false, yes = false;
+    bool value_stdin = false, rewrite = false;
 };
 
 class ConfigSet {
@@ -36,8 +36,9 @@ class ConfigSet {
 
     Result<ExitCode> run() {
         TRY(read_arguments());
-        // Connections stay open: what is set may be the password.
-        context_.begin_operation("config-set");
+        DocumentConsole console(
+            context_, [this] { return plan_text(); }, "Set it?");
+        Change change(context_, "config set", console);
         TRY_ASSIGN(seen_, look_at_one(context_, "config set works on one at a time"));
         TRY(find_nodes());
         TRY_ASSIGN(notes_, lasting_of(context_, seen_, {{parameter_, value_}}, options_.rewrite));
@@ -45,13 +46,9 @@ class ConfigSet {
             notes_.emplace_back(
                 "every login needs it from then on: clients, replicas (masterauth), Sentinels (auth-pass) and "
                 "redisctl");
-        if (!json()) TRY(context_.output().write(plan_text()));
-        if (options_.dry_run) {
-            TRY(print("planned"));
-            return ExitCode::ok;
-        }
-        if (!options_.yes) TRY(agree_to_plan(context_.output(), plan_text(), "Set it?"));
-        TRY_ASSIGN(set_, set_everywhere(context_, seen_, "config set", nodes_, AtStart::fails, options_.rewrite));
+        TRY_ASSIGN(const auto set, set_everywhere(context_, change, seen_, nodes_, AtStart::fails, options_.rewrite));
+        if (!set) return print("planned").map([] { return ExitCode::ok; });
+        set_ = *set;
         using enum SettingsSet::Outcome;
         TRY(print(set_.outcome == rolled_back                                ? "rolled-back"
                   : set_.outcome == incomplete && set_.not_rewritten.empty() ? "incomplete"
@@ -144,6 +141,7 @@ class ConfigSet {
             document.add_name(node.node->name);
         }
         document.add_item(std::move(item));
+        for (const Error& error : set_.others) document.add_error({picture().full_name(), "", error});
         if (outcome != "planned") document.add_table(std::move(table));
         TRY(context_.output().print(document));
         if (outcome == "rolled-back" && !json())
@@ -165,14 +163,13 @@ void bind_config_set(Spec& spec) {
     spec.options = {
         {"--value-stdin", "", "Read the value from stdin (for passwords: this or --value-file)", &options->value_stdin},
         {"--value-file", "FILE", "Read the value from a file", &options->value_file, {}, "file"},
-        {"--rewrite", "", "Also write it to the server's configuration file (CONFIG REWRITE)", &options->rewrite},
-        {"--dry-run", "", "Show current and new values; change nothing", &options->dry_run},
-        {"-y,--yes", "", "Do not ask for confirmation", &options->yes}};
+        {"--rewrite", "", "Also write it to the server's configuration file (CONFIG REWRITE)", &options->rewrite}};
     spec.positionals = {{"PARAMETER", "Name of the parameter, as in CONFIG GET", &options->parameter, true, false, ""},
                         {"VALUE", "New value", &options->value, false, false, ""}};
     spec.examples = {"redisctl config set maxmemory-policy allkeys-lru --dry-run",
                      "redisctl config set slowlog-log-slower-than 5000 --node redis-0 --yes",
                      "redisctl config set masterauth --value-stdin --rewrite"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return ConfigSet(context, *options).run(); };
 }
 

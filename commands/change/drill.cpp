@@ -20,7 +20,6 @@ namespace redisctl {
 namespace {
 
 struct DrillFlags {
-    ChangeFlags change;
     drill::Options options;
     std::vector<std::string> clients, expected;
     std::string baseline, hold, settle, give_up;
@@ -139,7 +138,6 @@ Result<ExitCode> show(Context& context, const std::vector<drill::Report>& report
 
 Result<ExitCode> run(Context& context, const DrillFlags& flags) {
     drill::Options options = flags.options;
-    options.only_plan = flags.change.dry_run;
     TRY(read_duration(flags.baseline, options.baseline));
     TRY(read_duration(flags.hold, options.hold));
     TRY(read_duration(flags.settle, options.settle));
@@ -167,15 +165,14 @@ Result<ExitCode> run(Context& context, const DrillFlags& flags) {
                         "each has a line of the report, and keys of its own", "give it another name");
         options.clients.emplace_back(name, *address);
     }
-    Console console(context.output(), flags.change);
-    TRY_ASSIGN(const drill::Drilled drilled, drill::run(context, options, console));
-    if (drilled.refused) return fail(*drilled.refused);
-    if (!drilled.report) return ExitCode::ok;
+    DocumentConsole console(context, {});
+    TRY_ASSIGN(const std::optional<drill::Report> report, drill::run(context, options, console));
+    if (!report) return ExitCode::ok;
     if (!output::is_document(context.output().settings().format)) TRY(context.output().write("\n"));
-    TRY(show(context, {*drilled.report}, true));
-    if (!drilled.report->errors.empty()) return ExitCode::incomplete;
-    if (!drilled.report->ended_early.empty()) return ExitCode::rolled_back;
-    const bool good = std::ranges::all_of(drilled.report->expected, &drill::Expected::holds);
+    TRY(show(context, {*report}, true));
+    if (!report->errors.empty()) return ExitCode::incomplete;
+    if (!report->ended_early.empty()) return ExitCode::rolled_back;
+    const bool good = std::ranges::all_of(report->expected, &drill::Expected::holds);
     return good ? ExitCode::ok : ExitCode::bad_answer;
 }
 
@@ -214,8 +211,6 @@ void bind_fault(Spec& spec) {
                                 &flags->options.backups,
                                 {},
                                 "file"});
-    for (Option& option : change_options(flags->change))
-        if (option.names != "-y,--yes" && option.names != "--step") spec.options.push_back(std::move(option));
     const std::string name = fmt::format("redisctl drill {}", drill::fault_name(fault));
     const bool needs_commands = drill::ends_master(fault) || fault == drill::Fault::isolate;
     const std::string target = needs_commands ? " --context staging -n shop" : " --sentinel db1:26379";
@@ -224,28 +219,20 @@ void bind_fault(Spec& spec) {
 }
 
 void bind_allow(Spec& spec) {
-    struct AllowFlags {
-        ChangeFlags change;
-        std::string time = "8h";
-    };
-    auto flags = std::make_shared<AllowFlags>();
+    auto duration = std::make_shared<std::string>("8h");
     spec.options = {{"--for", "DURATION", "How long drills are allowed, at most 7 days; 0s takes it back (default: 8h)",
-                     &flags->time},
-                    {"--confirm",
-                     "NAME",
-                     "Instance name; confirms it, instead of typing it",
-                     &flags->change.confirm,
-                     {},
-                     "instance"}};
+                     duration.get()}};
     spec.examples = {"redisctl drill allow --sentinel db1:26379 --for 8h"};
-    spec.run = [flags](Context& context) -> Result<ExitCode> {
-        TRY_ASSIGN(const Millis time, parse_duration(flags->time));
-        Console console(context.output(), flags->change);
-        TRY_ASSIGN(const std::string instance, drill::allow(context, time, console));
+    spec.run = [duration](Context& context) -> Result<ExitCode> {
+        TRY_ASSIGN(const Millis time, parse_duration(*duration));
+        DocumentConsole console(context, {});
+        console.shows_plan = console.is_dry_run();
+        TRY_ASSIGN(const Ended ended, console.unless_refused(drill::allow(context, time, console)));
+        if (!ended) return ExitCode::ok;
+        const std::string instance = ended->ns.empty() ? ended->instance : ended->ns + "/" + ended->instance;
         output::Document document("DrillReport", context.kube_context());
-        document.set_if_empty(time == Millis(0)
-                                  ? fmt::format("drills of {} are not allowed any more", instance)
-                                  : fmt::format("drills of {} are allowed for {}", instance, flags->time));
+        document.set_if_empty(time == Millis(0) ? fmt::format("drills of {} are not allowed any more", instance)
+                                                : fmt::format("drills of {} are allowed for {}", instance, *duration));
         TRY(context.output().print(document));
         return ExitCode::ok;
     };

@@ -1,8 +1,11 @@
 #include "base/text.h"
 #include "commands/flags.h"
 #include "failover/switching.h"
+#include "operations/engines.h"
 #include "report/console.h"
 #include "session/command.h"
+
+#include <fmt/core.h>
 
 #include <memory>
 #include <string>
@@ -13,7 +16,6 @@ namespace redisctl {
 namespace {
 
 struct SwitchFlags {
-    ChangeFlags change;
     failover::SwitchOptions options;
     std::string handover_timeout, settle;
     bool no_probe = false, keep_services = false;
@@ -38,7 +40,8 @@ std::vector<Option> switch_options(SwitchFlags& flags) {
          "ENGINE",
          "How to switch (default: FAILOVER where the servers have it)",
          &flags.options.engine,
-         {"failover-command", "fenced", "sentinel", "sentinel-coordinated", "sentinel-ahead"}},
+         {failover::engines::failover_command, failover::engines::fenced, failover::engines::sentinel,
+          failover::engines::sentinel_coordinated, failover::engines::sentinel_ahead}},
         {"--hold", "",
          "With engine sentinel: writes wait (CLIENT PAUSE, at most --handover-timeout) instead of being refused",
          &flags.options.hold},
@@ -51,7 +54,6 @@ std::vector<Option> switch_options(SwitchFlags& flags) {
          "Extra wait after the endpoints changed, so that kube-proxy can catch up (default 1200ms)", &flags.settle},
         {"--keep-services", "", "Do not change Services and labels", &flags.keep_services},
         {"--no-probe", "", "Do not write test keys; the time without writes is then not measured", &flags.no_probe}};
-    for (Option& option : change_options(flags.change)) options.push_back(std::move(option));
     return options;
 }
 
@@ -66,12 +68,17 @@ std::vector<Option> emergency_options(SwitchFlags& flags) {
 
 Result<ExitCode> run(Context& context, const SwitchFlags& flags, const std::string& command) {
     failover::SwitchOptions options = flags.options;
+    for (const std::string& node : context.globals().nodes) {
+        if (!options.promote.empty() && options.promote != node)
+            return fail(ErrorCode::usage, "more than one node is to be promoted",
+                        fmt::format("{} and {} are named", options.promote, node), "--promote NODE");
+        options.promote = node;
+    }
     options.probe = !flags.no_probe;
     options.move_services = !flags.keep_services;
-    options.only_plan = flags.change.dry_run;
     TRY(read_duration(flags.handover_timeout, options.timeout));
     TRY(read_duration(flags.settle, options.settle));
-    Console console(context.output(), flags.change);
+    Console console(context);
     return console.ended(switch_master(context, command, std::move(options), console));
 }
 
@@ -85,6 +92,7 @@ void bind_failover(Spec& spec) {
     spec.examples = {"redisctl failover --dry-run", "redisctl failover --promote redis-1",
                      "redisctl failover --from redis-0 --avoid k8s-node/worker-3 --yes --json",
                      "redisctl failover --host db1:6379 --accept-data-loss --confirm db1:6379"};
+    spec.obeys_node = true;
     spec.run = [flags](Context& context) { return run(context, *flags, "failover"); };
 }
 
@@ -96,6 +104,7 @@ void bind_switchover(Spec& spec) {
         {"--promote", "NODE", "Replica to promote (default: the best one)", &flags->options.promote, {}, "node"});
     spec.examples = {"redisctl switchover --dry-run", "redisctl switchover --promote redis-1 --yes"};
     flags->options.planned_only = true;
+    spec.obeys_node = true;
     spec.run = [flags](Context& context) { return run(context, *flags, "switchover"); };
 }
 
@@ -106,6 +115,7 @@ void bind_promote(Spec& spec) {
     for (Option& option : emergency_options(*flags)) spec.options.push_back(std::move(option));
     spec.positionals = {{"NODE", "Replica to promote", nodes.get(), true, false, "node"}};
     spec.examples = {"redisctl promote-replica redis-1 --dry-run", "redisctl promote-replica redis-1 --yes"};
+    spec.obeys_node = true;
     spec.run = [flags, nodes](Context& context) {
         flags->options.promote = nodes->front();
         return run(context, *flags, "promote-replica");

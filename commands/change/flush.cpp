@@ -1,9 +1,10 @@
 #include "restore/flush.h"
 
 #include "base/json_values.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "commands/flags.h"
-#include "report/consent.h"
+#include "report/console.h"
 #include "report/node_rows.h"
 #include "report/plan_view.h"
 #include "session/command.h"
@@ -25,8 +26,8 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 struct FlushOptions {
-    std::string database, confirm;
-    bool all = false, async = false, dry_run = false;
+    std::string database;
+    bool all = false, async = false;
 };
 
 // What is known of it by now.
@@ -34,6 +35,7 @@ struct Flushed {
     bool done = false;
     const FlushedNode* master = nullptr;
     std::optional<Error> unknown = {};  // why nobody knows whether it was done
+    std::vector<Error> new_findings = {};
 };
 
 std::string flushed_keys_text(const std::map<std::string, int64_t>& databases) {
@@ -59,14 +61,14 @@ std::string plan_text(const Context& context, const FlushPlan& plan) {
 }
 
 Json node_json(const FlushedNode& node, const Flushed& flushed, std::optional<Error>& error) {
-    const auto& [done, master, unknown] = flushed;
+    const auto& [done, master, unknown, new_findings] = flushed;
     const auto keys = [](const Result<FlushedNode::Holds>& holds) { return holds ? Json(holds->keys) : Json(nullptr); };
     if (!node.before) error = node.before.error();
     const bool is_master = &node == master;
     if (done && unknown && is_master)
         error = Error{unknown->code, fmt::format("unknown whether {} was flushed", node.node->name),
                       fmt::format("the connection broke after the command was sent: {}", unknown->message),
-                      "redisctl dbsize", "UNKNOWN_OUTCOME"};
+                      "redisctl dbsize", reasons::unknown_outcome};
     if (done && unknown && !error) error = *unknown;
     if (done && !error && !node.after) error = node.after.error();
     if (done && !error && !is_master && !node.followed.value_or(false))
@@ -88,7 +90,7 @@ int64_t count_of_all(const FlushedNode::Holds& holds) {
 }
 
 Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& flushed) {
-    const auto& [done, master, unknown] = flushed;
+    const auto& [done, master, unknown, new_findings] = flushed;
     const topology::Picture& picture = plan.picture();
     output::Document document("Flush", context.kube_context());
     Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}};
@@ -111,13 +113,14 @@ Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& f
         document.add_name(node.node->name);
     }
     document.add_item(std::move(item));
+    for (const Error& error : new_findings) document.add_error({picture.full_name(), "", error});
     if (done) document.add_table(std::move(table));
     TRY(context.output().print(document));
     if (!done) return ExitCode::ok;
     if (!output::is_document(context.output().settings().format) && !unknown && plan.nodes.front().after &&
         count_of_all(*plan.nodes.front().after) > 0)
         context.output().note("the remaining keys were written after the flush, or are in other databases");
-    return answered.no == 0 ? ExitCode::ok : ExitCode::incomplete;
+    return answered.no == 0 && new_findings.empty() ? ExitCode::ok : ExitCode::incomplete;
 }
 
 Result<ExitCode> run(Context& context, const FlushOptions& options) {
@@ -126,30 +129,32 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
                     options.all ? "--all and --db cannot be used together" : "--db or --all is missing",
                     "flush deletes one database or all of them", "redisctl flush --db 0");
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
-    TRY_ASSIGN(FlushPlan plan, plan_flush(context, database, options.async));
-    const std::string text = plan_text(context, plan);
-    const bool json = output::is_document(context.output().settings().format);
-    if (!json) TRY(context.output().write(text));
-    if (options.dry_run) return print(context, plan, {false, &plan.nodes.front()});
-    TRY(ask_for_name(plan.picture().name, options.confirm, json ? text : std::string()));
-    TRY_ASSIGN(const std::optional<Error> unknown, flush(context, plan));
-    return print(context, plan, {true, &plan.nodes.front(), unknown});
+    FlushPlan plan;
+    DocumentConsole console(context, [&] { return plan_text(context, plan); });
+    Change change(context, "flush", console);
+    TRY_ASSIGN(plan, plan_flush(context, database, options.async));
+    change.examined(plan.seen.found.inventory.instances.front(), plan.picture());
+    const Proposal proposal{.consent = {"The keys will be DELETED. "},
+                            .lock_is_optional = true,
+                            .writes_lock_key = false,
+                            .describe = [&](OperationResult& result) {
+                                if (plan.is_flushed) result.achieved = {"deleted " + flushed_keys_text(plan.hit())};
+                            }};
+    std::optional<Error> unknown;
+    const std::vector<Task> tasks = flush_tasks(context, plan, unknown);
+    TRY_ASSIGN(const Ended ended, console.unless_refused(change.run(change.empty_plan(), proposal, tasks)));
+    if (!ended) return print(context, plan, {false, &plan.nodes.front()});
+    return print(context, plan, {true, &plan.nodes.front(), unknown, ended->new_findings});
 }
 
 void bind_flush(Spec& spec) {
     auto options = std::make_shared<FlushOptions>();
     spec.options = {{"--db", "N", "Delete all keys of this database", &options->database},
                     {"--all", "", "Delete all keys of all databases", &options->all},
-                    {"--async", "", "Free the memory in the background, so that clients do not wait", &options->async},
-                    {"--dry-run", "", "Show what would be deleted; delete nothing", &options->dry_run},
-                    {"--confirm",
-                     "NAME",
-                     "Instance name; confirms the change, instead of typing it",
-                     &options->confirm,
-                     {},
-                     "instance"}};
+                    {"--async", "", "Free the memory in the background, so that clients do not wait", &options->async}};
     spec.examples = {"redisctl flush --db 0 --dry-run", "redisctl flush --all --async",
                      "redisctl flush --db 3 --confirm redis --json"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 

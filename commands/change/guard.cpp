@@ -1,7 +1,6 @@
 #include "base/text.h"
 #include "commands/flags.h"
 #include "repair/keep_guard.h"
-#include "report/consent.h"
 #include "report/console.h"
 #include "report/result_view.h"
 #include "session/command.h"
@@ -16,28 +15,23 @@ namespace redisctl {
 namespace {
 
 struct GuardFlags {
-    ChangeFlags change;
     std::string interval, failover_after;
 };
 
 // It says a sentence where something happened, and nothing of how long a step took.
 class GuardConsole final : public Console {
   public:
-    GuardConsole(output::Output& output, const GuardFlags& flags)
-        : Console(output, flags.change), failover_after_(flags.failover_after) {}
+    GuardConsole(Context& context, const GuardFlags& guard) : Console(context), failover_after_(guard.failover_after) {}
 
-    Result<void> agree(const std::string& instance, const std::string&) override {
+    Result<void> agree(const std::string& instance, const Consent& consent) override {
         if (!failover_after_.empty())
             output_.note(
                 fmt::format("if the master of {} is down for {}, its pod is deleted and a replica becomes the "
                             "master: writes that no replica had received are lost",
                             instance, failover_after_));
-        if (flags_.yes) return {};
-        TRY_ASSIGN(const bool yes,
-                   ask_yes_no(fmt::format("Watch {}{} and re-attach pods that come back as a second master?", instance,
-                                          failover_after_.empty() ? "" : ", replace a dead master,"),
-                              "--yes"));
-        return yes ? Result<void>{} : fail(ErrorCode::refused, "not confirmed");
+        return ask(instance, consent, "",
+                   fmt::format("Watch {}{} and re-attach pods that come back as a second master?", instance,
+                               failover_after_.empty() ? "" : ", replace a dead master,"));
     }
 
     void step(const std::string& operation, int seq, const failover::StepReport& report,
@@ -58,11 +52,14 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
     GuardOptions options;
     TRY(read_duration(flags.interval, options.interval));
     TRY(read_duration(flags.failover_after, options.failover_after));
-    output::Output& output = context.output();
-    GuardConsole console(output, flags);
-    TRY_ASSIGN(OperationResult result, keep_guard(context, options, console));
-    const bool all_told = result.report.errors.empty() && !output::is_document(output.settings().format);
-    return all_told ? Result<ExitCode>(ExitCode::ok) : console.ended(Ended(std::move(result)));
+    if (context.globals().change.step)
+        return fail(ErrorCode::usage, "--step cannot be used with guard", "it repairs without a user at the terminal",
+                    "redisctl guard --dry-run");
+    GuardConsole console(context, flags);
+    TRY_ASSIGN(const Ended result, keep_guard(context, options, console));
+    const bool all_told =
+        result && result->report.errors.empty() && !output::is_document(context.output().settings().format);
+    return all_told ? Result<ExitCode>(ExitCode::ok) : console.ended(result);
 }
 
 void bind_guard(Spec& spec) {
@@ -71,8 +68,7 @@ void bind_guard(Spec& spec) {
                     {"--failover-after", "DURATION",
                      "Also make a replica the master when the master is down for this long, in Kubernetes without "
                      "Sentinels (default: never)",
-                     &flags->failover_after},
-                    {"-y,--yes", "", "Do not ask for confirmation", &flags->change.yes}};
+                     &flags->failover_after}};
     spec.examples = {"redisctl guard", "redisctl guard --instance my-redis --yes --json",
                      "redisctl guard --interval 500ms", "redisctl guard --failover-after 30s --yes"};
     spec.run = [flags](Context& context) { return run(context, *flags); };

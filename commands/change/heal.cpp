@@ -15,17 +15,15 @@ namespace redisctl {
 namespace {
 
 struct HealFlags {
-    ChangeFlags change;
     HealRequest request;
     bool apply = false, no_probe = false;
     std::string max_saved, read_timeout, wait;
 };
 
 Result<ExitCode> run(Context& context, const HealFlags& flags) {
-    if (flags.apply && flags.change.dry_run)
+    if (flags.apply && context.globals().change.dry_run)
         return fail(ErrorCode::usage, "--apply and --dry-run cannot be used together");
     HealRequest request = flags.request;
-    request.only_plan = !flags.apply;
     request.options.probe = !flags.no_probe;
     if (!flags.max_saved.empty()) {
         TRY_ASSIGN(request.options.limits.bytes, parse_bytes(flags.max_saved));
@@ -33,7 +31,7 @@ Result<ExitCode> run(Context& context, const HealFlags& flags) {
     TRY(read_duration(flags.read_timeout, request.options.limits.time));
     TRY(read_duration(flags.wait, request.options.patience));
     output::Output& output = context.output();
-    Console console(output, flags.change);
+    Console console(context);
     TRY_ASSIGN(const Healed healed, heal(context, request, console));
     if (healed.change) return console.ended(healed.change);
     const output::Format format = output.settings().format;
@@ -64,7 +62,6 @@ void bind_heal(Spec& spec) {
         {"--read-timeout", "DURATION", "Timeout for reading those writes (default: 60s)", &flags->read_timeout},
         {"--wait", "DURATION", "Timeout until the replicas are in sync (default: 60s)", &flags->wait},
         {"--no-probe", "", "Do not write a probe key at the end", &flags->no_probe}};
-    for (Option& option : change_options(flags->change)) spec.options.push_back(std::move(option));
     spec.examples = {"redisctl heal", "redisctl heal --apply", "redisctl heal --apply --keep redis-1 --confirm redis",
                      "redisctl heal --host db1:6379 --host db2:6379 --json"};
     spec.run = [flags](Context& context) { return run(context, *flags); };

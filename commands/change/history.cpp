@@ -1,12 +1,12 @@
 // `history` lists the changes of this machine, `report` tells of one.
 #include "base/json_values.h"
 #include "base/text.h"
-#include "operations/journal.h"
 #include "operations/plan.h"
 #include "output/document.h"
 #include "report/result_view.h"
 #include "session/command.h"
 #include "session/context.h"
+#include "session/journal_directory.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -46,11 +46,12 @@ Json recorded_json(const Recorded& recorded) {
 
 Result<ExitCode> run_history(Context& context) {
     std::vector<Error> unreadable;
-    std::vector<Recorded> all = failover::read_journals(context.environment(), unreadable);
     const std::string& instance = context.globals().instance;
     output::Document document("History", "");
     output::Table table{"", {{"OPERATION"}, {"STARTED"}, {"COMMAND"}, {"INSTANCE"}, {"FROM"}, {"TO"}, {"OUTCOME"}}, {}};
-    for (const Recorded& recorded : all) {
+    for (const Recorded& recorded : failover::read_journals(context.environment(), failover::all_journals)) {
+        if (recorded.unreadable && !recorded.ended) unreadable.push_back(*recorded.unreadable);
+        if (recorded.unreadable) continue;
         const failover::Plan& plan = recorded.plan;
         if (!instance.empty() && plan.instance != instance) continue;
         document.add_item(recorded_json(recorded));
@@ -78,19 +79,23 @@ Result<ExitCode> run_history(Context& context) {
 // The newest, or the one of this name.
 Result<Recorded> recorded_one(const Context& context, const std::vector<std::string>& operation) {
     if (!operation.empty()) return failover::read_journal(failover::journal_path(context.environment(), operation[0]));
-    std::vector<Error> unreadable;
-    for (Recorded& recorded : failover::read_journals(context.environment(), unreadable))
-        if (context.globals().instance.empty() || recorded.plan.instance == context.globals().instance)
+    const std::string& instance = context.globals().instance;
+    for (Recorded& recorded : failover::read_journals(context.environment(), failover::all_journals))
+        if (!recorded.unreadable && (instance.empty() || recorded.plan.instance == instance))
             return std::move(recorded);
     return fail(ErrorCode::not_found, "no change was made from this machine");
 }
 
 // What its end says of writes, and what went wrong.
 std::string outcome_text(const Recorded& recorded, const Json& result) {
-    std::string text = recorded.ended     ? fmt::format("{}: {}\n", recorded.ended_at, recorded.outcome)
-                       : recorded.running ? "still running\n"
-                                          : "unfinished: redisctl resume " + recorded.operation + "\n";
+    std::string text = recorded.ended                ? fmt::format("{}: {}\n", recorded.ended_at, recorded.outcome)
+                       : recorded.running            ? "still running\n"
+                       : recorded.goes_on_by.empty() ? "unfinished: redisctl resume " + recorded.operation + "\n"
+                                                     : "unfinished: " + recorded.goes_on_by + "\n";
     text += cost_text(result);
+    if (!recorded.goes_on_by.empty())
+        for (const Json& sentence : result.value("achieved", Json::array()))
+            if (sentence.is_string()) text += printable(sentence.get<std::string>()) + '\n';
     for (const Json& error : result.value("errors", Json::array()))
         text += fmt::format("error: {}\n", printable(text_at(error, "message")));
     return text;
@@ -124,7 +129,9 @@ Result<ExitCode> run_report(Context& context, const std::vector<std::string>& op
         if (text_at(record, "record") == "end" && record.contains("result") && record["result"].is_object())
             result = record["result"];
     const failover::Plan& plan = recorded.plan;
-    const std::string way = plan.from.empty() && plan.to.empty() ? "" : fmt::format(": {} -> {}", plan.from, plan.to);
+    const std::string way = plan.to.empty()     ? ""
+                            : plan.from.empty() ? ": " + plan.to
+                                                : fmt::format(": {} -> {}", plan.from, plan.to);
     output::Document document("History", "");
     document.add_item(recorded_json(recorded));
     document.add_name(recorded.operation);

@@ -11,7 +11,6 @@ namespace redisctl {
 namespace {
 
 struct LabelSyncFlags {
-    ChangeFlags change;
     std::vector<std::string> overrides;
 };
 
@@ -19,11 +18,10 @@ void bind_label_sync(Spec& spec) {
     auto flags = std::make_shared<LabelSyncFlags>();
     spec.options = {{"--override", "CHECK", "Ignore this failed check (repeatable; not every check can be ignored)",
                      &flags->overrides}};
-    for (Option& option : change_options(flags->change)) spec.options.push_back(std::move(option));
     spec.examples = {"redisctl label sync --dry-run", "redisctl label sync --instance redis --yes"};
     spec.run = [flags](Context& context) {
-        Console console(context.output(), flags->change);
-        return console.ended(sync_labels(context, flags->overrides, flags->change.dry_run, console));
+        Console console(context);
+        return console.ended(sync_labels(context, flags->overrides, console));
     };
 }
 

@@ -3,6 +3,7 @@
 #include "base/json_values.h"
 #include "commands/flags.h"
 #include "migrate/progress.h"
+#include "operations/engines.h"
 #include "report/answer.h"
 #include "report/console.h"
 #include "session/command.h"
@@ -19,7 +20,6 @@ namespace {
 using migrate::Verb;
 
 struct MigrateFlags {
-    ChangeFlags change;
     migrate::Options options;
     std::string link, wait, handover_timeout;
     bool no_probe = false, keep_services = false;
@@ -29,10 +29,6 @@ void add_override(MigrateFlags& flags, Spec& spec) {
     spec.options.push_back({"--override", "CHECK",
                             "Ignore this failed check (repeatable; not every check can be ignored)",
                             &flags.options.of_switch.overrides});
-}
-
-void add_change_options(MigrateFlags& flags, Spec& spec) {
-    for (Option& option : change_options(flags.change)) spec.options.push_back(std::move(option));
 }
 
 nlohmann::ordered_json side_json(const migrate::SideState& side) {
@@ -100,12 +96,11 @@ void bind_migrate_status(Spec& spec) {
 Result<ExitCode> run(Context& context, const MigrateFlags& flags, Verb verb) {
     migrate::Options options = flags.options;
     options.of_switch.probe = !flags.no_probe;
-    options.of_switch.only_plan = flags.change.dry_run;
     options.of_switch.move_services = !flags.keep_services;
     options.relayed = flags.link == "relay";
     TRY(read_duration(flags.handover_timeout, options.of_switch.timeout));
     TRY(read_duration(flags.wait, options.copied_in));
-    Console console(context.output(), flags.change);
+    Console console(context);
     return console.ended(migrate::migrate(context, options, verb, console));
 }
 
@@ -134,7 +129,6 @@ void bind_migrate_start(Spec& spec) {
     spec.options.push_back({"--wait", "DURATION",
                             "Longest time to wait for the copy, which goes on all the same (default: 24h)",
                             &flags->wait});
-    add_change_options(*flags, spec);
     spec.examples = {"redisctl migrate start --host old:6379 --to-host new:6379 --dry-run",
                      "redisctl migrate start --host old:6379 --to-host new:6379"};
     run_with<Verb::start>(flags, spec);
@@ -148,7 +142,7 @@ void bind_move(Spec& spec) {
                             "ENGINE",
                             "How to switch (default: chosen for the versions)",
                             &flags->options.of_switch.engine,
-                            {"failover-command", "fenced"}});
+                            {failover::engines::failover_command, failover::engines::fenced}});
     add_override(*flags, spec);
     spec.options.push_back(
         {"--handover-timeout", "DURATION", "Longest time that writes may wait (default 3s)", &flags->handover_timeout});
@@ -156,7 +150,6 @@ void bind_move(Spec& spec) {
         {"--no-probe", "", "Do not write test keys; the time without writes is then not measured", &flags->no_probe});
     spec.options.push_back(
         {"--keep-services", "", "Do not change the selectors of the old system's Services", &flags->keep_services});
-    add_change_options(*flags, spec);
     const std::string name = verb == Verb::back ? "back" : "switch";
     spec.examples = {"redisctl migrate " + name + " --host old:6379 --to-host new:6379"};
     run_with<verb>(flags, spec);
@@ -166,7 +159,6 @@ template <Verb verb>
 void bind_parting(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
     spec.options = other_system_options(flags->options.target);
-    add_change_options(*flags, spec);
     const std::string name = verb == Verb::cancel ? "cancel" : "finish";
     spec.examples = {"redisctl migrate " + name + " --host old:6379 --to-host new:6379"};
     run_with<verb>(flags, spec);

@@ -1,6 +1,7 @@
 #include "commands/flags.h"
 #include "migrate/doors.h"
 #include "migrate/progress.h"
+#include "report/console.h"
 #include "report/forward_event.h"
 #include "session/command.h"
 
@@ -25,6 +26,17 @@ class Relaying {
         TRY_ASSIGN(const migrate::ProgressLook first, migrate::look_at_progress(context_, target_));
         sides_ = first.progress.sides;
         const failover::Facts facts = migrate::facts_of(first.look);
+        Console console(context_);
+        const Task task{"relay", fmt::format("Carry the replication between {} and {} until redisctl is stopped.",
+                                             sides_.source, sides_.target)};
+        if (console.is_dry_run()) {
+            Change change(context_, "migrate relay", console);
+            change.examined(facts.instance, facts.picture);
+            return console.ended(change.run(change.empty_plan(), {}, {task}));
+        }
+        // It takes no lock: the steps of the migration run beside it.
+        TRY(console.agree(facts.picture.name, {.is_implied = true}));
+        TRY(console.may_go_on(task.why));
         TRY_ASSIGN(const auto doors, migrate::Doors::open(context_, facts, sides_));
         std::vector<bool> told(doors->states().size());
         while (!context_.output().closed()) {

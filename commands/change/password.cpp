@@ -12,14 +12,12 @@ namespace redisctl {
 namespace {
 
 struct PasswordChangeFlags {
-    ChangeFlags change;
     PasswordOptions options;
     bool finish = false;
 };
 
 Result<ExitCode> run_password(Context& context, PasswordChangeFlags& flags, auto change) {
-    flags.options.only_plan = flags.change.dry_run;
-    Console console(context.output(), flags.change);
+    Console console(context);
     return console.ended(change(context, flags.options, console));
 }
 
@@ -37,7 +35,6 @@ void bind_password_rotate(Spec& spec) {
                     {"--finish", "", "Remove the old password, when all clients have the new one", &flags->finish},
                     {"--override", "CHECK", "Ignore this failed check (only pods-restarted, with --finish)",
                      &flags->options.overrides}};
-    for (Option& option : change_options(flags->change)) spec.options.push_back(std::move(option));
     spec.examples = {"redisctl password rotate --dry-run", "redisctl password rotate --instance redis --yes",
                      "redisctl password rotate --host db1:6379 --password-file FILE --new-password-file NEW-FILE",
                      "redisctl password rotate --finish"};
@@ -48,7 +45,6 @@ void bind_password_rotate(Spec& spec) {
 
 void bind_password_sync(Spec& spec) {
     auto flags = std::make_shared<PasswordChangeFlags>();
-    spec.options = change_options(flags->change);
     spec.examples = {"redisctl password sync --to-password-file FILE --dry-run",
                      "redisctl password sync --host db1:6379 --host db2:6379 --to-password-file FILE"};
     spec.run = [flags](Context& context) { return run_password(context, *flags, sync_passwords); };

@@ -12,24 +12,21 @@ namespace redisctl {
 namespace {
 
 struct ResumeFlags {
-    ChangeFlags change;
     std::vector<std::string> operation;
     bool forget = false;
 };
 
 Result<ExitCode> run(Context& context, const ResumeFlags& flags, Continue how) {
     const std::string operation = flags.operation.empty() ? "" : flags.operation.front();
-    Console console(context.output(), flags.change);
-    if (!flags.forget) return console.ended(end_operation(context, operation, how, flags.change.yes, console));
-    TRY_ASSIGN(OperationResult closed, forget_operation(context, operation));
-    return console.ended(Ended(std::move(closed)));
+    Console console(context);
+    if (!flags.forget)
+        return console.ended(end_operation(context, operation, how, context.globals().change.yes, console));
+    return console.ended(forget_operation(context, operation, console));
 }
 
 template <Continue how>
 void bind_resume(Spec& spec) {
     auto flags = std::make_shared<ResumeFlags>();
-    spec.options = change_options(flags->change);
-    std::erase_if(spec.options, [](const Option& option) { return option.names == "--dry-run"; });
     if (how == Continue::backward)
         spec.options.push_back({"--forget", "",
                                 "Close an operation that can neither be finished nor undone; nothing is undone",

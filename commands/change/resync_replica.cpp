@@ -13,7 +13,6 @@ namespace redisctl {
 namespace {
 
 struct ResyncReplicaFlags {
-    ChangeFlags change;
     std::vector<std::string> node;
     bool full = false;
     std::string wait;
@@ -24,15 +23,14 @@ Result<ExitCode> run(Context& context, const ResyncReplicaFlags& flags) {
     options.node = flags.node.front();
     options.full = flags.full;
     TRY(read_duration(flags.wait, options.patience));
-    Console console(context.output(), flags.change);
-    return console.ended(resync_replica(context, std::move(options), flags.change.dry_run, console));
+    Console console(context);
+    return console.ended(resync_replica(context, std::move(options), console));
 }
 
 void bind_resync_replica(Spec& spec) {
     auto flags = std::make_shared<ResyncReplicaFlags>();
     spec.options = {{"--full", "", "Copy all data again, even if a partial resync is possible", &flags->full},
                     {"--wait", "DURATION", "Timeout until the link is up (default: 10m)", &flags->wait}};
-    for (Option& option : change_options(flags->change)) spec.options.push_back(std::move(option));
     spec.positionals = {{"NODE", "Replica to attach", &flags->node, true, false, "node"}};
     spec.examples = {"redisctl resync-replica redis-2", "redisctl resync-replica redis-2 --full --yes",
                      "redisctl resync-replica db2:6379 --host db1:6379 --dry-run"};

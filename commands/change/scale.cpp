@@ -14,7 +14,6 @@ namespace redisctl {
 namespace {
 
 struct ScaleFlags {
-    ChangeFlags change;
     ScaleOptions options;
     std::vector<std::string> count;
     std::string wait;
@@ -24,8 +23,7 @@ Result<ExitCode> run_scale(Context& context, const ScaleFlags& flags) {
     ScaleOptions options = flags.options;
     TRY_ASSIGN(options.count, number_flag("N", flags.count.front(), 1, 1));
     TRY(read_duration(flags.wait, options.patience));
-    options.only_plan = flags.change.dry_run;
-    Console console(context.output(), flags.change);
+    Console console(context);
     return console.ended(scale(context, std::move(options), console));
 }
 
@@ -36,7 +34,6 @@ void bind_scale(Spec& spec, Scaled what) {
         {"--wait", "DURATION", "Longest time until all pods are in sync and known (default 5m)", &flags->wait},
         {"--override", "CHECK", "Ignore this failed check: operator, or one of the switch (repeatable)",
          &flags->options.overrides}};
-    for (Option& option : change_options(flags->change)) spec.options.push_back(std::move(option));
     const bool servers = what == Scaled::replicas;
     spec.positionals = {{"N",
                          servers ? "Pods of the servers' StatefulSet; the master counts, unless it has one of its own"

@@ -14,7 +14,6 @@ namespace redisctl {
 namespace {
 
 struct SentinelChangeFlags {
-    ChangeFlags change;
     SentinelChangeOptions options;
     std::string wait;
 };
@@ -24,16 +23,14 @@ std::vector<Option> options_of(SentinelChangeFlags& flags) {
         {"--wait", "DURATION", "Timeout until a changed Sentinel knows all nodes again (default: 60s)", &flags.wait},
         {"--override", "CHECK", "Ignore this failed check (repeatable; not every check can be ignored)",
          &flags.options.overrides}};
-    for (Option& option : change_options(flags.change)) options.push_back(std::move(option));
     return options;
 }
 
 template <class Change>
 Result<ExitCode> run(Context& context, const SentinelChangeFlags& flags, const Change& change) {
     SentinelChangeOptions options = flags.options;
-    options.only_plan = flags.change.dry_run;
     TRY(read_duration(flags.wait, options.patience));
-    Console console(context.output(), flags.change);
+    Console console(context);
     return console.ended(change(context, options, console));
 }
 
@@ -66,7 +63,6 @@ void bind_set(Spec& spec) {
         std::vector<std::string> name, value;
     };
     auto options = std::make_shared<SetOptions>();
-    spec.options = change_options(options->change);
     spec.positionals = {{"NAME", "The setting", &options->name, true, false, "", failover::sentinel_setting_names()},
                         {"VALUE", "Its new value; for a time milliseconds, or a duration such as 5s", &options->value,
                          true, false, ""}};

@@ -14,7 +14,6 @@ namespace redisctl {
 namespace {
 
 struct UpgradeFlags {
-    ChangeFlags change;
     RollOptions options;
     std::string wait, max_bytes;
 };
@@ -30,19 +29,17 @@ std::vector<Option> upgrade_options(UpgradeFlags& flags) {
         {"--override", "CHECK",
          "Ignore this failed check of the upgrade or the switch (repeatable; not every check can be ignored)",
          &flags.options.overrides}};
-    for (Option& option : change_options(flags.change)) options.push_back(std::move(option));
     return options;
 }
 
 Result<ExitCode> run(Context& context, const UpgradeFlags& flags) {
     RollOptions options = flags.options;
-    options.only_plan = flags.change.dry_run;
     TRY(read_duration(flags.wait, options.patience));
     if (!flags.max_bytes.empty()) {
         TRY_ASSIGN(const uint64_t bytes, parse_bytes(flags.max_bytes));
         options.max_lag = static_cast<int64_t>(bytes);
     }
-    Console console(context.output(), flags.change);
+    Console console(context);
     return console.ended(change_image(context, std::move(options), console));
 }
 
@@ -72,6 +69,7 @@ void bind_restart(Spec& spec) {
     spec.examples = {"redisctl restart --dry-run", "redisctl restart --instance redis --yes",
                      "redisctl restart redis-2 --wait 10m"};
     flags->options.way = UpgradeWay::restart;
+    spec.obeys_node = true;
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }
 

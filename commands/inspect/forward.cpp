@@ -1,5 +1,6 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "commands/flags.h"
 #include "fleet/relay.h"
@@ -111,7 +112,7 @@ class Forwarding {
     Result<void> listen(std::optional<uint16_t> wanted, uint16_t usual, const fleet::Node& node) {
         const Millis timeout = context_.dialer().connect_timeout(node);
         auto relay = fleet::Relay::listen(context_.dialer(), {.port = wanted.value_or(usual)}, timeout);
-        if (!relay && !wanted && relay.error().reason == "PORT_IN_USE")
+        if (!relay && !wanted && relay.error().reason == reasons::port_in_use)
             relay = fleet::Relay::listen(context_.dialer(), {}, timeout);
         TRY(relay);
         relay_ = std::move(*relay);

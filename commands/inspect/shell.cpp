@@ -1,5 +1,7 @@
+#include "base/reasons.h"
 #include "base/shell_words.h"
 #include "commands/inspect/shell_session.h"
+#include "report/console.h"
 #include "session/command.h"
 #include "session/look.h"
 #include "session/node_container.h"
@@ -8,11 +10,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <memory>
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 namespace redisctl {
@@ -25,7 +27,6 @@ const std::vector<std::string> kUsualShell{"sh", "-c", "command -v bash >/dev/nu
 struct ShellOptions {
     std::vector<std::string> node, command;
     std::string container;
-    bool dry_run = false;
 };
 
 std::string kubectl_exec(const kube::ExecQuestion& question) {
@@ -51,13 +52,16 @@ class Shell {
         TRY(check_flags());
         TRY(choose_node());
         TRY_ASSIGN(const kube::ExecQuestion question, question_for());
-        if (options_.dry_run) return show(question);
+        if (context_.globals().change.dry_run) return show(question);
         TRY(check_running(question));
+        Console console(context_);
+        TRY(console.agree(instance_.substr(instance_.find('/') + 1), {.is_implied = true}));
+        TRY(console.may_go_on(kubectl_exec(question)));
         context_.output().detail(fmt::format("{}", kubectl_exec(question)));
         Result<int> ended = ShellSession(context_.loop(), *context_.client(), context_.output(), question).run();
         if (ended) return static_cast<ExitCode>(*ended);
         Error error = std::move(ended).error();
-        if (error.reason == "NO_SUCH_PROGRAM")
+        if (error.reason == reasons::no_such_program)
             error.hint =
                 !options_.command.empty()
                     ? fmt::format("redisctl shell {}, to see which programs there are", node_.name)
@@ -69,7 +73,7 @@ class Shell {
   private:
     Result<void> check_flags() const {
         const Globals& globals = context_.globals();
-        if (output::is_document(context_.output().settings().format) && !options_.dry_run)
+        if (output::is_document(context_.output().settings().format) && !context_.globals().change.dry_run)
             return fail(ErrorCode::usage, "a shell has no JSON or YAML output",
                         "the output of the command is passed on unchanged",
                         "redisctl shell --dry-run --json, or redisctl shell -- COMMAND");
@@ -147,7 +151,7 @@ class Shell {
         return fail(Error{ErrorCode::unreachable,
                           fmt::format("container {} of pod {} is not running", question.container, question.pod),
                           status->waiting_reason, fmt::format("redisctl logs {} -c {}", node_.name, question.container),
-                          "NOT_RUNNING"});
+                          reasons::not_running});
     }
 
     Result<ExitCode> show(const kube::ExecQuestion& question) {
@@ -177,13 +181,13 @@ class Shell {
 void bind_shell(Spec& spec) {
     auto options = std::make_shared<ShellOptions>();
     spec.options = {
-        {"-c,--container", "NAME", "Container of the pod (default: the one with Redis)", &options->container},
-        {"--dry-run", "", "Show the equivalent kubectl command; start nothing", &options->dry_run}};
+        {"-c,--container", "NAME", "Container of the pod (default: the one with Redis)", &options->container}};
     spec.positionals = {{"NODE", "Node whose pod to use (default: the master)", &options->node, false, false, "node"}};
     spec.rest_is_argv = spec.rest_is_optional = true;
     spec.rest = &options->command;
     spec.examples = {"redisctl shell", "redisctl shell redis-1 -c metrics", "redisctl shell redis-1 -- df -h /data",
                      "redisctl shell -- cat /data/dump.rdb"};
+    spec.obeys_node = true;
     spec.run = [options](Context& context) { return Shell(context, *options).run(); };
 }
 

@@ -1,5 +1,6 @@
 #include "base/version.h"
 
+#include "base/reasons.h"
 #include "generated/libraries.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
@@ -42,7 +43,7 @@ Result<ExitCode> run(Context& context, const VersionOptions& options) {
     if (!client_only) {
         Result<Asked> servers = ask_each(context, {}, {{"INFO", "server"}}, Sentinels::asked);
         // It is what people type first, on a machine that has no kubeconfig yet.
-        client_only = !servers && servers.error().reason == "NO_KUBECONFIG";
+        client_only = !servers && servers.error().reason == reasons::no_kubeconfig;
         if (!servers && !client_only) return fail(servers.error());
         if (servers)
             asked = std::move(*servers);

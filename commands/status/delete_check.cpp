@@ -36,7 +36,7 @@ const backup::CatalogEntry* newest_of(const backup::Catalog& shelf, const std::s
     return newest;
 }
 
-void add_findings(output::Document& document, const Deletion& deletion, const std::vector<Gate>& backups,
+void add_findings(output::Document& document, const Deletion& deletion, const std::vector<failover::Check>& backups,
                   int64_t clients, const std::string& what) {
     const std::string& first = deletion.systems.front();
     std::vector<std::string> lost;
@@ -47,7 +47,7 @@ void add_findings(output::Document& document, const Deletion& deletion, const st
             {"DELETE_TAKES_OTHERS", Severity::critical, "", "",
              fmt::format("{} systems go with it: {}", deletion.systems.size(), fmt::join(deletion.systems, ", ")), ""});
     for (size_t i = 0; i < backups.size(); i++)
-        if (!backups[i].ok)
+        if (!backups[i].is_ok())
             document.add_finding({"DELETE_WITHOUT_BACKUP", Severity::critical, deletion.systems[i], "",
                                   fmt::format("{} has no backup that is {}: {}", deletion.systems[i], backups[i].limit,
                                               backups[i].value),
@@ -116,7 +116,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
         TRY(context.output().print(document));
         return ExitCode::ok;
     }
-    std::vector<Gate> backups;
+    std::vector<failover::Check> backups;
     for (const std::string& system : deletion.systems) {
         topology::Picture named;
         named.ns = system.substr(0, system.find('/'));
@@ -129,7 +129,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     item["backups"] = Json::array();
     for (size_t i = 0; i < backups.size(); i++)
         item["backups"].push_back(
-            {{"instance", deletion.systems[i]}, {"ok", backups[i].ok}, {"value", backups[i].value}});
+            {{"instance", deletion.systems[i]}, {"ok", backups[i].is_ok()}, {"value", backups[i].value}});
     item["volumes"] = Json::array();
     for (const DoomedVolume& one : deletion.volumes) {
         item["volumes"].push_back({{"namespace", one.ns},

@@ -1,6 +1,7 @@
 #include "kube/login/child_process.h"
 
 #include "base/fd.h"
+#include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/format.h>
@@ -128,7 +129,7 @@ Result<ChildResult> run_child(const Child& child, size_t max_bytes, Deadline dea
     pid_t pid = -1;
     if (int number = SpawnPlan().spawn(child, write_end.get(), pid); number != 0) {
         Error error{ErrorCode::io, fmt::format("{} cannot be started", name), std::strerror(number), {}, {}};
-        return fail(number == ENOENT ? std::move(error).with_reason("MISSING") : std::move(error));
+        return fail(number == ENOENT ? std::move(error).with_reason(reasons::missing) : std::move(error));
     }
     write_end.reset();
     Running running(pid);

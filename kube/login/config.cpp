@@ -1,5 +1,6 @@
 #include "kube/login/config.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/login/kubeconfig_file.h"
 #include "kube/login/local_file.h"
@@ -45,7 +46,7 @@ Result<Found> find_kubeconfig(const ConfigFlags& flags, const ConfigSources& sou
     }
     for (const std::string& path : found.tried) {
         auto text = read_local_text(path, kMaxKubeconfigBytes);
-        if (!text && text.error().reason == "MISSING" && flags.kubeconfig.empty()) continue;
+        if (!text && text.error().reason == reasons::missing && flags.kubeconfig.empty()) continue;
         if (!text)
             return fail(ErrorCode::usage, fmt::format("kubeconfig {} cannot be read", printable(path)),
                         text.error().cause);
@@ -157,7 +158,7 @@ Result<ClusterConfig> no_kubeconfig(const ConfigFlags& flags, const ConfigSource
     return fail(Error{ErrorCode::usage, "no kubeconfig was found",
                       tried.empty() ? "neither KUBECONFIG nor HOME is set" : "looked at: " + joined(tried),
                       "pass --kubeconfig FILE or set KUBECONFIG; without Kubernetes, name the nodes: --host HOST:PORT",
-                      "NO_KUBECONFIG"});
+                      reasons::no_kubeconfig});
 }
 
 }  // namespace

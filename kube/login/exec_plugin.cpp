@@ -1,5 +1,6 @@
 #include "kube/login/exec_plugin.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/login/child_process.h"
@@ -33,7 +34,7 @@ Result<bool> wants_stdin(const ExecPlugin& plugin) {
 Error explain(Error error, const ExecPlugin& plugin) {
     const std::string name = printable(plugin.command);
     if (error.code == ErrorCode::interrupted) return error;
-    if (error.reason == "MISSING")
+    if (error.reason == reasons::missing)
         return Error{ErrorCode::unauthenticated,
                      fmt::format("credential plugin {} was not found", name),
                      std::move(error.cause),

@@ -1,6 +1,7 @@
 #include "kube/login/local_file.h"
 
 #include "base/fd.h"
+#include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/format.h>
@@ -15,7 +16,7 @@ namespace redisctl::kube {
 Result<std::string> read_local_file(const std::string& path, size_t max_bytes) {
     auto failed = [&](int number) {
         Error error{ErrorCode::io, fmt::format("{} cannot be read", printable(path)), std::strerror(number), {}, {}};
-        return fail(number == ENOENT ? std::move(error).with_reason("MISSING") : std::move(error));
+        return fail(number == ENOENT ? std::move(error).with_reason(reasons::missing) : std::move(error));
     };
     Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!fd) return failed(errno);

@@ -132,7 +132,7 @@ Error not_whole(const AofSet& set, const std::string& cause) {
 
 Result<void> all_right(const AofSet& set, const std::vector<Check>& checks) {
     for (const Check& check : checks)
-        if (check.ok == false) return fail(not_whole(set, fmt::format("{}: {}", check.name, check.says)));
+        if (check.has_failed()) return fail(not_whole(set, fmt::format("{}: {}", check.name, check.value)));
     return {};
 }
 
@@ -159,7 +159,7 @@ Result<AofSet> aof_set(const Named& named) {
     if (named.manifest)
         return fail(Error{ErrorCode::refused, fmt::format("the backup {} holds no AOF", printable(named.manifest->id)),
                           fmt::format("it holds {}", named.manifest->contents()),
-                          fmt::format("redisctl restore rdb {}", printable(named.manifest->id)), "NO_AOF"});
+                          fmt::format("redisctl restore rdb {}", shell_word(named.path)), "NO_AOF"});
     std::error_code error;
     if (fs::is_directory(named.path, error)) return set_of_folder(named.path, {});
     if (named.path.ends_with(list_ending)) return set_of_folder(fs::absolute(named.path).parent_path(), {});

@@ -4,6 +4,7 @@
 #include "backup/encryption.h"
 #include "backup/sha256.h"
 #include "base/input_text.h"
+#include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
@@ -26,7 +27,7 @@ Result<std::string> content_of(const std::string& folder, const backup::Part& pa
     sha256.add(text);
     if (text.size() != part.bytes || pieces.size() != part.bytes || sha256.hex() != part.sha256)
         return fail(Error{ErrorCode::io, fmt::format("{} is damaged", printable(part.file)),
-                          "its content differs from its manifest", "redisctl backup verify", "DAMAGED"});
+                          "its content differs from its manifest", "redisctl backup verify", reasons::damaged});
     return text;
 }
 
@@ -36,7 +37,7 @@ Result<std::string> opened(const backup::Part& part, std::string_view sealed, co
     Result<std::string> text = backup::open_sealed(sealed, Secret(without_line_end(std::move(passphrase))));
     if (text) return text;
     Error error = std::move(text).error();
-    if (error.reason == "WRONG_PASSPHRASE") error.cause = "the passphrase is wrong";
+    if (error.reason == reasons::wrong_passphrase) error.cause = "the passphrase is wrong";
     if (!error.reason.empty()) error.message = fmt::format("{} cannot be decrypted", printable(part.file));
     return fail(std::move(error));
 }

@@ -1,6 +1,7 @@
 #include "backup/backup_settings.h"
 
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "redis/reply_error.h"
 #include "redis/sensitive.h"
@@ -45,7 +46,7 @@ class AddingSettings {
         if (!parameters) return miss(settings_part, picture.name, parameters.error());
         const redis::Value& users = replies->at(1);
         if (users.is_error())
-            if (const Error error = redis::reply_error(users, "ACL"); error.reason != "UNKNOWN_COMMAND")
+            if (const Error error = redis::reply_error(users, "ACL"); error.reason != reasons::unknown_command)
                 into_.miss(settings_part, picture.name + " users", error);
         TRY(into_.add(settings_part, picture.name, ".conf",
                       head_of(picture, "CONFIG GET * and ACL LIST", into_.manifest(), passwords_) +

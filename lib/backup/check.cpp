@@ -2,6 +2,7 @@
 
 #include "backup/chunk_reader.h"
 #include "backup/sha256.h"
+#include "base/reasons.h"
 #include "base/shell_words.h"
 #include "redis/command_stream.h"
 #include "redis/rdb_reader.h"
@@ -51,12 +52,14 @@ std::string counted(const std::map<uint64_t, redis::RdbDatabase>& databases) {
 }
 
 Check keys_check(const redis::RdbFacts& facts, const std::optional<Manifest>& manifest) {
-    if (!facts.not_counted.empty()) return {"keys", std::nullopt, "not counted: " + facts.not_counted};
+    if (!facts.not_counted.empty())
+        return {"keys", failover::Verdict::unknown, "", "not counted: " + facts.not_counted};
     const std::string now = counted(facts.databases);
-    if (!manifest) return {"keys", std::nullopt, now + "; there is no manifest to compare with"};
-    if (!manifest->keys) return {"keys", std::nullopt, now + "; the manifest has no count"};
+    if (!manifest) return {"keys", failover::Verdict::unknown, "", now + "; there is no manifest to compare with"};
+    if (!manifest->keys) return {"keys", failover::Verdict::unknown, "", now + "; the manifest has no count"};
     const bool same = *manifest->keys == facts.databases;
-    return {"keys", same, same ? now : fmt::format("{}, but the manifest says {}", now, counted(*manifest->keys))};
+    return {"keys", failover::verdict_if(same), "",
+            same ? now : fmt::format("{}, but the manifest says {}", now, counted(*manifest->keys))};
 }
 
 // Whole commands, as many as the manifest says, and every transaction to its end.
@@ -67,11 +70,13 @@ class Counted final : private redis::CommandVisitor {
     }
 
     Check check(const Manifest& manifest) const {
-        if (!read_) return {"commands", false, sentence(read_.error())};
-        if (!stream_.between_commands()) return {"commands", false, "it ends in the middle of a command"};
-        if (in_transaction_) return {"commands", false, "it ends in the middle of a transaction"};
+        if (!read_) return {"commands", failover::Verdict::block, "", sentence(read_.error())};
+        if (!stream_.between_commands())
+            return {"commands", failover::Verdict::block, "", "it ends in the middle of a command"};
+        if (in_transaction_)
+            return {"commands", failover::Verdict::block, "", "it ends in the middle of a transaction"};
         const uint64_t wanted = manifest.aof ? manifest.aof->commands : commands_;
-        return {"commands", commands_ == wanted,
+        return {"commands", failover::verdict_if(commands_ == wanted), "",
                 commands_ == wanted ? fmt::format("{}, all complete", commands_)
                                     : fmt::format("{}, but the manifest says {}", commands_, wanted)};
     }
@@ -95,13 +100,15 @@ class Counted final : private redis::CommandVisitor {
 Result<Check> part_check(const std::string& path, const Part& part, Counted* counted) {
     const std::string what = fmt::format("{} {}", part.kind, part.name);
     auto pieces = ChunkReader::open(path);
-    if (!pieces) return Check{"part", false, fmt::format("{}: {}", what, sentence(pieces.error()))};
+    if (!pieces)
+        return Check{"part", failover::Verdict::block, "", fmt::format("{}: {}", what, sentence(pieces.error()))};
     Sha256 sha256;
     uint64_t bytes = 0;
     while (true) {
         const Result<std::string_view> next = pieces->next();
         if (!next && next.error().code == ErrorCode::interrupted) return fail(next.error());
-        if (!next) return Check{"part", false, fmt::format("{}: {}", what, sentence(next.error()))};
+        if (!next)
+            return Check{"part", failover::Verdict::block, "", fmt::format("{}: {}", what, sentence(next.error()))};
         if (next->empty()) break;
         bytes += next->size();
         sha256.add(*next);
@@ -109,16 +116,17 @@ Result<Check> part_check(const std::string& path, const Part& part, Counted* cou
     }
     const std::string sum = sha256.hex();
     if (sum != part.sha256)
-        return Check{"part", false,
+        return Check{"part", failover::Verdict::block, "",
                      fmt::format("{}: {} bytes with sha256 {}, but the manifest says {} bytes, {}", what, bytes, sum,
                                  part.bytes, part.sha256)};
-    return Check{"part", true, fmt::format("{}: {} bytes{}", what, bytes, part.encrypted ? ", encrypted" : "")};
+    return Check{"part", failover::Verdict::ok, "",
+                 fmt::format("{}: {} bytes{}", what, bytes, part.encrypted ? ", encrypted" : "")};
 }
 
 }  // namespace
 
 bool Checked::whole() const {
-    return std::none_of(checks.begin(), checks.end(), [](const Check& check) { return check.ok == false; });
+    return std::none_of(checks.begin(), checks.end(), [](const Check& check) { return check.has_failed(); });
 }
 
 Result<Checked> check_rdb(const std::string& path, const std::optional<Manifest>& manifest,
@@ -130,33 +138,34 @@ Result<Checked> check_rdb(const std::string& path, const std::optional<Manifest>
     std::vector<Check>& checks = checked.checks;
     if (manifest) {
         const bool same_size = file.bytes == manifest->bytes;
-        checks.push_back({"size", same_size,
+        checks.push_back({"size", failover::verdict_if(same_size), "",
                           same_size ? fmt::format("{} bytes", file.bytes)
                                     : fmt::format("{} bytes, but the manifest says {}", file.bytes, manifest->bytes)});
         const bool same_sum = file.sha256 == manifest->sha256;
         checks.push_back(
-            {"sha256", same_sum,
+            {"sha256", failover::verdict_if(same_sum), "",
              same_sum ? file.sha256 : fmt::format("{}, but the manifest says {}", file.sha256, manifest->sha256)});
     } else {
-        checks.push_back({"sha256", std::nullopt, file.sha256 + "; there is no manifest to compare with"});
+        checks.push_back(
+            {"sha256", failover::Verdict::unknown, "", file.sha256 + "; there is no manifest to compare with"});
     }
-    const bool wrong_sum = !file.facts && file.facts.error().reason == "RDB_CHECKSUM";
+    const bool wrong_sum = !file.facts && file.facts.error().reason == reasons::rdb_checksum;
     if (!file.facts && !wrong_sum) {
-        const bool compressed = file.facts.error().reason == "RDB_COMPRESSED";
-        checks.push_back({"rdb", false, sentence(file.facts.error()),
+        const bool compressed = file.facts.error().reason == reasons::rdb_compressed;
+        checks.push_back({"rdb", failover::Verdict::block, "", sentence(file.facts.error()), "",
                           compressed ? "gunzip --keep " + shell_word(path) : std::string()});
         return checked;
     }
     if (wrong_sum) {
-        checks.push_back({"checksum", false, sentence(file.facts.error())});
+        checks.push_back({"checksum", failover::Verdict::block, "", sentence(file.facts.error())});
         return checked;
     }
     const redis::RdbFacts& facts = *file.facts;
-    checks.push_back({"rdb", true, fmt::format("format {}, complete", facts.version)});
+    checks.push_back({"rdb", failover::Verdict::ok, "", fmt::format("format {}, complete", facts.version)});
     if (facts.checksum == redis::RdbChecksum::good)
-        checks.push_back({"checksum", true, "its own checksum matches"});
+        checks.push_back({"checksum", failover::Verdict::ok, "", "its own checksum matches"});
     else
-        checks.push_back({"checksum", std::nullopt, "it has none (rdbchecksum no)"});
+        checks.push_back({"checksum", failover::Verdict::unknown, "", "it has none (rdbchecksum no)"});
     checks.push_back(keys_check(facts, manifest));
     checked.facts = std::move(*file.facts);
     return checked;
@@ -172,8 +181,8 @@ Result<std::vector<Check>> check_parts(const std::string& folder, const Manifest
         if (counted) checks.push_back(counted->check(manifest));
     }
     for (const Missing& missing : manifest.missing)
-        checks.push_back(
-            {"complete", false, fmt::format("{} {} is missing: {}", missing.kind, missing.name, missing.why)});
+        checks.push_back({complete_check, failover::Verdict::block, "",
+                          fmt::format("{} {} is missing: {}", missing.kind, missing.name, missing.why)});
     return checks;
 }
 

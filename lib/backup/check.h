@@ -3,6 +3,7 @@
 
 #include "backup/manifest.h"
 #include "base/result.h"
+#include "operations/check.h"
 #include "redis/rdb_visitor.h"
 
 #include <optional>
@@ -11,12 +12,10 @@
 
 namespace redisctl::backup {
 
-struct Check {
-    std::string name;        // size | sha256 | rdb | checksum | keys | part | commands | complete
-    std::optional<bool> ok;  // nullopt: it cannot be told
-    std::string says;
-    std::string way_out = {};  // what to type, where that is known
-};
+// Named size, sha256, rdb, checksum, keys, part, commands or complete.
+using failover::Check;
+
+inline constexpr const char* complete_check = "complete";
 
 struct Checked {
     std::vector<Check> checks;

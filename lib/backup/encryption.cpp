@@ -1,5 +1,7 @@
 #include "backup/encryption.h"
 
+#include "base/reasons.h"
+
 #include <sodium.h>
 
 namespace redisctl::backup {
@@ -35,7 +37,8 @@ Result<Secret> key_of(const Secret& passphrase, std::string_view salt) {
 }
 
 Error damaged(std::string cause) {
-    return {ErrorCode::io, "the file cannot be decrypted", std::move(cause), "use another copy of the file", "DAMAGED"};
+    return {ErrorCode::io, "the file cannot be decrypted", std::move(cause), "use another copy of the file",
+            reasons::damaged};
 }
 
 }  // namespace
@@ -92,7 +95,8 @@ Result<std::string> open_sealed(std::string_view sealed, const Secret& passphras
             if (first)
                 return fail(Error{ErrorCode::unauthenticated, "the file cannot be decrypted",
                                   "the passphrase is wrong, or the file is damaged",
-                                  "use the passphrase of the backup: --passphrase-file FILE", "WRONG_PASSPHRASE"});
+                                  "use the passphrase of the backup: --passphrase-file FILE",
+                                  reasons::wrong_passphrase});
             return fail(damaged("the file was changed"));
         }
         text += opened;

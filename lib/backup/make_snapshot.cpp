@@ -1,6 +1,7 @@
 #include "backup/make_snapshot.h"
 
 #include "backup/manifest.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/pod_condition.h"
 #include "kube/request.h"
@@ -90,7 +91,7 @@ Result<kube::VolumeSnapshot> create(Context& context, const SnapshotPlan& plan, 
                                              {plan.instance().ns, plan.name(), plan.volume.claim, plan.chosen.name,
                                               labels_of(made_of), annotations_of(made_of)},
                                              until);
-    if (made || made.error().reason != "UNKNOWN_OUTCOME") return made;
+    if (made || made.error().reason != reasons::unknown_outcome) return made;
     const Deadline again = Deadline::after(create_round);
     auto found = kube::await(client, kube::read_volume_snapshot(client, plan.instance().ns, plan.name(), again), again);
     if (found) return found;
@@ -140,7 +141,6 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
                                    const std::string& snapshot_class) {
     SnapshotPlan plan;
     plan.id = backup::new_id();
-    context.begin_operation(plan.id);
     TRY_ASSIGN(plan.seen, look_at_one(context, "snapshot create works on one at a time"));
     if (!context.in_kubernetes())
         return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",

@@ -1,5 +1,6 @@
 #include "backup/snapshot_wait.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/request.h"
 
@@ -61,7 +62,7 @@ class SnapshotWaiting {
         }
         if (now.error().code == ErrorCode::not_found)
             wait_.error = Error{ErrorCode::conflict, fmt::format("VolumeSnapshot {} is gone", meta.name),
-                                "it was deleted", "run the command again", "GONE"};
+                                "it was deleted", "run the command again", reasons::gone};
         else if (now.error().code == ErrorCode::interrupted)
             wait_.error = stopped(now.error());
         else if (!silent_since_)

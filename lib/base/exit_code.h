@@ -16,6 +16,7 @@ enum class ExitCode : int {
     incomplete = 9,     // incomplete or unknown after a change
     internal = 70,
     output = 74,
+    hung_up = 129,
     interrupted = 130,
     terminated = 143,
 };

@@ -18,6 +18,8 @@ std::atomic<int> read_end{-1}, write_end{-1};
 static_assert(std::atomic<int>::is_always_lock_free, "a signal handler may not lock");
 
 void handle(int signal) {
+    // A terminal that hangs up sends it twice: once from the shell and once from the kernel.
+    if (signal == SIGHUP && arrived > 0) return;
     int saved = errno;
     int none = 0;
     first.compare_exchange_strong(none, signal);
@@ -41,6 +43,10 @@ void install() {
     sigemptyset(&action.sa_mask);
     ::sigaction(SIGINT, &action, nullptr);
     ::sigaction(SIGTERM, &action, nullptr);
+    // nohup ignores it, so that the program outlives its terminal.
+    struct sigaction inherited {};
+    if (::sigaction(SIGHUP, nullptr, &inherited) == 0 && inherited.sa_handler != SIG_IGN)
+        ::sigaction(SIGHUP, &action, nullptr);
 }
 
 int count() {
@@ -66,6 +72,10 @@ int fd() {
 
 int signal_number() {
     return first;
+}
+
+ExitCode exit_code(int signal) {
+    return signal == SIGTERM ? ExitCode::terminated : signal == SIGHUP ? ExitCode::hung_up : ExitCode::interrupted;
 }
 
 }  // namespace redisctl::interrupt

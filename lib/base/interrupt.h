@@ -1,5 +1,7 @@
-// SIGINT and SIGTERM as facts that a loop can wait for: the handlers only count and write a byte.
+// SIGINT, SIGTERM and SIGHUP as facts that a loop can wait for: the handlers only count and write a byte.
 #pragma once
+
+#include "base/exit_code.h"
 
 namespace redisctl::interrupt {
 
@@ -32,5 +34,8 @@ int fd();
 
 // The first signal that came; 0 when none did.
 int signal_number();
+
+// For a command that this signal ended before it changed anything.
+ExitCode exit_code(int signal);
 
 }  // namespace redisctl::interrupt

@@ -4,8 +4,6 @@
 #include "base/json_values.h"
 #include "output/document.h"
 
-#include <signal.h>
-
 namespace redisctl {
 
 namespace {
@@ -25,7 +23,7 @@ Json error_json(const Error& error, const std::string& node) {
     return output::to_json(output::ErrorItem{"", node, error});
 }
 
-Json step_json(const ListedStep& step) {
+Json step_json(const Task& step) {
     return {{"id", step.id},
             {"why", step.why},
             {"node", step.node},
@@ -52,7 +50,7 @@ ExitCode exit_of(const failover::Report& report) {
         case Outcome::refused: {
             const bool interrupted = !report.errors.empty() && report.errors.front().code == ErrorCode::interrupted;
             if (!interrupted || interrupt::count() == 0) return ExitCode::refused;
-            return interrupt::signal_number() == SIGTERM ? ExitCode::terminated : ExitCode::interrupted;
+            return interrupt::exit_code(interrupt::signal_number());
         }
         case Outcome::rolled_back:
             return report.errors.empty() ? ExitCode::ok : ExitCode::rolled_back;
@@ -67,7 +65,7 @@ Json plan_document(const ShownPlan& shown) {
     Json json = envelope("Plan");
     json.update(failover::to_json(shown.plan));
     for (const char* of_the_journal : {"instead", "wanted", "otherSystem", "newNodes"}) json.erase(of_the_journal);
-    for (const ListedStep& step : shown.steps) json["steps"].push_back(step_json(step));
+    for (const Task& step : shown.steps) json["steps"].push_back(step_json(step));
     if (!shown.baseline.is_null()) json["baseline"] = shown.baseline;
     return json;
 }

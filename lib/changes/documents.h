@@ -3,6 +3,7 @@
 
 #include "base/exit_code.h"
 #include "changes/proof.h"
+#include "changes/task.h"
 #include "operations/executor.h"
 #include "operations/plan.h"
 
@@ -10,23 +11,16 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 namespace redisctl {
 
-// A step that its change carries out by itself: it has no undo of its own, and is therefore no failover::Step.
-struct ListedStep {
-    std::string id, why;
-    std::vector<std::string> lines;  // what is sent, in words
-    bool no_return = false;
-    std::string node = {};  // empty: at none, or at several
-};
-
 // A plan as it is shown.
 struct ShownPlan {
     const failover::Plan& plan;
-    std::vector<ListedStep> steps = {};  // instead of the plan's own
+    std::span<const Task> steps = {};    // instead of the plan's own
     std::string about = {};              // where no master changes: "dump.rdb -> redis-0 (7.2.5)"
     nlohmann::ordered_json baseline = {};  // instead of the plan's own: what the change is compared with afterwards
 };
@@ -48,11 +42,12 @@ struct OperationResult {
     bool lost_is_bound = false;                       // lost_bytes is no exact figure but an upper bound
     std::string lost_reason;
     std::vector<std::string> achieved;  // sentences of the steps that were done
+    std::vector<Error> new_findings;    // critical ones that the change left; also among the report's errors
     std::string journal;                // path; empty when there is none
 };
 
-// 0, 6, 8 or 9 (rolled back because that was asked for is 0); 130 or 143 when it was interrupted before anything was
-// changed.
+// 0, 6, 8 or 9 (rolled back because that was asked for is 0); 129, 130 or 143 when it was interrupted before anything
+// was changed.
 ExitCode exit_of(const failover::Report& report);
 
 nlohmann::ordered_json plan_document(const ShownPlan& plan);

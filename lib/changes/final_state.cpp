@@ -1,5 +1,6 @@
 #include "changes/final_state.h"
 
+#include "base/reasons.h"
 #include "operations/conditions.h"
 #include "operations/switch_record.h"
 
@@ -114,7 +115,7 @@ FinalState observe_final_state(failover::InstanceClient& client, const Plan& pla
         seen = observe_once(client, plan, expected);
 
     state.confirmed = seen.truth == Truth::yes;
-    state.two_masters = seen.error.reason == "TWO_MASTERS";
+    state.two_masters = seen.error.reason == reasons::two_masters;
     state.urgent = std::ranges::any_of(report.steps, [&](const failover::StepReport& done) {
         const auto step = std::ranges::find(plan.steps, done.id, &failover::Step::id);
         return done.status == failover::StepStatus::failed && step != plan.steps.end() && step->essential &&

@@ -1,67 +1,111 @@
 #include "changes/instance_lock.h"
 
+#include "base/text.h"
+#include "locks/host_lock.h"
 #include "locks/lease_lock.h"
-#include "redis/value.h"
+#include "operations/journal.h"
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <utility>
 
-namespace redisctl::failover {
+namespace redisctl {
 
 namespace {
 
-constexpr Millis lock_answered_in{1'000};
-
-// What the master among these says; nullopt: none of them is one.
-std::optional<std::string> on_master_of(InstanceClient& world, const std::vector<std::string>& nodes,
-                                        const std::vector<std::string>& command) {
-    std::vector<Ask> asks;
-    for (const std::string& node : nodes)
-        if (!node.empty()) asks.push_back({node, {{"ROLE"}}});
-    const std::vector<Answer> roles = world.ask(asks, Deadline::after(lock_answered_in));
-    for (size_t i = 0; i < roles.size(); i++) {
-        if (!roles[i] || roles[i]->front().elements.empty() || roles[i]->front().elements[0].text != "master") continue;
-        const Ask ask{asks[i].node, {command}};
-        const std::vector<Answer> answers = world.ask(std::span(&ask, 1), Deadline::after(lock_answered_in));
-        // The text of an error, such as LOADING, names no holder.
-        if (answers[0]) return answers[0]->front().is_error() ? std::string() : answers[0]->front().text;
-    }
-    return std::nullopt;
-}
-
-// To whoever is master now: the old one before the switch, the new one behind it. The others are asked only where it is
-// neither, as a dead one of them would hold up the switch.
-std::optional<std::string> on_master(InstanceClient& world, const Plan& plan, const std::vector<std::string>& command) {
-    std::optional<std::string> said = on_master_of(world, {plan.from, plan.to, plan.master}, command);
-    return said ? said : on_master_of(world, plan.others, command);
-}
-
-class BothLocks final : public Lock {
+// The locks of an instance and of the other instance of its migration; none if the user may not write Leases.
+class LockSet final : public failover::Lock {
   public:
-    BothLocks(std::unique_ptr<Lock> first, std::unique_ptr<Lock> second)
-        : first_(std::move(first)), second_(std::move(second)) {}
-
-    Result<void> keep(Millis at_least) override {
-        TRY(first_->keep(at_least));
-        return second_->keep(at_least);
+    Result<void> check() override {
+        for (const auto& lock : locks) TRY(lock->check());
+        return {};
     }
-    // The operation is the first system's: there it is resumed.
-    void note(const std::string& essence) override { first_->note(essence); }
-    void release() override {
-        second_->release();
-        first_->release();
+    // The last one is that of the instance where the operation is resumed.
+    void note(const std::string& plan) override {
+        if (!locks.empty()) locks.back()->note(plan);
     }
 
-  private:
-    std::unique_ptr<Lock> first_, second_;
+    std::vector<std::unique_ptr<failover::Lock>> locks;
 };
+
+failover::HostLockRequest host_lock_request(Context& context, const fleet::Instance& instance,
+                                            const failover::Plan& plan) {
+    constexpr int round_trips_to_log_in = 6;
+    failover::HostLockRequest request;
+    request.instance = plan.instance;
+    request.connect = [&context](const fleet::Node& node) { return context.pipeline(node, {}); };
+    Micros slowest(0);
+    for (const fleet::Node& node : instance.nodes) {
+        const Micros round_trip = context.fleet().round_trip(node);
+        // A node that has never answered would only delay the change.
+        if (round_trip > Micros(0)) request.nodes.push_back(node);
+        slowest = std::max(slowest, round_trip);
+    }
+    request.timeout += std::chrono::ceil<Millis>(round_trips_to_log_in * slowest);
+    // Of two masters the key goes to the one that stays.
+    std::ranges::stable_partition(request.nodes, [&](const fleet::Node& node) {
+        return node.name == plan.from || node.name == plan.to || node.name == plan.master;
+    });
+    return request;
+}
 
 }  // namespace
 
-std::unique_ptr<Lock> both_locks(std::unique_ptr<Lock> first, std::unique_ptr<Lock> second) {
-    return std::make_unique<BothLocks>(std::move(first), std::move(second));
+Result<std::unique_ptr<failover::Lock>> lock_instance(Context& context, const fleet::Instance& instance,
+                                                      const failover::Plan& plan, const std::string& operation,
+                                                      const failover::Takeover& takeover, LockOptions options) {
+    const std::string holder = failover::holder_identity(context.environment(), operation);
+    auto set = std::make_unique<LockSet>();
+    // A holder whose first Lease has expired is not waited for again at the second.
+    const auto expired = std::make_shared<std::string>();
+    failover::Takeover both = takeover;
+    both.wait = [expired, wait = takeover.wait](const std::string& other) { wait(*expired = other); };
+    // The other instance is locked first, so that a refusal there leaves nothing on this one's Lease.
+    const auto other = std::ranges::find_if(instance.nodes, &fleet::Node::of_other_system);
+    if (kube::Client* client = other == instance.nodes.end() ? nullptr : context.fleet().client_of(*other)) {
+        TRY_ASSIGN(set->locks.emplace_back(),
+                   failover::LeaseLock::acquire(*client, other->ns, instance.other_system, holder, both));
+        both.has_ended = [ended = *expired, has_ended = takeover.has_ended](const std::string& one) {
+            return one == ended || has_ended(one);
+        };
+    }
+    if (context.client() == nullptr) {
+        failover::HostLockRequest request = host_lock_request(context, instance, plan);
+        request.holder = holder;
+        request.with_key = options.writes_key;
+        TRY_ASSIGN(set->locks.emplace_back(),
+                   failover::acquire_host_lock(context.loop(), context.environment(), std::move(request), both));
+        return set;
+    }
+    auto lease = failover::LeaseLock::acquire(*context.client(), plan.ns, plan.instance, holder, both);
+    if (!lease && (!options.is_optional || lease.error().code != ErrorCode::forbidden)) return fail(lease.error());
+    if (lease)
+        set->locks.push_back(std::move(*lease));
+    else
+        context.messages().note(fmt::format("{} is not locked, so others can change it at the same time: {}",
+                                            plan.full_name(), printable(lease.error().message)));
+    return set;
 }
+
+failover::Takeover takeover_for(Context& context, std::set<std::string> holders, std::string operation) {
+    failover::Takeover takeover;
+    takeover.has_ended = [&context, holders = std::move(holders),
+                          operation = std::move(operation)](const std::string& holder) {
+        return holders.contains(holder) || (!operation.empty() && failover::operation_of_holder(holder) == operation) ||
+               failover::has_ended_harmlessly(context.environment(), holder);
+    };
+    takeover.wait = [&context](const std::string& holder) {
+        context.messages().note(fmt::format("{} holds the lock; waiting up to {} s to see whether it is still running",
+                                            printable(holder), failover::lock_lifetime.count() / 1000));
+    };
+    return takeover;
+}
+
+}  // namespace redisctl
+
+namespace redisctl::failover {
 
 std::string essence_of(const Plan& plan, const std::string& operation) {
     nlohmann::ordered_json whole = to_json(plan);
@@ -75,21 +119,6 @@ Result<std::optional<Noted>> read_essence(const std::string& essence) {
         return std::nullopt;
     TRY_ASSIGN(Plan plan, plan_from_json(note["plan"]));
     return Noted{note["operation"], std::move(plan)};
-}
-
-Result<std::unique_ptr<Lock>> lock_instance(InstanceClient& world, const Environment& environment, kube::Client* client,
-                                            const Plan& plan, const std::string& operation, const Takeover& takeover) {
-    const std::string holder = holder_identity(environment, operation);
-    if (client) {
-        TRY_ASSIGN(std::unique_ptr<LeaseLock> lease,
-                   LeaseLock::acquire(*client, plan.ns, plan.instance, holder, takeover));
-        lease->note(essence_of(plan, operation));
-        return std::unique_ptr<Lock>(std::move(lease));
-    }
-    const auto ask = [&world, plan](const std::vector<std::string>& command) {
-        return on_master(world, plan, command);
-    };
-    return HostLock::acquire(environment, plan.instance, holder, takeover, ask);
 }
 
 }  // namespace redisctl::failover

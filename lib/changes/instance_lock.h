@@ -1,25 +1,34 @@
 // The lock of an instance: the Lease redisctl-<instance> in its namespace, or a host lock without Kubernetes.
 #pragma once
 
-#include "base/environment.h"
-#include "kube/client.h"
 #include "locks/lock.h"
-#include "operations/instance_client.h"
 #include "operations/plan.h"
+#include "session/context.h"
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
+namespace redisctl {
+
+struct LockOptions {
+    bool is_optional = false;  // if the user may not write Leases, say so and lock nothing
+    bool writes_key = true;
+};
+
+// In a migration the other instance's Lease is taken too. Errors: refused, naming the holder; those of the API.
+Result<std::unique_ptr<failover::Lock>> lock_instance(Context& context, const fleet::Instance& instance,
+                                                      const failover::Plan& plan, const std::string& operation,
+                                                      const failover::Takeover& takeover, LockOptions options);
+
+// A lock is taken at once from `holders`, from any run of `operation`, and from a process of this machine whose journal
+// shows that it left no temporary setting.
+failover::Takeover takeover_for(Context& context, std::set<std::string> holders, std::string operation);
+
+}  // namespace redisctl
+
 namespace redisctl::failover {
-
-// Takes it and leaves the plan on it, so that a colleague can resume from another machine. Errors: refused, naming the
-// holder; forbidden with the rule to add.
-Result<std::unique_ptr<Lock>> lock_instance(InstanceClient& world, const Environment& environment, kube::Client* client,
-                                            const Plan& plan, const std::string& operation, const Takeover& takeover);
-
-// Those of the old and the new system of a migration, as one.
-std::unique_ptr<Lock> both_locks(std::unique_ptr<Lock> first, std::unique_ptr<Lock> second);
 
 // What is noted on a lock for a colleague who has to go on with the plan.
 std::string essence_of(const Plan& plan, const std::string& operation);

@@ -1,74 +1,60 @@
-// Whom a change shows its plan, asks for a yes, and tells how it goes on. Of a command that is the terminal
-// (report/console.h): what does the work prints nothing.
+// The user's side of a change: it shows the plan, asks for consent and reports progress. The code that does the work
+// prints nothing. For a command the observer is the terminal (report/console.h).
 #pragma once
 
 #include "base/result.h"
 #include "changes/documents.h"
 #include "operations/executor.h"
 
-#include <functional>
 #include <string>
-#include <utility>
-#include <vector>
 
 namespace redisctl {
 
+struct Consent {
+    std::string warning = {};  // what can be lost, as a sentence; then the instance's name is asked for
+    bool is_implied = false;   // the change only saves data, so typing the command is enough
+};
+
+// By default it shows nothing and agrees to everything.
 class ChangeObserver {
   public:
     virtual ~ChangeObserver() = default;
 
-    // Before anything is changed; `only_plan`: and that is all. Errors: output's own.
-    virtual Result<void> planned(const ShownPlan& plan, bool only_plan) = 0;
+    // The plan is all that is wanted.
+    virtual bool is_dry_run() const { return false; }
+    // It keeps observing the instance, so a change need not look for new findings at its end.
+    virtual bool keeps_watching() const { return false; }
 
-    // A yes to the plan. `warning`: what can be lost, as a sentence; then the instance's name has to be typed. Errors:
-    // refused; interrupted.
-    virtual Result<void> agree(const std::string& instance, const std::string& warning) = 0;
+    // Errors: those of the output.
+    virtual Result<void> planned(const ShownPlan&) { return {}; }
+    // Errors: refused; interrupted.
+    virtual Result<void> agree(const std::string& /*instance*/, const Consent&) { return {}; }
+    // Before each step. Errors: refused (NOT_CONFIRMED); interrupted.
+    virtual Result<void> may_go_on(const std::string& /*step*/) { return {}; }
 
-    // With --step: before each step, described by `what`. Errors: refused (NOT_CONFIRMED); interrupted.
-    virtual Result<void> may_go_on(const std::string& what) = 0;
-
-    // `what`: what is being done, where the step has just begun.
-    virtual void step(const std::string& operation, int seq, const failover::StepReport& report,
-                      const std::string& what) = 0;
-
+    // `what` describes a step that has just started.
+    virtual void step(const std::string& /*operation*/, int /*seq*/, const failover::StepReport&,
+                      const std::string& /*what*/) {}
+    virtual void progress(const std::string& /*text*/) {}
     // A change that was a step of this one has ended.
-    virtual Result<void> part_ended(const OperationResult& part) = 0;
+    virtual Result<void> part_ended(const OperationResult&) { return {}; }
 };
 
-// A change that is a step of a larger one: it is told of in the same way, and the yes to the whole is one to it.
-class PartObserver final : public ChangeObserver {
+// For a change that is a step of a larger one, whose consent covers it.
+class PartObserver : public ChangeObserver {
   public:
-    // Of the larger one; must outlive this.
     explicit PartObserver(ChangeObserver& whole) : whole_(whole) {}
 
-    Result<void> planned(const ShownPlan& plan, bool only_plan) override { return whole_.planned(plan, only_plan); }
-    Result<void> agree(const std::string&, const std::string&) override { return {}; }
-    Result<void> may_go_on(const std::string&) override { return {}; }
+    Result<void> planned(const ShownPlan& plan) override { return whole_.planned(plan); }
     void step(const std::string& operation, int seq, const failover::StepReport& report,
               const std::string& what) override {
         whole_.step(operation, seq, report, what);
     }
+    void progress(const std::string& text) override { whole_.progress(text); }
     Result<void> part_ended(const OperationResult& part) override { return whole_.part_ended(part); }
 
   private:
     ChangeObserver& whole_;
-};
-
-// Runs steps that are no failover::Step: each is told when it begins and how it ends, and stands in the report then.
-// They may lie within one another. `reports` must outlive this.
-class ToldSteps {
-  public:
-    ToldSteps(ChangeObserver& observer, std::string operation, std::vector<failover::StepReport>& reports)
-        : observer_(observer), operation_(std::move(operation)), reports_(reports) {}
-
-    // node: empty: at none. What `act` says.
-    Result<void> run(const std::string& id, const std::string& node, const std::function<Result<void>()>& act);
-
-  private:
-    ChangeObserver& observer_;
-    const std::string operation_;
-    std::vector<failover::StepReport>& reports_;
-    int seq_ = 0;
 };
 
 }  // namespace redisctl

@@ -1,12 +1,11 @@
 #include "changes/unfinished.h"
 
-#include "base/text.h"
-#include "locks/lease_lock.h"
+#include "base/reasons.h"
 #include "operations/same_system.h"
+#include "session/journal_directory.h"
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
@@ -14,19 +13,17 @@
 namespace redisctl {
 
 Result<void> none_unfinished(const Environment& environment, const failover::Plan& plan,
-                             const std::vector<failover::Recorded>& superseded) {
+                             const std::set<std::string>& ignored) {
     const failover::SystemId system = failover::system_of(plan);
     for (const failover::Recorded& recorded : failover::read_open_journals(environment)) {
-        if (!failover::concerns(recorded, system)) continue;
-        if (std::ranges::any_of(superseded, [&](const auto& one) { return one.operation == recorded.operation; }))
-            continue;
+        if (!failover::concerns(recorded, system) || ignored.contains(recorded.operation)) continue;
         const failover::Plan& other = recorded.plan;
         const std::string_view at =
             recorded.last_step.empty() ? "the first step" : std::string_view(recorded.last_step);
         if (recorded.running)
             return fail(Error{ErrorCode::refused, fmt::format("another change of {} is running", plan.instance),
                               fmt::format("operation {} is running, at {}", recorded.operation, at), "redisctl history",
-                              "LOCKED"});
+                              reasons::locked});
         if (recorded.unreadable)
             return fail(Error{
                 ErrorCode::refused,
@@ -46,18 +43,6 @@ Result<void> none_unfinished(const Environment& environment, const failover::Pla
                           fmt::format("redisctl resume {0}\nredisctl abort {0}", recorded.operation), "UNFINISHED"});
     }
     return {};
-}
-
-failover::Takeover takeover_of_dead(Context& context) {
-    std::set<std::string> dead;
-    for (const failover::Recorded& recorded : failover::read_all_journals(context.environment()))
-        if (!recorded.running && (recorded.ended || !recorded.goes_on_by.empty()))
-            dead.insert(recorded.holders.begin(), recorded.holders.end());
-    return {std::move(dead), [&context](const std::string& holder) {
-                context.messages().note(
-                    fmt::format("{} holds the lock; waiting up to {} s to see whether it is still running",
-                                printable(holder), failover::LeaseLock::valid_for.count() / 1000));
-            }};
 }
 
 }  // namespace redisctl

@@ -1,9 +1,10 @@
 #include "config/change.h"
 
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/text.h"
-#include "changes/exclusive.h"
 #include "config/parameters.h"
+#include "config/risks.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 #include "session/node_names.h"
@@ -11,7 +12,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <set>
+#include <utility>
 
 namespace redisctl {
 
@@ -42,7 +43,7 @@ Result<std::vector<NodeToSet>> nodes_to_set(const Context& context, const Look& 
         if (!known->view)
             return fail(Error{ErrorCode::refused, fmt::format("{} does not answer", node.name),
                               known->error ? known->error->message : std::string(),
-                              "select the nodes to change: --node NODE", "NODE_SILENT"});
+                              "select the nodes to change: --node NODE", reasons::node_silent});
         nodes.push_back({&node, known->view->role});
     }
     std::ranges::stable_partition(nodes, [](const NodeToSet& one) { return one.role != redis::Role::master; });
@@ -120,30 +121,83 @@ Result<void> rewrite_file(Context& context, const fleet::Node& node) {
     return fail(std::move(error));
 }
 
+// What the user is warned of; empty if no value can lose data or lock clients out.
+Result<std::string> warning_for(Context& context, const std::vector<SettingChange>& changes) {
+    for (const SettingChange& change : changes) {
+        if (!may_be_risky(change.parameter) || same_setting(change.value, change.before)) continue;
+        const auto replies = ask(context, *change.node, {{"INFO"}, {"CONFIG", "GET", "save"}}).replies;
+        TRY(replies);
+        TRY_ASSIGN(const redis::InfoFields info, redis::read_info(replies->front(), "server"));
+        const std::string risk =
+            risk_of(change.parameter, change.value, info, setting_of(replies->back(), "save").value_or(""));
+        if (!risk.empty()) return fmt::format("On {} {}. ", change.node->name, risk);
+    }
+    return std::string();
+}
+
+Task task_for(Context& context, std::span<SettingChange> changes, AtStart at_start) {
+    const std::string& node = changes.front().node->name;
+    Task task{.id = "set-" + node, .why = fmt::format("Set the values on {}.", node), .node = node};
+    for (const SettingChange& one : changes)
+        task.lines.push_back(fmt::format("CONFIG SET {} {}", one.parameter, shown_value(one.parameter, one.value)));
+    task.run = [&context, changes, at_start](TaskRun& run) -> Result<void> {
+        const interrupt::Patience until_answered(2);
+        run.mark_changed();
+        for (SettingChange& one : changes)
+            if (!apply(context, one) && !(one.only_at_start && at_start == AtStart::passes)) return fail(*one.error);
+        return {};
+    };
+    task.undo = [&context, changes] {
+        Result<void> undone;
+        for (SettingChange& one : changes)
+            if (one.set && !take_back(context, one)) undone = fail(*one.error);
+        return undone;
+    };
+    return task;
+}
+
 }  // namespace
 
-Result<SettingsSet> set_everywhere(Context& context, const Look& seen, const std::string& command,
-                                   std::vector<SettingChange>& changes, AtStart at_start, bool rewrite) {
-    TRY_ASSIGN(const Exclusive alone, Exclusive::take(context, seen, command));
-    // From the first one on it goes on to its end, or back.
-    const interrupt::Patience until_settled(2);
-    const bool all = std::ranges::all_of(changes, [&](SettingChange& change) {
-        return apply(context, change) || (change.only_at_start && at_start == AtStart::passes);
-    });
-    if (!all) {
-        bool back = true;
-        for (SettingChange& change : changes)
-            if (change.set) back = take_back(context, change) && back;
-        return SettingsSet{back ? SettingsSet::Outcome::rolled_back : SettingsSet::Outcome::incomplete};
-    }
+Result<std::optional<SettingsSet>> set_everywhere(Context& context, Change& change, const Look& seen,
+                                                  std::vector<SettingChange>& changes, AtStart at_start, bool rewrite) {
+    change.examined(seen.found.inventory.instances.front(), seen.pictures.front());
     SettingsSet set;
-    std::set<const fleet::Node*> nodes;
-    for (const SettingChange& change : changes)
-        if (rewrite && nodes.insert(change.node).second)
-            if (const Result<void> written = rewrite_file(context, *change.node); !written)
-                set.not_rewritten.emplace(change.node->name, written.error());
+    std::vector<Task> tasks;
+    std::vector<const fleet::Node*> nodes;
+    for (auto first = changes.begin(); first != changes.end();) {
+        const auto end = std::find_if(first, changes.end(), [&](const auto& one) { return one.node != first->node; });
+        nodes.push_back(first->node);
+        tasks.push_back(task_for(context, {std::exchange(first, end), end}, at_start));
+    }
+    const auto rewrite_files = [&](TaskRun& run) {
+        const interrupt::Patience until_answered(2);
+        for (const fleet::Node* node : nodes)
+            if (const Result<void> written = rewrite_file(context, *node); !written)
+                run.add_error(set.not_rewritten.emplace(node->name, written.error()).first->second);
+        return Result<void>{};
+    };
+    if (rewrite) tasks.push_back({.id = "rewrite", .why = "Save the configuration files.", .run = rewrite_files});
+
+    Proposal proposal{.lock_is_optional = true};
+    TRY_ASSIGN(proposal.consent.warning, warning_for(context, changes));
+    proposal.describe = [&](OperationResult& result) {
+        for (const SettingChange& one : changes)
+            if (one.set && !one.undone)
+                result.achieved.push_back(fmt::format("{} has {} {} (previously {})", one.node->name, one.parameter,
+                                                      shown_value(one.parameter, one.value),
+                                                      shown_value(one.parameter, one.before)));
+    };
+    TRY_ASSIGN(const Ended ended, change.run(change.empty_plan(), proposal, tasks));
+    if (!ended) return std::nullopt;
+    const failover::Report& report = ended->report;
+    if (report.outcome == failover::Outcome::refused) return fail(report.errors.front());
+    for (const Error& warning : report.warnings) context.messages().note("warning: " + printable(warning.message));
     const bool failed = std::ranges::any_of(changes, [](const SettingChange& one) { return one.error.has_value(); });
-    if (failed || !set.not_rewritten.empty()) set.outcome = SettingsSet::Outcome::incomplete;
+    set.others = failed || !set.not_rewritten.empty() ? ended->new_findings : report.errors;
+    if (report.outcome == failover::Outcome::rolled_back)
+        set.outcome = SettingsSet::Outcome::rolled_back;
+    else if (failed || !report.errors.empty())
+        set.outcome = SettingsSet::Outcome::incomplete;
     return set;
 }
 

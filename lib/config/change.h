@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/change.h"
 #include "fleet/node.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
@@ -49,13 +50,14 @@ struct SettingsSet {
     enum class Outcome { done, rolled_back, incomplete } outcome = Outcome::done;
     // By node: the value is in use, and not in its configuration file.
     std::map<std::string, Error> not_rewritten = {};
+    std::vector<Error> others = {};  // of no single node: a new critical finding, a signal, a declined step
 };
 
-// One after the other, under the instance's lock, and not beyond the first that fails: then all are taken back. What a
-// server reads only at its start is passed over where others are to be set all the same (`at_start`), and its change
-// says so. What goes wrong is in the changes. Errors: those of the lock; nothing was set then.
+// One node after the other, and not beyond the first that fails: then all are rolled back. A parameter that a server
+// reads only at its start is skipped with AtStart::passes, and its change says so. What goes wrong is in the changes.
+// nullopt: it was a dry run. Errors: why nothing was set.
 enum class AtStart { fails, passes };
-Result<SettingsSet> set_everywhere(Context& context, const Look& seen, const std::string& command,
-                                   std::vector<SettingChange>& changes, AtStart at_start, bool rewrite);
+Result<std::optional<SettingsSet>> set_everywhere(Context& context, Change& change, const Look& seen,
+                                                  std::vector<SettingChange>& changes, AtStart at_start, bool rewrite);
 
 }  // namespace redisctl

@@ -1,9 +1,7 @@
 #include "drill/drill.h"
 
-#include "base/interrupt.h"
 #include "base/text.h"
-#include "changes/exclusive.h"
-#include "changes/operation.h"
+#include "changes/change.h"
 #include "drill/client.h"
 #include "drill/fault.h"
 #include "drill/guard_facts.h"
@@ -13,16 +11,16 @@
 #include "drill/plan.h"
 #include "drill/remedies.h"
 #include "drill/subject.h"
-#include "drill/waiter.h"
 #include "drill/whereabouts.h"
 #include "fleet/dialer.h"
-#include "operations/journal.h"
 #include "topology/services.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <map>
 #include <memory>
 #include <set>
 
@@ -75,29 +73,33 @@ class Ticker final : public net::Task {
 class Drill {
   public:
     Drill(Context& context, const Options& options, ChangeObserver& observer)
-        : context_(context), options_(options), observer_(observer), id_(failover::new_operation()) {}
+        : context_(context),
+          options_(options),
+          change_(context, fmt::format("drill {}", fault_name(options.fault)), observer) {}
 
-    Result<Drilled> run() {
-        context_.begin_operation(id_);
+    Result<std::optional<Report>> run() {
         TRY_ASSIGN(subject_, find_subject(context_, options_));
+        change_.examined(instance(), picture());
         TRY(check_commands(options_, context_.in_kubernetes()));
         TRY_ASSIGN(times_, times_of(options_, picture()));
-        failover::Plan plan = head_of(context_, picture(), fmt::format("drill {}", fault_name(options_.fault)));
+        failover::Plan plan = change_.empty_plan();
         TRY_ASSIGN(const GuardFacts facts, gather_guard_facts(context_, subject_, options_, times_));
         TRY_ASSIGN(plan.checks, guards(facts, options_.overrides));
-        Proposal proposal{"the drill", options_.only_plan};
-        proposal.warning = fmt::format("Clients of {} will lose their master for a while. ", picture().name);
-        const ShownPlan shown{plan, steps_of(options_, master(), times_),
-                              fmt::format("{} {}", fault_name(options_.fault), master().name)};
-        TRY_ASSIGN(const Agreement agreed, agree_on(context_, shown, proposal, observer_));
-        if (!agreed.given) return Drilled{{}, agreed.refused};
-        TRY_ASSIGN(Report report, rehearse(plan));
-        for (const std::string& name : unmeasured_) report.clients.push_back({name});
-        expect(options_.expected, report);
-        compare(report, read_all(context_.environment()));
-        if (const Result<void> saved = save(context_.environment(), report); !saved)
+        // The step "count" compares the findings, and the report has the differences.
+        const Proposal proposal{
+            .what = "the drill",
+            .consent = {fmt::format("Clients of {} will lose their master for a while. ", picture().name)},
+            .about = fmt::format("{} {}", fault_name(options_.fault), master().name),
+            .checks_findings = false};
+        TRY_ASSIGN(const Ended ended, change_.run(std::move(plan), proposal, tasks()));
+        if (!ended) return std::nullopt;
+        if (!has_fault_) return fail(ended->report.errors.front());
+        for (const std::string& name : unmeasured_) report_.clients.push_back({name});
+        expect(options_.expected, report_);
+        compare(report_, read_all(context_.environment()));
+        if (const Result<void> saved = save(context_.environment(), report_); !saved)
             context_.messages().note("the report is not kept: " + saved.error().message);
-        return Drilled{std::move(report), {}};
+        return std::move(report_);
     }
 
   private:
@@ -105,23 +107,24 @@ class Drill {
     const fleet::Instance& instance() const { return subject_.instance(); }
     const fleet::Node& master() const { return subject_.master; }
 
-    // Under the lock until there is one master again: on plain hosts it is a key, which only that one can give back.
-    Result<Report> rehearse(const failover::Plan& plan) {
-        TRY_ASSIGN(Exclusive alone, Exclusive::take(context_, instance(), plan, id_));
-        Waiter waiter(context_.loop(), *alone.lock());
-        Report report = begin_report();
-        report.remedies = remedies_for(context_, subject_, options_);
-        const Result<void> suffered = suffer(waiter, report);
-        for (const auto& client : clients_) client->end();
-        // The keys of a drill that came to nothing are deleted too.
-        judge(context_, waiter, {picture(), clients_, began_, ended_}, report);
-        TRY(suffered);
-        return report;
+    std::vector<Task> tasks() {
+        using Step = Result<void> (Drill::*)(TaskRun&);
+        const std::map<std::string, Step> steps{{"baseline", &Drill::baseline},
+                                                {"fault", &Drill::make_fault},
+                                                {"hold", &Drill::hold},
+                                                {"settle", &Drill::settle},
+                                                {"count", &Drill::count}};
+        std::vector<Task> all = steps_of(options_, master(), times_);
+        for (Task& task : all) {
+            task.run = std::bind_front(steps.at(task.id), this);
+            if (task.id != "baseline" && task.id != "fault") task.kind = Task::Kind::finishes;
+        }
+        return all;
     }
 
     Report begin_report() const {
         Report report;
-        report.id = id_;
+        report.id = change_.id();
         report.fault = fault_name(options_.fault);
         report.instance = picture().name;
         report.ns = picture().ns;
@@ -164,60 +167,81 @@ class Drill {
                 clients_.push_back(std::make_unique<Client>(context_, *whereabouts_, way, does, prefix_of(way.name)));
     }
 
-    std::string prefix_of(const std::string& client) const { return fmt::format("redisctl:drill:{}:{}", id_, client); }
+    std::string prefix_of(const std::string& client) const {
+        return fmt::format("redisctl:drill:{}:{}", change_.id(), client);
+    }
 
-    // Errors: there was no fault.
-    Result<void> suffer(Waiter& waiter, Report& report) {
-        Whereabouts& whereabouts = whereabouts_.emplace(context_, instance(), picture());
+    Result<void> baseline(TaskRun& run) {
+        report_ = begin_report();
+        report_.remedies = remedies_for(context_, subject_, options_);
+        whereabouts_.emplace(context_, instance(), picture());
         make_clients();
-        Phases phases(context_, whereabouts, picture());
-        const Ticker ticker(context_.loop(), clients_, phases, whereabouts);
-        began_ = ended_ = SteadyClock::now();
-        FaultMaker fault(context_, waiter, options_, times_, instance(), master(), id_);
-        TRY(fault.prepare());
+        phases_.emplace(context_, *whereabouts_, picture());
+        ticker_.emplace(context_.loop(), clients_, *phases_, *whereabouts_);
+        began_ = SteadyClock::now();
+        TRY(fault_.emplace(context_, options_, times_, instance(), master(), run).prepare());
         if (context_.dialer().forwards(master()))
             context_.messages().note(
                 "a port-forward hides for up to 0.5 s that a connection was closed: for exact times run the drill in "
                 "the cluster");
         context_.messages().progress("clients write and read: the baseline");
-        TRY(waiter.pause(Deadline::after(times_.baseline)));
-        TRY(all_are_answered());
-        if (context_.in_kubernetes() && ends_master(options_.fault)) whereabouts.follow(master().pod);
+        TRY(context_.loop().pause(Deadline::after(times_.baseline)));
+        return all_are_answered();
+    }
+
+    Result<void> make_fault(TaskRun& run) {
+        if (context_.in_kubernetes() && ends_master(options_.fault)) whereabouts_->follow(master().pod);
         began_ = SteadyClock::now();
-        Result<void> made = fault.begin();
-        if (made) made = watch(fault, waiter, phases, report);
-        fault.end();
-        fault.await_end();
-        ended_ = SteadyClock::now();
-        tell_phases(phases, report);
-        report.late_ms = ticker.late().count();
-        return made;
+        TRY(fault_->begin());
+        run.mark_changed();
+        has_fault_ = true;
+        return times_.hold > Millis(0) ? Result<void>{} : hold(run);
     }
 
     // Errors: the user's command has made no fault.
-    Result<void> watch(FaultMaker& fault, Waiter& waiter, const Phases& phases, Report& report) {
+    Result<void> hold(TaskRun&) {
+        if (!has_fault_) return {};
         const auto gives_up = [&] {
-            const std::optional<TimePoint> since = masterless_since(phases.roles());
+            const std::optional<TimePoint> since = masterless_since(phases_->roles());
             // A pause cannot be ended.
             return options_.fault != Fault::hang && since && SteadyClock::now() - *since > times_.give_up;
         };
         context_.messages().progress("watching what happens");
-        Result<void> watched = fault.last(gives_up);
-        if (!watched && watched.error().code == ErrorCode::refused) return watched;
-        if (watched && gives_up()) {
-            report.ended_early = fmt::format("there was no master for {} s", times_.give_up.count() / 1000);
-            return {};
-        }
-        fault.end();
-        context_.messages().progress("watching the old master come back");
-        if (watched) watched = waiter.pause(Deadline::after(times_.settle));
+        Result<void> watched = fault_->last(gives_up);
+        has_fault_ = watched || watched.error().code != ErrorCode::refused;
+        if (!has_fault_) return watched;
         if (!watched)
-            report.ended_early =
-                watched.error().code == ErrorCode::interrupted ? "it was interrupted" : watched.error().message;
+            report_.ended_early = "it was interrupted";
+        else if (gives_up())
+            report_.ended_early = fmt::format("there was no master for {} s", times_.give_up.count() / 1000);
         return {};
     }
 
-    void tell_phases(const Phases& phases, Report& report) const {
+    Result<void> settle(TaskRun&) {
+        if (!has_fault_ || !report_.ended_early.empty()) return {};
+        fault_->end();
+        context_.messages().progress("watching the old master come back");
+        if (!context_.loop().pause(Deadline::after(times_.settle))) report_.ended_early = "it was interrupted";
+        return {};
+    }
+
+    // The keys of a drill without a fault are deleted too.
+    Result<void> count(TaskRun&) {
+        if (!fault_) return {};
+        fault_->end();
+        fault_->await_end();
+        const TimePoint ended = SteadyClock::now();
+        tell_phases(*phases_, ended, report_);
+        report_.late_ms = ticker_->late().count();
+        fault_.reset();
+        ticker_.reset();
+        phases_.reset();
+        for (const auto& client : clients_) client->end();
+        judge(context_, {picture(), clients_, began_, ended}, report_);
+        return report_.errors.empty() ? Result<void>{} : fail(report_.errors.front());
+    }
+
+    void tell_phases(const Phases& phases, TimePoint ended, Report& report) const {
         for (const Phase& phase : phases.phases()) {
             // Whoever was asked a moment before the fault may have been silent already.
             const auto after = std::chrono::duration_cast<Millis>(phase.at - began_);
@@ -225,7 +249,7 @@ class Drill {
         }
         if (!phases.forced() || !context_.in_kubernetes() || !ends_master(options_.fault))
             report.remedies.pause.clear();
-        report.two_masters_ms = two_masters(phases.roles(), ended_).count();
+        report.two_masters_ms = two_masters(phases.roles(), ended).count();
     }
 
     // A client that never had an answer would say nothing about the fault.
@@ -249,15 +273,19 @@ class Drill {
 
     Context& context_;
     const Options& options_;
-    ChangeObserver& observer_;
-    const std::string id_;
+    Change change_;
     Subject subject_;
     Times times_{};
     std::optional<Whereabouts> whereabouts_;
     std::vector<std::unique_ptr<fleet::Node>> others_;  // where the user's own clients lead
     std::vector<std::unique_ptr<Client>> clients_;
     std::set<std::string> unmeasured_;
-    TimePoint began_{}, ended_{};
+    std::optional<Phases> phases_;
+    std::optional<Ticker> ticker_;
+    std::optional<FaultMaker> fault_;
+    TimePoint began_{};
+    bool has_fault_ = false;
+    Report report_;
 };
 
 }  // namespace
@@ -278,8 +306,7 @@ std::string_view fault_name(Fault fault) {
     return {};
 }
 
-Result<Drilled> run(Context& context, const Options& options, ChangeObserver& observer) {
-    interrupt::install();
+Result<std::optional<Report>> run(Context& context, const Options& options, ChangeObserver& observer) {
     return Drill(context, options, observer).run();
 }
 

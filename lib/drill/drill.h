@@ -44,14 +44,9 @@ struct Options {
     std::string backups = ".";                                   // the folder where a backup is looked for
     std::vector<std::string> overrides;
     std::vector<Expectation> expected;
-    bool only_plan = false;
 };
 
-struct Drilled {
-    std::optional<Report> report;  // nullopt: it did not begin
-    std::optional<Error> refused;  // then, and the plan was not all that was wanted
-};
-// Errors: those of the look; output's own.
-Result<Drilled> run(Context& context, const Options& options, ChangeObserver& observer);
+// nullopt: it was a dry run. Errors: those of the look; why there was no fault; output's own.
+Result<std::optional<Report>> run(Context& context, const Options& options, ChangeObserver& observer);
 
 }  // namespace redisctl::drill

@@ -16,30 +16,15 @@ namespace {
 
 constexpr Millis pod_deleted_in{10'000}, undone_in{10'000}, cut_again_in{500};
 
-// The switch is the fault, and what clients feel of it the answer: it tells of itself where it fails.
-class Unheard final : public ChangeObserver {
-    Result<void> planned(const ShownPlan&, bool) override { return {}; }
-    Result<void> agree(const std::string&, const std::string&) override { return {}; }
-    Result<void> may_go_on(const std::string&) override { return {}; }
-    void step(const std::string&, int, const failover::StepReport&, const std::string&) override {}
-    Result<void> part_ended(const OperationResult&) override { return {}; }
-};
-
 }  // namespace
 
-FaultMaker::FaultMaker(Context& context, Waiter& waiter, const Options& options, const Times& times,
-                       const fleet::Instance& instance, const fleet::Node& master, std::string operation)
-    : context_(context),
-      waiter_(waiter),
-      options_(options),
-      times_(times),
-      instance_(instance),
-      master_(master),
-      operation_(std::move(operation)) {}
+FaultMaker::FaultMaker(Context& context, const Options& options, const Times& times, const fleet::Instance& instance,
+                       const fleet::Node& master, TaskRun& run)
+    : context_(context), options_(options), times_(times), instance_(instance), master_(master), run_(run) {}
 
 Result<void> FaultMaker::prepare() {
     if (options_.fault != Fault::isolate || !options_.fault_command.empty()) return {};
-    isolation_.emplace(context_, waiter_, instance_, master_, operation_);
+    isolation_.emplace(context_, instance_, master_, run_.operation());
     return isolation_->prepare(times_.baseline + times_.hold);
 }
 
@@ -75,9 +60,9 @@ Result<void> FaultMaker::switch_over() {
     failover::SwitchOptions options;
     options.planned_only = true;
     options.probe = false;
-    Unheard observer;
-    TRY_ASSIGN(const Ended ended,
-               switch_master(context_, "switchover", options, observer, {operation_, waiter_.lock()}));
+    // The report of the drill is the only output.
+    ChangeObserver observer;
+    TRY_ASSIGN(const Ended ended, switch_master(context_, "switchover", options, observer, &run_));
     if (!ended || ended->report.errors.empty()) return {};
     return fail(ended->report.errors.front());
 }
@@ -88,17 +73,17 @@ Result<void> FaultMaker::last(const std::function<bool()>& enough) {
     if (isolation_)
         for (int i = 0; i < 5 && !end.passed(); i++) {
             isolation_->cut();
-            TRY(waiter_.pause(Deadline::after(cut_again_in).earlier(end)));
+            TRY(context_.loop().pause(Deadline::after(cut_again_in).earlier(end)));
         }
     const auto failed = [&] { return shell_ && shell_->fault_code().value_or(0) != 0; };
-    TRY(waiter_.pause(end, [&] { return failed() || enough(); }));
+    TRY(context_.loop().pause(end, [&] { return failed() || enough(); }));
     // A command that cuts off its own ssh fails too.
     if (failed() && ask_node(context_, master_, {"PING"}))
         return fail(ErrorCode::refused,
                     fmt::format("the --fault-command failed with exit code {}, and the master still answers",
                                 *shell_->fault_code()),
                     shell_->last_words(), options_.fault_command);
-    return waiter_.pause(end, enough);
+    return context_.loop().pause(end, enough);
 }
 
 void FaultMaker::end() {
@@ -112,7 +97,7 @@ void FaultMaker::await_pause() {
     if (!paused_until_ || paused_until_->passed()) return;
     context_.messages().note(fmt::format("{} answers again in {} s: nothing can end a pause. Ctrl-C leaves at once",
                                          master_.name, paused_until_->left().count() / 1000 + 1));
-    (void)waiter_.pause(*paused_until_);
+    (void)context_.loop().pause(*paused_until_);
 }
 
 void FaultMaker::await_end() {

@@ -3,11 +3,11 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/task_run.h"
 #include "drill/drill.h"
 #include "drill/isolation.h"
 #include "drill/plan.h"
 #include "drill/shell_fault.h"
-#include "drill/waiter.h"
 #include "fleet/node.h"
 #include "session/context.h"
 
@@ -19,15 +19,15 @@ namespace redisctl::drill {
 
 class FaultMaker {
   public:
-    // All outlive it. `operation`: of the drill, which a switch is a part of.
-    FaultMaker(Context& context, Waiter& waiter, const Options& options, const Times& times,
-               const fleet::Instance& instance, const fleet::Node& master, std::string operation);
+    // All outlive it.
+    FaultMaker(Context& context, const Options& options, const Times& times, const fleet::Instance& instance,
+               const fleet::Node& master, TaskRun& run);
 
     // Before clients write: what has to be there for the fault. Errors: refused, where it cannot be made here.
     Result<void> prepare();
     // Errors: those of what was tried; the master is as before then.
     Result<void> begin();
-    // Lets time pass for as long as the fault lasts, or until that is `enough`. Errors: the Waiter's; refused, where
+    // Lets time pass for as long as the fault lasts, or until that is `enough`. Errors: interrupted; refused, where
     // the user's command has failed.
     Result<void> last(const std::function<bool()>& enough);
     // Ends what does not end by itself, and waits for nothing. Twice does no harm.
@@ -40,12 +40,11 @@ class FaultMaker {
     void await_pause();
 
     Context& context_;
-    Waiter& waiter_;
     const Options& options_;
     const Times& times_;
     const fleet::Instance& instance_;
     const fleet::Node& master_;
-    const std::string operation_;
+    TaskRun& run_;
     std::optional<ShellFault> shell_;
     std::optional<Isolation> isolation_;
     std::optional<Deadline> paused_until_;

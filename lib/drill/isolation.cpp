@@ -54,10 +54,9 @@ Error by_commands(std::string message, std::string cause) {
 
 }  // namespace
 
-Isolation::Isolation(Context& context, Waiter& waiter, const fleet::Instance& instance, const fleet::Node& master,
+Isolation::Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
                      const std::string& operation)
     : context_(context),
-      waiter_(waiter),
       instance_(instance),
       master_(master),
       operation_(operation),
@@ -156,7 +155,7 @@ Result<void> Isolation::await_reach(bool reaches, Millis in) {
             return fail(ErrorCode::timeout, fmt::format("the helper pod {} does not reach {}", name_, master_.name),
                         found.items.empty() ? "it was not made" : "it is " + found.items.front().phase,
                         fmt::format("kubectl describe job {} -n {}", name_, instance_.ns));
-        TRY(waiter_.pause(Deadline::after(asked_again_in).earlier(deadline)));
+        TRY(context_.loop().pause(Deadline::after(asked_again_in).earlier(deadline)));
     }
 }
 

@@ -5,7 +5,6 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "drill/waiter.h"
 #include "fleet/node.h"
 #include "session/context.h"
 
@@ -16,7 +15,7 @@ namespace redisctl::drill {
 class Isolation {
   public:
     // All outlive it.
-    Isolation(Context& context, Waiter& waiter, const fleet::Instance& instance, const fleet::Node& master,
+    Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
               const std::string& operation);
     Isolation(const Isolation&) = delete;
     Isolation& operator=(const Isolation&) = delete;
@@ -40,7 +39,6 @@ class Isolation {
     Result<void> await_reach(bool reaches, Millis in);
 
     Context& context_;
-    Waiter& waiter_;
     const fleet::Instance& instance_;
     const fleet::Node& master_;
     const std::string operation_, name_;

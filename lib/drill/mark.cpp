@@ -33,20 +33,27 @@ std::set<std::string> known_by(const failover::Facts& system) {
 
 }  // namespace
 
-Result<std::string> allow(Context& context, Millis time, ChangeObserver& observer) {
+Result<Ended> allow(Context& context, Millis time, ChangeObserver& observer) {
     if (time > longest_allowed) return fail(ErrorCode::usage, "--for must be at most 7 days", {}, "--for 8h");
-    context.begin_operation("drill-allow");
+    Change change(context, "drill allow", observer);
     TRY_ASSIGN(const Subject subject, find_subject(context, std::nullopt));
-    if (time == Millis(0)) {
-        TRY(ask_node(context, subject.master, {"DEL", mark_key}));
-        return subject.picture().full_name();
-    }
-    TRY(observer.agree(subject.picture().name, "Drills will take away its master. "));
+    change.examined(subject.instance(), subject.picture());
+    const bool revokes = time == Millis(0);
     // Words: when it was made, and for whom.
     std::string mark = rfc3339_now();
     for (const std::string& name : known_by(subject.facts)) mark += ' ' + name;
-    TRY(ask_node(context, subject.master, {"SET", mark_key, mark, "PX", std::to_string(time.count())}));
-    return subject.picture().full_name();
+    const redis::Request request = revokes ? redis::Request{"DEL", mark_key}
+                                           : redis::Request{"SET", mark_key, mark, "PX", std::to_string(time.count())};
+    const Task task{.id = "mark",
+                    .why = revokes ? "Delete the key that allows drills." : "Set the key that allows drills.",
+                    .lines = {request[0] + ' ' + request[1]},
+                    .node = subject.master.name,
+                    .run = [&](TaskRun& run) {
+                        return ask_node(context, subject.master, request).map([&](const auto&) { run.mark_changed(); });
+                    }};
+    const Proposal proposal{.consent = {revokes ? "" : "Drills will take away its master. ", revokes},
+                            .lock_is_optional = true};
+    return change.run(change.empty_plan(), proposal, {task});
 }
 
 Result<std::string> mark_at(Context& context, const fleet::Node& node) {

@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/observer.h"
+#include "changes/change.h"
 #include "drill/guards.h"
 #include "fleet/node.h"
 #include "health/facts.h"
@@ -14,9 +14,8 @@
 
 namespace redisctl::drill {
 
-// For so long; no time takes it back. Gives the instance's name. Errors: usage; refused; those of the look and of the
-// server.
-Result<std::string> allow(Context& context, Millis time, ChangeObserver& observer);
+// For so long; no time takes it back. Errors: usage; those of the look.
+Result<Ended> allow(Context& context, Millis time, ChangeObserver& observer);
 
 // What the server at this address has; empty: none. Errors: those of the server.
 Result<std::string> mark_at(Context& context, const fleet::Node& node);

@@ -34,14 +34,14 @@ std::vector<Error> troubles(const topology::Picture& before, const Result<Look>&
     return found;
 }
 
-Result<Look> await_as_before(Context& context, Waiter& waiter, const topology::Picture& before) {
+Result<Look> await_as_before(Context& context, const topology::Picture& before) {
     for (const Deadline end = Deadline::after(as_before_in);;) {
         if (interrupt::wanted()) return fail(ErrorCode::interrupted, "it was interrupted twice");
         Result<Look> now = look_at_subject(context);
         const std::vector<Error> left = troubles(before, now);
         if (left.empty() || end.passed()) return now;
         context.messages().progress("waiting until it is as before: " + left.front().message);
-        if (!waiter.pause(Deadline::after(look_once_more_in))) return now;
+        if (!context.loop().pause(Deadline::after(look_once_more_in))) return now;
     }
 }
 
@@ -108,11 +108,11 @@ std::string count_lost(Context& context, const fleet::Node& master, const Suffer
 
 }  // namespace
 
-void judge(Context& context, Waiter& waiter, const Suffered& suffered, Report& report) {
+void judge(Context& context, const Suffered& suffered, Report& report) {
     const interrupt::Patience patience(2);
     for (const auto& client : suffered.clients) tell_times(suffered, *client, report);
     std::ranges::stable_sort(report.happened, {}, &Happened::after_ms);
-    const Result<Look> now = await_as_before(context, waiter, suffered.before);
+    const Result<Look> now = await_as_before(context, suffered.before);
     context.messages().progress({});
     report.errors = troubles(suffered.before, now);
     const fleet::Node* master = now ? master_of(*now) : nullptr;

@@ -5,7 +5,6 @@
 #include "drill/client.h"
 #include "drill/record.h"
 #include "drill/verdict.h"
-#include "drill/waiter.h"
 #include "session/context.h"
 #include "topology/picture.h"
 
@@ -22,7 +21,7 @@ struct Suffered {
 
 // Waits until the system is as before, a minute at most: Sentinels and operators may be at it still. Then counts and
 // deletes the keys of the drill. What is not as before, or cannot be seen, is among the report's errors.
-void judge(Context& context, Waiter& waiter, const Suffered& suffered, Report& report);
+void judge(Context& context, const Suffered& suffered, Report& report);
 
 // Also that nothing was lost, unless one of them is about that.
 void expect(std::vector<Expectation> expected, Report& report);

@@ -74,17 +74,18 @@ Result<void> check_commands(const Options& options, bool in_kubernetes) {
     return {};
 }
 
-std::vector<ListedStep> steps_of(const Options& options, const fleet::Node& master, const Times& times) {
+std::vector<Task> steps_of(const Options& options, const fleet::Node& master, const Times& times) {
     const Millis hold = times.hold;
-    std::vector<ListedStep> steps{
+    std::vector<Task> steps{
         {"baseline",
          fmt::format("Let clients write and read for {} s, as applications do.", times.baseline.count() / 1000),
          {"SET redisctl:drill:…, GET: 100 of each in a second and client"}}};
     steps.push_back({"fault",
                      fmt::format("{}.", what_happens(options.fault, master.name)),
                      {command_of(options, master, hold)},
-                     true,
-                     master.name});
+                     master.name,
+                     Task::Kind::changes,
+                     true});
     if (hold > Millis(0)) {
         const bool undone = !options.undo_command.empty();
         // A pod comes back when Kubernetes has started it, a stopped server when somebody does.

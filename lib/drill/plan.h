@@ -23,6 +23,6 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
 // Errors: usage, where a command of the user's is missing.
 Result<void> check_commands(const Options& options, bool in_kubernetes);
 
-std::vector<ListedStep> steps_of(const Options& options, const fleet::Node& master, const Times& times);
+std::vector<Task> steps_of(const Options& options, const fleet::Node& master, const Times& times);
 
 }  // namespace redisctl::drill

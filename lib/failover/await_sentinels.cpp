@@ -1,5 +1,6 @@
 #include "failover/await_sentinels.h"
 
+#include "failover/check_names.h"
 #include "health/survey_sentinels.h"
 #include "redis/node_view.h"
 
@@ -79,8 +80,11 @@ Result<bool> Settling::look_again(Context& context, const std::vector<failover::
     bool refused = false;
     for (const failover::Check& check : checks) {
         if (!failover::refuses(check)) continue;
-        const bool by_reset = were_reset && (check.name == "sentinel-quorum" || check.name == "sentinel-peers");
-        if (!by_reset && check.name != "sentinel-candidate" && check.name != "sentinel-calm") return false;
+        const bool by_reset = were_reset && (check.name == failover::check_names::sentinel_quorum ||
+                                             check.name == failover::check_names::sentinel_peers);
+        if (!by_reset && check.name != failover::check_names::sentinel_candidate &&
+            check.name != failover::check_names::sentinel_calm)
+            return false;
         refused = true;
     }
     if (!refused) return false;

@@ -1,6 +1,7 @@
 #include "failover/candidates.h"
 
 #include "base/text.h"
+#include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
 #include "topology/lag.h"
 
@@ -128,7 +129,8 @@ class Scores {
         }
         if (view.loading == true) list.emplace_back("it is loading its dataset");
         if (view.sync_in_progress == true) list.emplace_back("a full copy is running: it has only part of the data");
-        if (view.priority == 0 && !(mode_ == Mode::emergency && listed(options_.overrides, "target-priority")))
+        if (view.priority == 0 &&
+            !(mode_ == Mode::emergency && listed(options_.overrides, check_names::target_priority)))
             list.emplace_back("it has replica-priority 0, so it must not become the master");
         if (const std::string& followed = facts_.picture.nodes[i].master_node;
             !followed.empty() && followed != facts_.master)

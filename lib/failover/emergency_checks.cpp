@@ -1,6 +1,8 @@
 #include "failover/emergency_checks.h"
 
+#include "base/reasons.h"
 #include "failover/candidates.h"
+#include "failover/check_names.h"
 #include "failover/pre_checks.h"
 #include "failover/pre_checks_parts.h"
 
@@ -25,7 +27,7 @@ constexpr int64_t just_now = 2;
 
 // It speaks, but cannot serve: nobody can tell whether it ever will.
 bool speaks_only(const Error& error) {
-    return error.reason == "BUSY" || error.reason == "LOADING" || error.reason == "MAX_CLIENTS";
+    return error.reason == reasons::busy || error.reason == reasons::loading || error.reason == reasons::max_clients;
 }
 
 bool speaks(const Error& error) {
@@ -59,7 +61,7 @@ Evidence of_ourselves(const Facts& facts) {
                                      leaving(facts)));
     if (!master->view) {
         const Error& error = master->view.error();
-        if (error.code == ErrorCode::forbidden && error.reason != "NOPERM" && error.reason != "DENIED")
+        if (error.code == ErrorCode::forbidden && error.reason != reasons::noperm && error.reason != reasons::denied)
             return say(SaysDead::unknown, fmt::format("{} could not be asked: {}", facts.master, error.message));
         if (speaks_only(error))
             return say(SaysDead::unknown,
@@ -337,7 +339,7 @@ Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOpti
     }
     std::vector<std::string_view> names = overridable_checks();
     // Where nobody else is left, one that was never to be the master is better than none.
-    names.push_back("target-priority");
+    names.push_back(check_names::target_priority);
     for (Check& check : checks)
         if (check.name == names.back()) check.overridable = true;
     TRY(apply_overrides(checks, options.overrides, names));

@@ -1,3 +1,4 @@
+#include "failover/check_names.h"
 #include "failover/election.h"
 #include "failover/pre_checks_parts.h"
 
@@ -34,14 +35,14 @@ void check_each_replica(const Facts& facts, const Outlook& outlook, Checks& out)
         if (node.name == facts.master) continue;
         const bool could = std::any_of(outlook.elections.begin(), outlook.elections.end(),
                                        [&](const Election& one) { return one.could_promote(node.name); });
-        Verdicts(out, "sentinel-candidate", node.name, "a Sentinel could promote it")
+        Verdicts(out, check_names::sentinel_candidate, node.name, "a Sentinel could promote it")
             .warn_unless(could, words_about(outlook, node.name));
     }
 }
 
 // Two failovers beside each other make two masters.
 void check_calm(const Outlook& outlook, const SwitchOptions& options, Checks& out) {
-    Verdicts calm(out, "sentinel-calm", {}, "no failover by the Sentinels is running",
+    Verdicts calm(out, check_names::sentinel_calm, {}, "no failover by the Sentinels is running",
                   "wait until it ends: redisctl status; then run the command again");
     // What has not begun while it was waited for is not waited for again.
     if (!outlook.awaited || (options.waited && !outlook.awaited->begun)) return calm.good_if(true, outlook.idle);
@@ -72,7 +73,7 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
     check_calm(seen, options, out);
     check_each_replica(facts, seen, out);
     const std::string promoter = promoter_of(seen, target);
-    Verdicts sentinels(out, "sentinels", target, "a Sentinel promotes it",
+    Verdicts sentinels(out, check_names::sentinels, target, "a Sentinel promotes it",
                        "it is promoted without them, and every Sentinel that answers is told");
     sentinels.warn_unless(!promoter.empty(), promoter.empty() ? "no Sentinel can" : fmt::format("{} can", promoter));
 }

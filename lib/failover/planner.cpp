@@ -2,6 +2,7 @@
 
 #include "failover/switch_steps.h"
 #include "health/facts.h"
+#include "operations/engines.h"
 #include "operations/steps.h"
 #include "redis/node_view.h"
 
@@ -22,7 +23,7 @@ class Planner : SwitchSteps {
     // The default sequence. With Sentinels the engine is called sentinel-ahead.
     Plan failover_command() {
         const bool watched = cast_.watch.has_value();
-        plan_.engine = watched ? "sentinel-ahead" : "failover-command";
+        plan_.engine = watched ? engines::sentinel_ahead : engines::failover_command;
         const int64_t nearby_ms = (watched ? 100 : 0) + 2 * cast_.proxy_interval_ms;
         expect_outage("writes wait",
                       nearby_ms == 0 ? "a few milliseconds" : fmt::format("up to about {} ms", nearby_ms),
@@ -47,7 +48,7 @@ class Planner : SwitchSteps {
     }
 
     Plan fenced() {
-        plan_.engine = "fenced";
+        plan_.engine = engines::fenced;
         expect_outage("writes are refused",
                       at_least(cast_.old.version, "6.2") == false ? "about 0.1 s" : "a few milliseconds", 15,
                       " (NOREPLICAS, then READONLY), then clients reconnect to the new master");
@@ -69,7 +70,7 @@ class Planner : SwitchSteps {
     }
 
     Plan emergency() {
-        plan_.engine = "emergency";
+        plan_.engine = engines::emergency;
         begin_emergency();
         route_services();
         delete_old_pod();

@@ -1,6 +1,7 @@
 #include "failover/pre_checks.h"
 
 #include "base/text.h"
+#include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
 
 #include <fmt/format.h>
@@ -13,8 +14,18 @@ namespace redisctl::failover {
 
 const std::vector<std::string_view>& overridable_checks() {
     static const std::vector<std::string_view> names = {
-        "background-save", "last-save",   "latency", "modules",  "maxmemory-policy", "persistence",
-        "backlog-size",    "other-nodes", "drift",   "k8s-node", "sentinels-silent", "sentinel-rights",
+        "background-save",
+        "last-save",
+        "latency",
+        "modules",
+        check_names::maxmemory_policy,
+        check_names::persistence,
+        check_names::backlog_size,
+        "other-nodes",
+        "drift",
+        "k8s-node",
+        "sentinels-silent",
+        "sentinel-rights",
     };
     return names;
 }

@@ -1,4 +1,5 @@
 #include "base/text.h"
+#include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
 #include "health/survey_kubernetes.h"
 #include "kube/api_error.h"
@@ -26,7 +27,7 @@ const kube::Pod* pod_of(const Facts& facts, const std::string& node) {
 
 void check_pod(const Facts& facts, const std::string& node, Checks& out) {
     const kube::Pod* pod = pod_of(facts, node);
-    Verdicts verdict(out, "pod", node, "Running and Ready",
+    Verdicts verdict(out, check_names::pod, node, "Running and Ready",
                      pod != nullptr ? fmt::format("kubectl describe pod -n {} {}", pod->meta.ns, pod->meta.name) : "");
     if (pod == nullptr) return verdict.unknown("it has no pod");
     verdict.good_if(pod->phase == "Running" && pod->ready,
@@ -72,14 +73,6 @@ void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) 
         if (taint.effect == "NoExecute") bad.push_back(fmt::format("taint {}:NoExecute", taint.key));
     machine.good_if(bad.empty(),
                     fmt::format("{}: {}", name, bad.empty() ? "Ready" : fmt::format("{}", fmt::join(bad, ", "))));
-}
-
-void check_lock(const Facts& facts, Checks& out) {
-    Verdicts lock(out, "lock", {}, "free",
-                  "another change is running, or was killed less than 30 s ago: redisctl history");
-    const auto& holder = facts.kubernetes->lock_holder;
-    if (!holder) return lock.unknown(holder.error());
-    lock.good_if(holder->empty(), holder->empty() ? "free" : fmt::format("held by {}", printable(*holder)));
 }
 
 void check_drift(const Pair& pair, Checks& out) {
@@ -151,6 +144,14 @@ void check_terminating(const Facts& facts, Checks& out) {
     const auto& pods = facts.kubernetes->terminating;
     Verdicts(out, "terminating", {}, "no pod is being deleted", "wait until they are gone: kubectl get pods")
         .good_if(pods.empty(), pods.empty() ? "none" : fmt::format("{}", fmt::join(pods, ", ")));
+}
+
+void check_lock(const Facts& facts, Checks& out) {
+    Verdicts lock(out, "lock", {}, "free",
+                  "another change is running, or was killed less than 30 s ago: redisctl history");
+    const auto& holder = facts.kubernetes->lock_holder;
+    if (!holder) return lock.unknown(holder.error());
+    lock.good_if(holder->empty(), holder->empty() ? "free" : fmt::format("held by {}", printable(*holder)));
 }
 
 void check_kubernetes(const Pair& pair, Checks& out) {

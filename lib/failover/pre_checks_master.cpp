@@ -1,5 +1,6 @@
 #include "failover/engine_choice.h"
 #include "failover/pre_checks_parts.h"
+#include "operations/engines.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -113,9 +114,9 @@ void check_latency(const Pair& pair, Checks& out) {
 }
 
 void check_engine(const Pair& pair, Checks& out) {
-    const bool ahead = pair.options.engine == "sentinel-ahead";
-    const bool coordinated = pair.options.engine == "sentinel-coordinated";
-    const bool by_command = ahead || coordinated || pair.options.engine == "failover-command";
+    const bool ahead = pair.options.engine == engines::sentinel_ahead;
+    const bool coordinated = pair.options.engine == engines::sentinel_coordinated;
+    const bool by_command = ahead || coordinated || pair.options.engine == engines::failover_command;
     Verdicts modules(out, "modules", pair.master_name(), "none that may write by itself",
                      "the fenced engine is used, because such a module can crash the server during a pause");
     if (!pair.master.modules)
@@ -141,8 +142,9 @@ void check_engine(const Pair& pair, Checks& out) {
                                     company->sentinel_users.front(), rules));
         return engine.block(why_not);
     }
-    const std::string found = why_not.empty() ? std::string("failover-command") : fmt::format("fenced: {}", why_not);
-    const bool asked_for = pair.options.engine == "fenced" || ((ahead || coordinated) && why_not.empty());
+    const std::string found =
+        why_not.empty() ? std::string(engines::failover_command) : fmt::format("fenced: {}", why_not);
+    const bool asked_for = pair.options.engine == engines::fenced || ((ahead || coordinated) && why_not.empty());
     engine.good_if(!by_command || why_not.empty(), asked_for ? pair.options.engine : found);
 }
 

@@ -1,3 +1,4 @@
+#include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
 #include "health/logins.h"
 
@@ -25,7 +26,7 @@ std::string comparable(const NodeFacts& node, bool same_server) {
 // The old master follows the new one afterwards: an older one does not understand a newer stream or snapshot for
 // certain. Upwards is how a system is upgraded.
 void check_version(const Pair& pair, Checks& out) {
-    Verdicts version(out, "version", pair.target_name, "not older than the master's", "redisctl version");
+    Verdicts version(out, check_names::version, pair.target_name, "not older than the master's", "redisctl version");
     if (!pair.master.view || !pair.target.view) return version.unknown("one of the two does not answer");
     const bool same_server = pair.master.view->server == pair.target.view->server;
     const std::string master = comparable(pair.master, same_server), target = comparable(pair.target, same_server);
@@ -52,7 +53,7 @@ void check_logins(const Pair& pair, Checks& out) {
         else
             login.unknown(tried->error());
     };
-    tell("reverse-login", pair.target_name, pair.master_name(), pair.target.admits_master,
+    tell(check_names::reverse_login, pair.target_name, pair.master_name(), pair.target.admits_master,
          "redisctl " + command_that_mends_login(pair.master, pair.master_name()));
     tell("rollback-login", pair.master_name(), pair.target_name, pair.target.admitted_by_master,
          "redisctl " + command_that_mends_login(pair.target, pair.target_name));
@@ -77,7 +78,7 @@ std::string why_not_compared(const Pair& pair) {
 }
 
 void check_memory(const Pair& pair, Checks& out) {
-    Verdicts memory(out, "maxmemory", pair.target_name, "at least the master's data",
+    Verdicts memory(out, check_names::maxmemory, pair.target_name, "at least the master's data",
                     "run CONFIG SET maxmemory on the target, with the master's value");
     const auto limit = setting_count(pair.target, "maxmemory"), own = setting_count(pair.master, "maxmemory");
     const auto used = count_of(pair.master.info, "used_memory");
@@ -98,14 +99,14 @@ void check_memory(const Pair& pair, Checks& out) {
         if (!found) return equal.unknown(why_not_compared(pair));
         equal.good_if(found->empty(), found->empty() ? "the same" : fmt::format("{}", fmt::join(*found, "; ")));
     };
-    compare("maxmemory-policy", {"maxmemory-policy"},
+    compare(check_names::maxmemory_policy, {"maxmemory-policy"},
             "run CONFIG SET maxmemory-policy on the target, with the master's value");
-    compare("persistence", {"appendonly", "save"},
+    compare(check_names::persistence, {"appendonly", "save"},
             "run CONFIG SET appendonly and save on the target: otherwise its writes are not as safe as today");
 }
 
 void check_tls(const Pair& pair, Checks& out) {
-    Verdicts tls(out, "tls-replication", pair.target_name, "same as on the master",
+    Verdicts tls(out, check_names::tls_replication, pair.target_name, "same as on the master",
                  "otherwise the old master cannot follow the new one: redisctl config set tls-replication yes");
     if (!pair.master.view || !pair.master.settings || !pair.target.view || !pair.target.settings)
         return tls.unknown(why_not_compared(pair));
@@ -116,7 +117,7 @@ void check_tls(const Pair& pair, Checks& out) {
 
 void check_capacity(const Pair& pair, Checks& out) {
     Verdicts backlog(
-        out, "backlog-size", pair.target_name, fmt::format("{}s of writes", backlog_seconds),
+        out, check_names::backlog_size, pair.target_name, fmt::format("{}s of writes", backlog_seconds),
         "run CONFIG SET repl-backlog-size on the target: a replica that is away for longer needs a full copy");
     const auto rate = write_rate(pair.master);
     const auto size = pair.target.view ? pair.target.view->backlog_size : std::nullopt;
@@ -126,7 +127,7 @@ void check_capacity(const Pair& pair, Checks& out) {
         backlog.warn_unless(*size >= *rate * backlog_seconds,
                             fmt::format("{}, writes {}/s", bytes(*size), bytes(*rate)));
 
-    Verdicts clients(out, "maxclients", pair.target_name, "enough for the master's clients",
+    Verdicts clients(out, check_names::maxclients, pair.target_name, "enough for the master's clients",
                      "run CONFIG SET maxclients on the target, with the master's value");
     const auto most = setting_count(pair.target, "maxclients"), now = count_of(pair.master.info, "connected_clients");
     if (!most)
@@ -150,7 +151,7 @@ void check_capacity(const Pair& pair, Checks& out) {
 }
 
 void check_settings(const Pair& pair, Checks& out) {
-    Verdicts same(out, "settings", pair.target_name, "same as on the master",
+    Verdicts same(out, check_names::settings, pair.target_name, "same as on the master",
                   "clients will get the target's values: if that is not intended, run CONFIG SET there");
     const auto found = differences(
         pair, {"maxmemory", "notify-keyspace-events", "timeout", "client-output-buffer-limit", "databases"});

@@ -68,6 +68,9 @@ void check_kubernetes(const Pair& pair, Checks& out);
 void check_commands(const Pair& pair, Checks& out, Mode mode);
 // Adds a check only if the other servers cannot be given an address of this node (node_address.h).
 void check_address(const Facts& facts, const std::string& node, Checks& out);
+// A restarted master may be the only one for a moment, while the Sentinels replace it.
+void check_sentinels_agree(const topology::Picture& picture, const std::string& master, Checks& out);
+void check_replicas_agree(const topology::Picture& picture, const std::string& master, Checks& out);
 void check_other_operations(const Facts& facts, Checks& out);
 void check_cluster_mode(const Facts& facts, Checks& out);
 void check_sentinels(const Pair& pair, Checks& out);
@@ -80,6 +83,7 @@ void check_credentials(const Facts& facts, Checks& out);
 void check_loading(const std::string& check, const std::string& node, const NodeFacts& facts, Checks& out);
 void check_sync(const std::string& node, const NodeFacts& facts, Checks& out);
 void check_priority(const std::string& node, const NodeFacts& facts, Checks& out);
+void check_lock(const Facts& facts, Checks& out);
 void check_rollout(const Facts& facts, Checks& out);
 void check_terminating(const Facts& facts, Checks& out);
 

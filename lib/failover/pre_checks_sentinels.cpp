@@ -1,5 +1,7 @@
+#include "failover/check_names.h"
 #include "failover/engine_choice.h"
 #include "failover/pre_checks_parts.h"
+#include "operations/engines.h"
 #include "topology/addresses.h"
 
 #include <fmt/format.h>
@@ -77,7 +79,7 @@ void check_agreement(const Facts& facts, Checks& out) {
 }
 
 void check_quorum(const Facts& facts, Checks& out) {
-    Verdicts quorum(out, "sentinel-quorum", {}, "SENTINEL CKQUORUM is OK on all",
+    Verdicts quorum(out, check_names::sentinel_quorum, {}, "SENTINEL CKQUORUM is OK on all",
                     "start the missing Sentinels first: without them nothing replaces a master that fails");
     std::vector<std::string> troubles;
     for (const SentinelFacts& sentinel : facts.sentinels)
@@ -87,7 +89,7 @@ void check_quorum(const Facts& facts, Checks& out) {
 }
 
 void check_calm(const Facts& facts, Checks& out) {
-    Verdicts calm(out, "sentinel-calm", {}, "no failover, no master down, no TILT",
+    Verdicts calm(out, check_names::sentinel_calm, {}, "no failover, no master down, no TILT",
                   "wait until it ends: redisctl status");
     std::vector<std::string> troubles;
     for (const SentinelFacts& sentinel : facts.sentinels) {
@@ -116,7 +118,7 @@ void check_ghosts(const Facts& facts, Checks& out) {
 // A Sentinel that redisctl cannot notify learns of the switch from the new master's hello channel.
 void check_reachable(const Facts& facts, Checks& out) {
     const std::string refusal = why_no_hello(facts);
-    Verdicts reachable(out, "sentinel-peers", {}, "each accepts a hello, and knows all others",
+    Verdicts reachable(out, check_names::sentinel_peers, {}, "each accepts a hello, and knows all others",
                        refusal.empty() ? "redisctl sentinel check" : "omit --engine: then a Sentinel makes the switch");
     if (!refusal.empty()) return reachable.block(refusal);
     std::map<std::string, std::string> names;  // by id
@@ -147,7 +149,7 @@ void check_reachable(const Facts& facts, Checks& out) {
 }
 
 void check_promotable(const Pair& pair, Checks& out) {
-    Verdicts promotable(out, "sentinel-candidate", pair.target_name, "the Sentinels can promote it",
+    Verdicts promotable(out, check_names::sentinel_candidate, pair.target_name, "the Sentinels can promote it",
                         "see redisctl status; the switch sets the priority itself");
     const Facts& facts = pair.facts;
     const std::optional<size_t> target = facts.index_of(pair.target_name);
@@ -210,8 +212,8 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
                 "omit --hold: with FAILOVER writers wait anyway, and the fenced engine refuses writes only for "
                 "milliseconds")
             .block("no reachable Sentinel watches it");
-    if (!engine.empty() && engine != "sentinel")
-        return hold.hint(engine == "fenced" ? "omit --engine and --hold" : "omit --hold: writers wait anyway")
+    if (!engine.empty() && engine != engines::sentinel)
+        return hold.hint(engine == engines::fenced ? "omit --engine and --hold" : "omit --hold: writers wait anyway")
             .block(fmt::format("--hold works only with engine sentinel, not {}", engine));
     if (!pair.master.view) return hold.unknown(pair.master.view.error());
     if (at_least(pair.master.view->version, "6.2") != true)
@@ -236,7 +238,7 @@ bool watched_by_sentinels(const Facts& facts) {
 // Whatever is changed behind a Sentinel's back it changes again: half a minute later it had made a third node the
 // master (redis src/sentinel.c sentinelCheckSubjectivelyDown).
 void check_no_sentinels(const Facts& facts, Checks& out, std::string hint) {
-    Verdicts watching(out, "sentinels", {}, "none watch it", std::move(hint));
+    Verdicts watching(out, check_names::sentinels, {}, "none watch it", std::move(hint));
     const Watchers watchers = watchers_of(facts);
     const auto& found = watchers.found;
     if (found.empty() && !watchers.unread.empty()) return watching.unknown(watchers.unread);
@@ -248,21 +250,21 @@ void check_sentinels(const Pair& pair, Checks& out) {
     const std::string& engine = pair.options.engine;
     if (pair.options.hold) check_hold(pair, watched, out);
     if (!watched && engine.starts_with("sentinel"))
-        return Verdicts(out, "sentinels", {}, "they make the switch",
+        return Verdicts(out, check_names::sentinels, {}, "they make the switch",
                         "omit --engine, or name a Sentinel: --sentinel HOST:PORT")
             .block("no reachable Sentinel watches it");
     if (!watched) return check_no_sentinels(pair.facts, out, "name a reachable Sentinel: --sentinel HOST:PORT");
     Verdicts(
-        out, "sentinels", {}, "they make the switch",
+        out, check_names::sentinels, {}, "they make the switch",
         "omit --engine: the Sentinels would revert a switch that they did not make, and may promote another replica")
         .good_if(engine.empty() || engine.starts_with("sentinel"), engine.empty() ? "sentinel" : engine);
     check_agreement(pair.facts, out);
     check_quorum(pair.facts, out);
     check_calm(pair.facts, out);
     check_ghosts(pair.facts, out);
-    if (engine == "sentinel-ahead") check_reachable(pair.facts, out);
+    if (engine == engines::sentinel_ahead) check_reachable(pair.facts, out);
     check_promotable(pair, out);
-    if (engine != "sentinel-ahead") check_orders(pair, out);
+    if (engine != engines::sentinel_ahead) check_orders(pair, out);
 }
 
 }  // namespace redisctl::failover

@@ -1,5 +1,6 @@
 #include "failover/engine_choice.h"
 #include "failover/pre_checks_parts.h"
+#include "operations/engines.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -38,9 +39,9 @@ void check_other_nodes(const Pair& pair, Checks& out) {
 std::vector<std::string_view> commands_for(const Pair& pair, bool master, Mode mode) {
     if (mode == Mode::emergency) return {"replicaof"};
     const std::string& engine = pair.options.engine;
-    const bool by_sentinel =
-        watched_by_sentinels(pair.facts) && engine != "sentinel-ahead" && engine != "sentinel-coordinated";
-    const bool fenced = by_sentinel || pair.options.engine == "fenced" ||
+    const bool by_sentinel = watched_by_sentinels(pair.facts) && engine != engines::sentinel_ahead &&
+                             engine != engines::sentinel_coordinated;
+    const bool fenced = by_sentinel || pair.options.engine == engines::fenced ||
                         !why_no_failover_command(pair.facts, pair.target_name, pair.options.overrides).empty();
     std::vector<std::string_view> names = {"replicaof", "psync"};
     if (master) {
@@ -96,6 +97,33 @@ void check_commands(const Pair& pair, Checks& out, Mode mode) {
         else if (node.view)
             check_commands_of(name, node, {"replicaof"}, out);
     }
+}
+
+void check_sentinels_agree(const topology::Picture& picture, const std::string& master, Checks& out) {
+    if (picture.sentinels.empty()) return;
+    std::vector<std::string> others;
+    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+        if (sentinel.master_node != master)
+            others.push_back(fmt::format("{} {}", sentinel.name,
+                                         !sentinel.view                 ? "does not answer"
+                                         : sentinel.master_node.empty() ? "names another node"
+                                                                        : "names " + sentinel.master_node));
+    Verdicts(out, "sentinels-agree", {}, "most Sentinels name the master",
+             "wait until the failover ends: redisctl sentinel")
+        .good_if(others.size() * 2 < picture.sentinels.size(),
+                 others.empty() ? "all" : fmt::format("{}", fmt::join(others, ", ")));
+}
+
+void check_replicas_agree(const topology::Picture& picture, const std::string& master, Checks& out) {
+    size_t replicas = 0;
+    std::vector<std::string> others;
+    for (const topology::Witness& witness : picture.witnesses) {
+        if (witness.source != "role" || witness.by == master) continue;
+        replicas++;
+        if (witness.says != master) others.push_back(fmt::format("{} follows {}", witness.by, witness.says));
+    }
+    Verdicts(out, "replicas-agree", {}, "at least half of the replicas follow the master", "redisctl heal")
+        .good_if(others.size() * 2 <= replicas, others.empty() ? "all" : fmt::format("{}", fmt::join(others, ", ")));
 }
 
 void check_other_operations(const Facts& facts, Checks& out) {

@@ -1,3 +1,4 @@
+#include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
 #include "topology/lag.h"
 
@@ -54,7 +55,7 @@ void check_link(const Pair& pair, const NodeView& view, Checks& out) {
 // What the master says of it: link up on the replica's side comes before the master has heard its first
 // acknowledgement, and FAILOVER refuses until then (redis src/replication.c failoverCommand).
 void check_line(const Pair& pair, Checks& out) {
-    Verdicts announced(out, "target-announced", pair.target_name, "in the master's replica list", to_look);
+    Verdicts announced(out, check_names::target_announced, pair.target_name, "in the master's replica list", to_look);
     Verdicts online(out, "target-online", pair.target_name,
                     fmt::format("online, heard from at most {} s ago", longest_silence), to_look);
     const AttachedReplica* line = line_of(pair.facts, pair.target_name);
@@ -93,7 +94,7 @@ void check_sync(const std::string& node, const NodeFacts& facts, Checks& out) {
 }
 
 void check_priority(const std::string& node, const NodeFacts& facts, Checks& out) {
-    Verdicts priority(out, "target-priority", node, "not 0",
+    Verdicts priority(out, check_names::target_priority, node, "not 0",
                       "it must not become the master; to allow it: CONFIG SET replica-priority 100");
     if (!facts.view) return priority.unknown(facts.view.error());
     const auto value = facts.view->priority;

@@ -1,6 +1,7 @@
 #include "failover/planner.h"
 #include "failover/switch_steps.h"
 #include "health/facts.h"
+#include "operations/engines.h"
 #include "operations/steps.h"
 
 #include <fmt/core.h>
@@ -22,7 +23,7 @@ class SentinelPlanner : SwitchSteps {
     Plan plan() {
         const std::string& old = cast_.old.name;
         const std::string& target = cast_.target.name;
-        plan_.engine = "sentinel";
+        plan_.engine = engines::sentinel;
         expect_outage(options_.hold ? "writes wait" : "writes are refused", "0.2 to 0.4 s", 12,
                       options_.hold ? " until the Sentinel has promoted"
                                     : " (NOREPLICAS, then READONLY) until the Sentinel has promoted");
@@ -58,7 +59,7 @@ class SentinelPlanner : SwitchSteps {
     // The Sentinel makes the master hold its writes and hand over, so nothing is fenced, and nothing to be demoted. It
     // lets go of the clients when it has heard of it, up to a second later: done here at once.
     Plan coordinated() {
-        plan_.engine = "sentinel-coordinated";
+        plan_.engine = engines::sentinel_coordinated;
         expect_outage("writes wait", "a few milliseconds", 7, ", then clients reconnect to the new master");
         ready_to_follow();
         probe_before();
@@ -70,7 +71,7 @@ class SentinelPlanner : SwitchSteps {
     }
 
     Plan emergency() {
-        plan_.engine = "sentinel";
+        plan_.engine = engines::sentinel;
         begin_emergency();
         prefer();
         known_as_replica();
@@ -192,7 +193,7 @@ class SentinelPlanner : SwitchSteps {
         std::vector<std::string> others;
         for (const SwitchNode& other : cast_.others) others.push_back(other.name);
         const std::string& target = cast_.target.name;
-        const bool planned = plan_.mode == Mode::planned, coordinated = plan_.engine == "sentinel-coordinated";
+        const bool planned = plan_.mode == Mode::planned, coordinated = plan_.engine == engines::sentinel_coordinated;
         const bool held = planned && options_.hold;
         SentinelFailover failover{watch_.leader,  watch_.master, planned ? cast_.old.name : "", target, others,
                                   second_probe(), coordinated};

@@ -1,6 +1,7 @@
 #include "failover/switch_steps.h"
 
 #include "health/facts.h"
+#include "operations/engines.h"
 #include "operations/steps.h"
 #include "topology/system_traits.h"
 
@@ -275,8 +276,9 @@ void SwitchSteps::redirect_clients() {
             move_label(label, "-check");
     }
     if (!routed) await_endpoints(options_.settle.count());
-    const bool paused = plan_.engine == "fenced" ? fenced_engine_pauses()
-                                                 : cast_.old.can_pause || options_.hold || plan_.engine != "sentinel";
+    const bool paused = plan_.engine == engines::fenced
+                            ? fenced_engine_pauses()
+                            : cast_.old.can_pause || options_.hold || plan_.engine != engines::sentinel;
     Step& step = add_step(plan_, "move-clients",
                           "Disconnect clients from the old master, so that they reconnect to the new one.",
                           cast_.old.name, send_to(cast_.old.name, paused ? release_clients() : close_clients()));
@@ -315,7 +317,7 @@ void SwitchSteps::repoint_others() {
         follow.push_back(FollowsAddress{replica.name, cast_.target.host, cast_.target.port});
     };
     // FAILOVER left the old master at the new one's IP.
-    if (plan_.engine == "failover-command" && cast_.target.host != cast_.target.listed_host) repoint(cast_.old);
+    if (plan_.engine == engines::failover_command && cast_.target.host != cast_.target.listed_host) repoint(cast_.old);
     if (cast_.old_lost_role) repoint(cast_.old);
     for (const SwitchNode& other : cast_.others) repoint(other);
     if (send.to.empty()) return;
@@ -444,9 +446,10 @@ void SwitchSteps::detach_old_master() {
         .already = {detached};
     // Before 7.0 a demotion closes the replicas' connections, and drops what a PUBLISH or a script has just queued for
     // them. From 6.2 on the fence's pause prevents that. Before, a short pause of all clients lets the server send it,
-    // and then the oldest connection continues first, which is ours when the others are closed.
+    // and then the oldest connection continues first, which is ours when the others are closed. A command that arrives
+    // just after the pause has expired runs before ours, so the pause lasts until the clients have reconnected.
     std::vector<Words> commands;
-    if (at_least(cast_.old.version, "6.2") == false) commands = {close_clients().front(), {"CLIENT", "PAUSE", "5"}};
+    if (at_least(cast_.old.version, "6.2") == false) commands = {close_clients().front(), {"CLIENT", "PAUSE", "50"}};
     commands.push_back(replicaof(redis::parking_host, redis::parking_port));
     Step& park = add_step(
         plan_, "park",

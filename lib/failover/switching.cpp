@@ -13,9 +13,10 @@
 #include "failover/switch_input.h"
 #include "health/one_instance.h"
 #include "health/survey_sentinels.h"
-#include "operations/journal.h"
+#include "operations/engines.h"
 #include "operations/live_instance_client.h"
 #include "operations/same_system.h"
+#include "session/journal_directory.h"
 #include "session/look.h"
 #include "topology/home.h"
 #include "topology/system.h"
@@ -24,6 +25,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace redisctl {
@@ -41,42 +43,50 @@ Mode mode_of(const Facts& facts) {
     return master && master->role == redis::Role::master && master->loading != true ? Mode::planned : Mode::emergency;
 }
 
+// The silent master that a Sentinel is replacing right now. Its successor must not be switched away from.
+std::string being_replaced(const Facts& facts) {
+    for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
+        if (sentinel.master && redis::has_flag(sentinel.master->flags, "failover_in_progress") &&
+            facts.view_of(sentinel.master_node) == nullptr)
+            return sentinel.master_node;
+    return {};
+}
+
 class Switch {
   public:
     Switch(Context& context, const std::string& command, SwitchOptions options, ChangeObserver& observer,
-           const LargerChange& within)
+           TaskRun* parent)
         : context_(context),
           options_(std::move(options)),
-          observer_(observer),
-          within_(within),
-          id_(failover::new_operation()) {
-        result_.command = command;
+          is_part_(parent != nullptr),
+          change_(context, command, observer, parent) {
+        options_.only_plan = change_.is_dry_run();
     }
 
     Result<Ended> run() {
-        const std::string name = within_.operation.empty() ? id_ : within_.operation;
-        context_.begin_operation(name);
         TRY_ASSIGN(OneInstance one, one_instance(context_));
-        result_.instance = one.facts.picture.name;
-        result_.ns = one.facts.picture.ns;
-        TRY(survey(context_, one, "redisctl:" + name, failover::access_for(options_)));
-        if (within_.lock != nullptr && one.facts.kubernetes) one.facts.kubernetes->lock_holder = std::string();
+        TRY(survey(context_, one, failover::access_for(options_)));
+        change_.examined(one.facts.instance, one.facts.picture);
+        if (is_part_ && one.facts.kubernetes) one.facts.kubernetes->lock_holder = std::string();
         failover::find_lost_master(one.facts);
         const Facts& facts = one.facts;
+        if (options_.accept_data_loss && failed_master_.empty()) failed_master_ = being_replaced(facts);
         if (!failed_master_.empty() && facts.master != failed_master_ && !facts.master.empty() &&
             mode_of(facts) == Mode::planned && failover::watched_by_sentinels(facts))
             return replaced_by_sentinels({facts.master, std::chrono::floor<Millis>(SteadyClock::now() - began_)});
         result_.from = facts.master;
         // What a killed switch leaves behind looks like a dead master, or like none.
-        if (within_.lock == nullptr && (facts.master.empty() || mode_of(facts) == Mode::emergency)) {
+        if (!is_part_ && (facts.master.empty() || mode_of(facts) == Mode::emergency)) {
             supersede(one.facts);
             const Plan about = failover::begin_plan(facts, result_.command, facts.master);
-            if (const Result<void> clear = none_unfinished(context_.environment(), about, superseded_); !clear)
-                return refused(clear.error());
+            std::set<std::string> superseded;
+            for (const failover::Recorded& recorded : superseded_) superseded.insert(recorded.operation);
+            if (const Result<void> clear = none_unfinished(context_.environment(), about, superseded); !clear)
+                return change_.refuse(clear.error());
         }
         if (const Error* denied = failover::denied_everywhere(facts)) return fail(*denied);
         if (facts.picture.traits().master_outside)
-            return refused(
+            return change_.refuse(
                 {ErrorCode::refused, fmt::format("{} is in bootstrap mode: its master is outside", result_.instance),
                  "the operator makes every node follow spec.bootstrapNode of the RedisFailover, so none can be "
                  "promoted",
@@ -84,15 +94,16 @@ class Switch {
                  "BOOTSTRAP"});
         if (facts.master.empty()) {
             const std::optional<size_t> closed = failover::keeps_us_out(facts);
-            return refused(
+            return change_.refuse(
                 {ErrorCode::refused, fmt::format("cannot tell which node of {} is the master", result_.instance),
                  facts.why_no_master,
                  closed ? facts.nodes[*closed].view.error().hint : topology::way_to_one_master(facts.picture.system),
                  "NO_MASTER"});
         }
         if (!options_.from.empty() && options_.from != facts.master)
-            return refused({ErrorCode::refused, fmt::format("the master is {}, not {}", facts.master, options_.from),
-                            "", "redisctl status", "OTHER_MASTER"});
+            return change_.refuse({ErrorCode::refused,
+                                   fmt::format("the master is {}, not {}", facts.master, options_.from), "",
+                                   "redisctl status", "OTHER_MASTER"});
         if (options_.to_home) {
             TRY_ASSIGN(options_.promote, home_of(facts));
         }
@@ -101,13 +112,13 @@ class Switch {
         options_.one_host = context_.globals().hosts.size() == 1 && context_.globals().sentinels.empty();
         result_.to = options_.promote;
         const bool is_good = options_.promote == facts.master || options_.emergency_only;
-        if (is_good && result_.mode == Mode::planned) return end_early(result_, std::nullopt);
+        if (is_good && result_.mode == Mode::planned) return change_.nothing_to_do();
         if (result_.mode == Mode::emergency && options_.planned_only)
-            return refused({ErrorCode::refused, fmt::format("{} does not answer as a master", facts.master),
-                            "a switchover needs a running master",
-                            "if it is really down: redisctl failover --accept-data-loss", "MASTER_DEAD"});
+            return change_.refuse({ErrorCode::refused, fmt::format("{} does not answer as a master", facts.master),
+                                   "a switchover needs a running master",
+                                   "if it is really down: redisctl failover --accept-data-loss", "MASTER_DEAD"});
         if (facts.lost_role && options_.promote == facts.master)
-            return refused(
+            return change_.refuse(
                 {ErrorCode::refused,
                  fmt::format("{} was restarted and is no longer the master, and other nodes may have more data",
                              facts.master),
@@ -130,8 +141,6 @@ class Switch {
     }
 
   private:
-    OperationResult refused(const Error& why) const { return end_early(result_, why); }
-
     // What a switch had still to do when the master that it made died, this one does for the next; its guardian may be
     // at it, in vain.
     void supersede(Facts& facts) {
@@ -199,19 +208,20 @@ class Switch {
     }
 
     Result<Ended> replaced_by_sentinels(const Waited& waited) {
-        result_.engine = "sentinel";
+        result_.engine = failover::engines::sentinel;
         result_.to = waited.master;
         if (!options_.promote.empty() && options_.promote != waited.master)
-            return refused({ErrorCode::refused,
-                            fmt::format("the Sentinels made {} the master, not {}", waited.master, options_.promote),
-                            "", "redisctl switchover --promote " + options_.promote, "OTHER_MASTER"});
+            return change_.refuse(
+                {ErrorCode::refused,
+                 fmt::format("the Sentinels made {} the master, not {}", waited.master, options_.promote), "",
+                 "redisctl switchover --promote " + options_.promote, "OTHER_MASTER"});
         context_.messages().note(fmt::format("the Sentinels made {} the master after {:.1f} s", waited.master,
                                              static_cast<double>(waited.took.count()) / 1000.0));
         result_.report.outcome = failover::Outcome::noop;
         result_.lost_reason =
             "the Sentinels made the switch, so it is unknown which of the old master's last writes no replica had "
             "received";
-        return std::move(result_);
+        return result_;
     }
 
     static Result<std::string> home_of(const Facts& facts) {
@@ -230,28 +240,29 @@ class Switch {
         if (!why_not.empty()) return engine_notes_.push_back("FAILOVER is not used: " + why_not);
         why_not = failover::why_no_hello(facts);
         if (why_not.empty()) {
-            options_.engine = "sentinel-ahead";
+            options_.engine = failover::engines::sentinel_ahead;
             return;
         }
         engine_notes_.push_back("a Sentinel makes the switch, because redisctl cannot notify them: " + why_not);
         if (!failover::speak_of_coordination(facts)) return;
         why_not = failover::why_no_coordination(facts, result_.to, options_.overrides);
         if (!why_not.empty()) return engine_notes_.push_back("COORDINATED is not used: " + why_not);
-        options_.engine = "sentinel-coordinated";
+        options_.engine = failover::engines::sentinel_coordinated;
     }
 
     Result<Ended> decide(const Facts& facts) {
         failover::Choice choice = failover::choose(facts, options_, result_.mode);
         if (!choice.node) {
             if (choice.node.error().code == ErrorCode::not_found) return fail(choice.node.error());
-            return refused(with_masters_error(facts, choice.node.error()));
+            return change_.refuse(with_masters_error(facts, choice.node.error()));
         }
         result_.to = *choice.node;
         if (result_.mode == Mode::emergency && options_.promote.empty()) prefer_their_choice(facts, choice.scores);
         if (result_.mode == Mode::emergency && options_.hold)
-            return refused({ErrorCode::refused, "--hold needs a running master",
-                            fmt::format("{} does not answer as a master, so it cannot hold writes", facts.master),
-                            "omit --hold", "HOLD"});
+            return change_.refuse(
+                {ErrorCode::refused, "--hold needs a running master",
+                 fmt::format("{} does not answer as a master, so it cannot hold writes", facts.master), "omit --hold",
+                 "HOLD"});
         if (result_.mode == Mode::planned) pick_engine(facts);
         TRY_ASSIGN(std::vector<failover::Check> checks, result_.mode == Mode::planned
                                                             ? failover::pre_checks(facts, options_, result_.to)
@@ -261,27 +272,22 @@ class Switch {
             if (again) return run();
         }
         Plan plan = plan_for(facts);
-        plan.context = context_.kube_context();
         plan.checks = std::move(checks);
         plan.candidates = std::move(choice.scores);
         know_other_choices(facts, plan);
-        result_.engine = plan.engine;
         const bool is_emergency = plan.mode == Mode::emergency;
-        Operation operation{id_, &facts.instance, std::move(plan)};
-        operation.proposal.what = "the switch";
-        operation.proposal.only_plan = options_.only_plan;
-        operation.proposal.supersedes = std::move(superseded_);
-        if (is_emergency) operation.proposal.warning = "Recent writes can be lost. ";
+        Proposal proposal{.what = "the switch", .supersedes = std::move(superseded_)};
+        if (!options_.move_services)
+            proposal.expected_findings = {"MASTER_DISAGREEMENT", "ROLE_LABEL_MISMATCH", "SERVICE_ROUTES_TO_REPLICA"};
+        if (is_emergency) proposal.consent.warning = "Recent writes can be lost. ";
         if (is_emergency && !options_.accept_data_loss)
-            operation.proposal.refusal =
-                Error{ErrorCode::refused,
-                      fmt::format("{} {}, and a failover can lose its most recent writes", facts.master,
-                                  facts.lost_role               ? "was restarted and is no longer the master"
-                                  : facts.view_of(facts.master) ? "is loading its data"
-                                                                : "is down"),
-                      operation.plan.loss_reason, context_.line_with({"--accept-data-loss"}), "DATA_LOSS"};
-        operation.lock = within_.lock;
-        return carry_out(context_, std::move(operation), observer_);
+            proposal.refusal = Error{ErrorCode::refused,
+                                     fmt::format("{} {}, and a failover can lose its most recent writes", facts.master,
+                                                 facts.lost_role ? "was restarted and is no longer the master"
+                                                 : facts.view_of(facts.master) ? "is loading its data"
+                                                                               : "is down"),
+                                     plan.loss_reason, context_.line_with({"--accept-data-loss"}), "DATA_LOSS"};
+        return change_.run(std::move(plan), proposal);
     }
 
     // Why nobody can take over may be a consequence: a master that is busy with a script, or wants another password.
@@ -340,7 +346,7 @@ class Switch {
     failover::SwitchInput cast_to(const Facts& facts, const std::string& target) const {
         failover::SwitchInput input = failover::switch_input_for(facts, target);
         input.command = result_.command;
-        input.operation = id_;
+        input.operation = change_.id();
         if (!options_.move_services) {
             input.services.clear();
             input.labels.clear();
@@ -361,24 +367,26 @@ class Switch {
             others.push_back(plan.mode == Mode::emergency ? failover::plan_emergency_by_sentinel(input, options_)
                              : theirs->coordinated        ? failover::plan_sentinel_coordinated(input, options_)
                                                           : failover::plan_sentinel(input, options_));
-            others.back().context = plan.context;
+            others.back().context = context_.kube_context();
         }
-        failover::add_other_choices(plan, std::move(others), options_.promote,
-                                    fmt::format("{}/{}", failover::journal_folder(context_.environment()), id_));
+        failover::add_other_choices(
+            plan, std::move(others), options_.promote,
+            fmt::format("{}/{}", failover::journal_folder(context_.environment()), change_.id()));
     }
 
     Plan plan_for(const Facts& facts) const {
         failover::SwitchInput input = cast_to(facts, result_.to);
         if (result_.mode == Mode::emergency) return plan_for_emergency(facts, std::move(input));
-        if (input.watch && options_.engine == "sentinel-ahead") return failover::plan_failover_command(input, options_);
-        if (input.watch && options_.engine == "sentinel-coordinated")
+        if (input.watch && options_.engine == failover::engines::sentinel_ahead)
+            return failover::plan_failover_command(input, options_);
+        if (input.watch && options_.engine == failover::engines::sentinel_coordinated)
             return failover::plan_sentinel_coordinated(input, options_);
         if (input.watch) {
             input.notes.insert(input.notes.end(), engine_notes_.begin(), engine_notes_.end());
             return failover::plan_sentinel(input, options_);
         }
         const std::string why_not = failover::why_no_failover_command(facts, result_.to, options_.overrides);
-        if (options_.engine == "fenced" || (options_.engine.empty() && !why_not.empty())) {
+        if (options_.engine == failover::engines::fenced || (options_.engine.empty() && !why_not.empty())) {
             if (!why_not.empty()) input.notes.push_back("FAILOVER is not used: " + why_not);
             return failover::plan_fenced(input, options_);
         }
@@ -387,10 +395,10 @@ class Switch {
 
     Context& context_;
     SwitchOptions options_;
-    ChangeObserver& observer_;
-    const LargerChange& within_;
+    const bool is_part_;
+    Change change_;
+    OperationResult& result_ = change_.result();
     static constexpr Millis look_again_in{300}, signs_get_old_in{5'000};
-    std::string id_;
     const std::string requested_engine_ = options_.engine;
     std::vector<std::string> engine_notes_;
     const TimePoint began_ = SteadyClock::now();
@@ -399,17 +407,16 @@ class Switch {
     std::optional<Deadline> signs_are_old_at_;
     Settling settling_;
     std::vector<failover::Recorded> superseded_;
-    OperationResult result_;
 };
 
 }  // namespace
 
 Result<Ended> switch_master(Context& context, const std::string& command, SwitchOptions options,
-                            ChangeObserver& observer, const LargerChange& within) {
+                            ChangeObserver& observer, TaskRun* parent) {
     if (options.delete_old_pod && (!options.accept_data_loss || context.globals().without_kubernetes()))
         return fail(ErrorCode::usage, "--delete-old-pod works only in Kubernetes, with --accept-data-loss",
                     options.accept_data_loss ? "the target is plain hosts" : "--accept-data-loss is not given");
-    return Switch(context, command, std::move(options), observer, within).run();
+    return Switch(context, command, std::move(options), observer, parent).run();
 }
 
 }  // namespace redisctl

@@ -3,25 +3,18 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "failover/switch_options.h"
-#include "locks/lock.h"
 #include "session/context.h"
 
 #include <string>
 
 namespace redisctl {
 
-// A larger change that a switch is a step of.
-struct LargerChange {
-    std::string operation;           // by which its connections are called
-    failover::Lock* lock = nullptr;  // of the instance; it stays locked
-};
-
 // `command`: as plan, result and history name it. What refuses the switch is in the result. Errors: usage; those of the
 // look; forbidden, where no node lets us ask; output's own.
 Result<Ended> switch_master(Context& context, const std::string& command, failover::SwitchOptions options,
-                            ChangeObserver& observer, const LargerChange& within = {});
+                            ChangeObserver& observer, TaskRun* parent = nullptr);
 
 }  // namespace redisctl

@@ -1,5 +1,6 @@
 #include "fleet/fleet.h"
 
+#include "base/reasons.h"
 #include "fleet/link.h"
 #include "fleet/subscription.h"
 
@@ -31,7 +32,7 @@ Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
                 {}};
     return {ErrorCode::timeout, fmt::format("no answer from {} before the deadline", address),
             "connected, but the node does not answer: frozen, or busy with a long command",
-            "raise --timeout, or look at the node's load", "NO_ANSWER"};
+            "raise --timeout, or look at the node's load", reasons::no_answer};
 }
 
 std::string key_of(const Node& node) {
@@ -42,8 +43,8 @@ std::string key_of(const Node& node) {
 
 bool is_refused(const Error& error) {
     // A port-forward reports its other failures with the same reason.
-    if (error.reason == "PORT_REFUSED") return error.cause.find("connection refused") != std::string::npos;
-    return error.reason == "NOT_RUNNING" || error.cause == std::strerror(ECONNREFUSED);
+    if (error.reason == reasons::port_refused) return error.cause.find("connection refused") != std::string::npos;
+    return error.reason == reasons::not_running || error.cause == std::strerror(ECONNREFUSED);
 }
 
 Fleet::Fleet(Dialer& dialer, Keyring& keyring, std::string client_name)

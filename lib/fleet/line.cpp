@@ -1,5 +1,7 @@
 #include "fleet/line.h"
 
+#include "base/reasons.h"
+
 #include <fmt/core.h>
 #include <sys/socket.h>
 
@@ -49,7 +51,7 @@ void Line::reset_on_close(bool on) {
 Error Line::not_connected_in_time() const {
     return {ErrorCode::timeout, fmt::format("no connection to {} in time", net::to_string(node_.address)),
             dialer_.forwards(node_) ? "the way there is a port-forward through the API server and the kubelet" : "", "",
-            "CONNECT_TIMEOUT"};
+            reasons::connect_timeout};
 }
 
 }  // namespace redisctl::fleet

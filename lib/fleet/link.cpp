@@ -1,5 +1,7 @@
 #include "fleet/link.h"
 
+#include "base/reasons.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -101,7 +103,7 @@ Result<void> Link::move() {
     if (connection && !line_.in.empty()) TRY(connection->feed(line_.in));
     if (pumped || (connection && connection->complete())) return {};
     Error error = pumped.error();
-    if (error.reason == "CLOSED" && error.hint.empty() && !heard_ && !line_.encrypted())
+    if (error.reason == reasons::closed && error.hint.empty() && !heard_ && !line_.encrypted())
         error.hint = "if it is a TLS port, add --tls";
     return fail(std::move(error));
 }

@@ -1,5 +1,7 @@
 #include "fleet/pod_door.h"
 
+#include "base/reasons.h"
+
 #include <fmt/core.h>
 
 #include <utility>
@@ -89,7 +91,7 @@ void PodDoor::judge_end() {
     const Result<int>& result = near_->result();
     std::string cause = said_.substr(0, said_.find_last_not_of('\n') + 1);
     if (!result) cause = result.error().message + (result.error().cause.empty() ? "" : ": " + result.error().cause);
-    const bool lacks_program = result ? *result == 127 : result.error().reason == "NO_SUCH_PROGRAM";
+    const bool lacks_program = result ? *result == 127 : result.error().reason == reasons::no_such_program;
     if (lacks_program && container_ + 1 < place_.containers.size()) {
         container_++;
         return close(Millis(0));
@@ -144,7 +146,7 @@ void PodDoor::carry() {
     // Half a value is of no use to anybody.
     if (!pass(passage_->to_client(raw, to_near))) return;
     if (!to_near.empty()) near_->write(to_near);
-    if (!pumped && pumped.error().reason == "CLOSED") {
+    if (!pumped && pumped.error().reason == reasons::closed) {
         far_ended_ = true;
         return near_->close_input();
     }

@@ -1,5 +1,6 @@
 #include "fleet/pod_state.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
@@ -15,7 +16,7 @@ Error not_running(const kube::Pod& pod, const std::string& what, std::string_vie
                  fmt::format("pod {}/{} {}", pod.meta.ns, pod.meta.name, what),
                  {},
                  fmt::format("kubectl {} -n {} {}", command, pod.meta.ns, pod.meta.name),
-                 "NOT_RUNNING"};
+                 reasons::not_running};
 }
 
 const kube::ContainerStatus* status_of(const kube::Pod& pod, const std::string& container) {
@@ -70,7 +71,7 @@ std::optional<Error> why_not_running(const kube::Pod& pod, const Process& proces
         auto error = not_running(
             pod, fmt::format("is in diagnostic mode: container {} only sleeps and runs no server", container.name),
             "describe pod");
-        error.reason = "DIAGNOSTIC_MODE";
+        error.reason = reasons::diagnostic_mode;
         return error;
     }
     if (pod.ip.empty()) return not_running(pod, "has no IP yet", "describe pod");

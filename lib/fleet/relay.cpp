@@ -1,5 +1,6 @@
 #include "fleet/relay.h"
 
+#include "base/reasons.h"
 #include "net/listener.h"
 
 #include <fmt/core.h>
@@ -79,7 +80,7 @@ class Relay::Connection {
         read_client();
         if (!ended_ && in_.size() < kMostWaiting) {
             const Result<void> pumped = stream_->pump(out_, passage_ ? raw_ : in_);
-            if (!pumped && pumped.error().reason != "CLOSED") error_ = pumped.error();
+            if (!pumped && pumped.error().reason != reasons::closed) error_ = pumped.error();
             far_done_ = !pumped;
             if (passage_) pass(passage_->to_client(raw_, in_));
             raw_.clear();
@@ -158,7 +159,7 @@ Result<std::unique_ptr<Relay>> Relay::listen(Dialer& dialer, ListenAt at, Millis
     Result<net::Listener> listener = net::listen_on({at.host, at.port});
     if (!listener) {
         Error& error = listener.error();
-        if (error.reason == "PORT_IN_USE") error.hint = "use another port, or 0 for a free one";
+        if (error.reason == reasons::port_in_use) error.hint = "use another port, or 0 for a free one";
         return fail(std::move(error));
     }
     at.port = listener->port;

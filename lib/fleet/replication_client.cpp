@@ -1,6 +1,7 @@
 #include "fleet/replication_client.h"
 
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
@@ -87,7 +88,7 @@ Result<void> ReplicationClient::wait(const std::function<bool()>& done, Deadline
     if (error_) return fail(*error_);
     if (run || run.error().code == ErrorCode::interrupted) return run;
     return fail(
-        Error{ErrorCode::timeout, fmt::format("{} sent nothing more in time", node_.name), {}, {}, "NO_ANSWER"});
+        Error{ErrorCode::timeout, fmt::format("{} sent nothing more in time", node_.name), {}, {}, reasons::no_answer});
 }
 
 Result<std::vector<redis::Value>> ReplicationClient::ask(const std::vector<redis::Request>& requests) {

@@ -1,5 +1,6 @@
 #include "fleet/snapshot.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
@@ -46,7 +47,7 @@ Result<void> check(const Node& node, const ReplicationAnswers& answers, bool rdb
                           fmt::format("{} is loading its data", node.name),
                           {},
                           "redisctl wait --for healthy",
-                          "LOADING"});
+                          reasons::loading});
     if (view.role == redis::Role::replica && view.link_up != true)
         return fail(Error{ErrorCode::conflict, fmt::format("{} is a replica without a link to its master", node.name),
                           "it cannot send its data, which may also be outdated", "redisctl status", "NO_LINK"});

@@ -1,5 +1,6 @@
 #include "fleet/subscription.h"
 
+#include "base/reasons.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -110,8 +111,8 @@ Result<void> Subscription::keep_alive() {
     }
     if (!ask_at_.passed()) return {};
     if (asked_)
-        return fail(
-            Error{ErrorCode::timeout, fmt::format("{} did not answer for too long", node_.name), {}, {}, "NO_ANSWER"});
+        return fail(Error{
+            ErrorCode::timeout, fmt::format("{} did not answer for too long", node_.name), {}, {}, reasons::no_answer});
     asked_ = true;
     ask_at_ = Deadline::after(silence);
     line_.out += redis::encode({"PING", std::string(are_you_there)});

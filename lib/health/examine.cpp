@@ -99,7 +99,7 @@ Result<std::vector<Finding>> condition_of(Context& context, const fleet::Instanc
 
 Result<Look> examine(Context& context) {
     // Connections stay open: the survey asks over them.
-    context.begin_operation("doctor");
+    if (!context.wired()) context.begin_operation("doctor");
     TRY_ASSIGN(Look seen, look(context, LookFor::everything));
     TRY(look_for_operator(context, seen.pictures, OperatorRights::reviewed));
     TRY_ASSIGN(auto by_council, council_findings(context, seen));

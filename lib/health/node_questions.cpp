@@ -1,6 +1,7 @@
 #include "health/node_questions.h"
 
 #include "base/text.h"
+#include "locks/lock.h"
 #include "net/endpoint.h"
 #include "redis/reply_error.h"
 #include "topology/addresses.h"
@@ -200,7 +201,9 @@ Result<Company> read_company(const Value& clients, const Value& listeners, std::
             company.sentinels.push_back(std::move(name));
             if (std::string user = field_of(line, "user="); !user.empty())
                 company.sentinel_users.push_back(std::move(user));
-        } else if (names_operation(name) && name != own_name)
+        } else if (names_operation(name) && name != own_name &&
+                   // The server keeps the connections of a vanished machine for a quarter of an hour.
+                   Millis(1000 * parse_int(field_of(line, "idle=")).value_or(0)) < lock_lifetime)
             company.operations.push_back(std::move(name));
     }
     for (auto* names : {&company.operations, &company.sentinels, &company.sentinel_users}) {

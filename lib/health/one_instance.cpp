@@ -2,6 +2,7 @@
 
 #include "health/survey_redis.h"
 #include "health/survey_sentinels.h"
+#include "operations/journal.h"
 #include "session/heard_sentinels.h"
 #include "session/look.h"
 
@@ -50,19 +51,23 @@ Result<void> survey_servers(Context& context, failover::Facts& facts, const std:
     return failover::survey_redis(context.fleet(), facts, options, deadline);
 }
 
-Result<void> survey(Context& context, OneInstance& one, const std::string& client_name, const failover::AccessNeeded& needed) {
+Result<void> survey(Context& context, OneInstance& one, const failover::AccessNeeded& needed) {
     const Deadline deadline = Deadline::after(survey_in);
-    TRY(survey_servers(context, one.facts, client_name, deadline));
+    TRY(survey_servers(context, one.facts, context.connection_name(), deadline));
     if (others_watch(context, one.facts)) {
-        TRY_ASSIGN(const bool heard, hear_sentinels(context, those_that_answer(one.facts), one.facts.instance.sentinels));
+        TRY_ASSIGN(const bool heard,
+                   hear_sentinels(context, those_that_answer(one.facts), one.facts.instance.sentinels));
         if (heard) {
             TRY_ASSIGN(one, one_instance(context));
-            return survey(context, one, client_name, needed);
+            return survey(context, one, needed);
         }
     }
     TRY(failover::survey_sentinels(context.fleet(), one.facts, deadline));
     if (!context.client()) return {};
-    return failover::survey_kubernetes(*context.client(), one.found.inventory.pods, needed, one.facts, deadline);
+    TRY(failover::survey_kubernetes(*context.client(), one.found.inventory.pods, needed, one.facts, deadline));
+    Result<std::string>& holder = one.facts.kubernetes->lock_holder;
+    if (holder && failover::has_ended_harmlessly(context.environment(), *holder)) holder->clear();
+    return {};
 }
 
 }  // namespace redisctl

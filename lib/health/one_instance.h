@@ -23,8 +23,7 @@ Result<OneInstance> one_instance(Context& context);
 Result<void> survey_servers(Context& context, failover::Facts& facts, const std::string& client_name,
                             Deadline deadline);
 
-// Fills the facts from the nodes and from Kubernetes. client_name: of our own connections.
-Result<void> survey(Context& context, OneInstance& one, const std::string& client_name,
-                    const failover::AccessNeeded& needed);
+// Fills the facts from the nodes and from Kubernetes.
+Result<void> survey(Context& context, OneInstance& one, const failover::AccessNeeded& needed);
 
 }  // namespace redisctl

@@ -1,6 +1,7 @@
 #include "locks/lease_lock.h"
 
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/request.h"
 
@@ -51,7 +52,7 @@ Result<std::optional<kube::Lease>> look(kube::Client& client, const std::string&
 }
 
 Millis duration_of(const kube::Lease& lease) {
-    return lease.duration_seconds > 0 ? Millis(1000 * lease.duration_seconds) : LeaseLock::valid_for;
+    return lease.duration_seconds > 0 ? Millis(1000 * lease.duration_seconds) : lock_lifetime;
 }
 
 Error held(const std::string& instance, const kube::Lease& lease) {
@@ -60,7 +61,7 @@ Error held(const std::string& instance, const kube::Lease& lease) {
                         printable(lease.renewed)),
             fmt::format("redisctl history; if its process was killed, the lock is free after {} s",
                         duration_of(lease).count() / 1000),
-            "LOCKED"};
+            reasons::locked};
 }
 
 }  // namespace
@@ -72,10 +73,16 @@ std::string LeaseLock::lease_name(const std::string& instance) {
     return name.substr(0, name.find_last_not_of('-') + 1);
 }
 
-bool LeaseLock::looks_abandoned(const kube::Lease& lease) {
+bool LeaseLock::may_have_expired(const kube::Lease& lease) {
+    constexpr Millis rounding{2'000};
     const std::optional<int64_t> renewed = parse_rfc3339(lease.renewed), now = parse_rfc3339(rfc3339_now());
-    return !lease.holder.empty() && note_of(lease).empty() && renewed && now &&
-           Millis(1000 * (*now - *renewed)) > duration_of(lease);
+    if (!renewed || !now) return true;
+    const Millis age(1000 * (*now - *renewed));
+    return age > duration_of(lease) || age < -rounding;
+}
+
+bool LeaseLock::has_note(const kube::Lease& lease) {
+    return !note_of(lease).empty();
 }
 
 Result<std::optional<LockHolder>> LeaseLock::peek(kube::Client& client, const std::string& ns,
@@ -100,18 +107,19 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
         // Only when a request that we sent was done without our hearing of it.
         if (found && found->holder == holder)
             return std::unique_ptr<LeaseLock>(new LeaseLock(client, *found, instance, began));
-        if (found && found->meta.resource_version != seen_version) {
-            seen_version = found->meta.resource_version;
+        if (found && found->holder + found->renewed != seen_version) {
+            seen_version = found->holder + found->renewed;
             seen_at = asked;
             versions++;
         }
-        const bool held_by_other = found && !found->holder.empty() && !takeover.may_take_from(found->holder);
+        const bool held_by_other = found && !found->holder.empty() && !takeover.has_ended(found->holder);
         if (held_by_other && asked - seen_at < duration_of(*found)) {
-            const bool lives = versions > 1 && asked - began >= duration_of(*found);
-            const bool is_waited_for = takeover.wait && (takeover.any || looks_abandoned(*found));
-            if (!is_waited_for || lives) return fail(held(instance, *found));
+            const bool is_watched = takeover.wait && (takeover.any || (may_have_expired(*found) && !has_note(*found)));
+            // A renewal shows that its holder runs; with `any` it may still release the Lease in time.
+            const bool lives = versions > 1 && (!takeover.any || asked - began >= duration_of(*found));
+            if (!is_watched || lives) return fail(held(instance, *found));
             if (!std::exchange(told, true)) takeover.wait(found->holder);
-            TRY(client.loop().pause(Deadline::after(look_again)));
+            TRY(client.loop().pause(Deadline::after(look_again).earlier(Deadline(seen_at + duration_of(*found)))));
             continue;
         }
         kube::Lease next = found.value_or(kube::Lease{});
@@ -120,7 +128,7 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
         next.meta.labels["app.kubernetes.io/managed-by"] = "redisctl";
         next.transitions += found ? 1 : 0;
         next.holder = holder;
-        next.duration_seconds = valid_for.count() / 1000;
+        next.duration_seconds = lock_lifetime.count() / 1000;
         next.acquired = next.renewed = rfc3339_micros_now();
         Result<kube::Lease> taken = found ? kube::update_lease(client, next, Deadline::never())
                                           : kube::create_lease(client, next, Deadline::never());
@@ -134,79 +142,86 @@ LeaseLock::LeaseLock(kube::Client& client, kube::Lease lease, std::string instan
       lease_(std::move(lease)),
       instance_(std::move(instance)),
       holder_(lease_.holder),
-      found_(note_of(lease_)),
+      sent_(asked),
       renewed_(asked),
-      try_at_(asked + renew_every) {}
-
-Millis LeaseLock::left() const {
-    if (lost_) return Millis(0);
-    return Deadline(renewed_ + valid_for).left();
+      renew_at_(asked + lock_renewal_period) {
+    client_.loop().add(*this);
 }
 
-Error LeaseLock::lost(const std::string& why) {
-    lost_ = Error{ErrorCode::conflict, fmt::format("the lock of {} was lost", printable(instance_)), why,
-                  "redisctl history", "LOCK_LOST"};
-    return *lost_;
+LeaseLock::~LeaseLock() {
+    lease_.holder.clear();
+    write_now();
+    client_.loop().remove(*this);
 }
 
-// A conflict is no loss yet: somebody may have put a label on it. It is ours as long as it names us.
-Result<void> LeaseLock::write(kube::Lease next) {
-    for (int tries = 0;; tries++) {
-        const TimePoint asked = SteadyClock::now();
-        next.renewed = rfc3339_micros_now();
-        Result<kube::Lease> written = kube::update_lease(client_, next, soon());
-        if (written) {
-            lease_ = std::move(*written);
-            renewed_ = asked;
-            try_at_ = asked + renew_every;
-            return {};
-        }
-        if (written.error().code == ErrorCode::not_found) return fail(lost("its Lease was deleted"));
-        if (!must_look(written.error()) || tries > 0) return fail(std::move(written).error());
-        TRY_ASSIGN(const std::optional<kube::Lease> now, look(client_, lease_.meta.ns, lease_.meta.name, soon()));
-        if (!now) return fail(lost("its Lease was deleted"));
-        if (now->holder != holder_) {
-            // Our own release, of which we only did not hear, is what was wanted.
-            if (next.holder.empty() && now->renewed == next.renewed) return {};
-            return fail(lost(now->holder.empty() ? std::string("another program released it")
-                                                 : fmt::format("{} holds it", printable(now->holder))));
-        }
-        const std::string note = note_of(next);
-        next.meta = now->meta;
-        set_note(next, note);
+void LeaseLock::start_write() {
+    sent_ = SteadyClock::now();
+    lease_.renewed = rfc3339_micros_now();
+    is_reading_ = false;
+    request_ = kube::start_lease_update(client_, lease_, soon(), *this);
+}
+
+// A conflict is no loss yet: another program may only have added a label. The Lease is ours while it names us.
+void LeaseLock::take_answer(Result<kube::Lease> answer) {
+    if (!answer && answer.error().code == ErrorCode::not_found) {
+        lost_ = lock_lost(instance_, "its Lease was deleted");
+    } else if (!answer && !is_reading_ && !is_retry_ && must_look(answer.error())) {
+        is_reading_ = true;
+        request_ = kube::start_lease_read(client_, lease_, soon(), *this);
+    } else if (!answer) {
+        failure_ = std::move(answer).error();
+        renew_at_ = Deadline::after(look_again);
+    } else if (!is_reading_) {
+        lease_.meta.resource_version = answer->meta.resource_version;
+        failure_.reset();
+        renewed_ = sent_;
+        renew_at_ = Deadline(sent_ + lock_renewal_period);
+    } else if (answer->holder != holder_) {
+        lost_ = lock_lost(instance_, answer->holder.empty() ? std::string("another program released it")
+                                                            : fmt::format("{} holds it", printable(answer->holder)));
+    } else {
+        const std::string note = note_of(lease_);
+        lease_.meta = std::move(answer->meta);
+        set_note(lease_, note);
+        is_retry_ = true;
+        start_write();
     }
 }
 
-Result<void> LeaseLock::keep(Millis at_least) {
-    if (lost_) return fail(*lost_);
-    const TimePoint now = SteadyClock::now();
-    if (now < try_at_ && left() >= at_least) return {};
-    const Result<void> renewed = write(lease_);
-    if (renewed && left() >= at_least) return {};
-    if (lost_) return fail(*lost_);
-    if (!renewed && left() > Millis(0) && left() >= at_least) {
-        try_at_ = SteadyClock::now() + look_again;
-        return {};
+void LeaseLock::advance() {
+    if (request_ && request_->done()) {
+        const std::unique_ptr<kube::Request> done = std::move(request_);
+        take_answer(done->result() ? kube::parse_lease(done->body()) : fail(done->result().error()));
     }
-    if (!renewed) return fail(renewed.error());
-    return fail(ErrorCode::conflict, fmt::format("the lock of {} expires too soon", printable(instance_)),
-                fmt::format("{} ms are needed, but only {} ms are left", at_least.count(), left().count()));
+    if (request_ || lost_ || !renew_at_.passed()) return;
+    is_retry_ = false;
+    start_write();
 }
 
-Result<void> LeaseLock::annotate(const std::string& essence) {
-    if (lost_) return fail(*lost_);
-    kube::Lease next = lease_;
-    set_note(next, essence);
-    return write(std::move(next));
-}
-
-void LeaseLock::release() {
-    if (lost_) return;
+// Each request has its own deadline. One that is under way was sent with the state of before.
+void LeaseLock::write_now() {
     const interrupt::Patience to_the_end(std::numeric_limits<int>::max());
-    kube::Lease next = lease_;
-    next.holder.clear();
-    (void)write(std::move(next));
-    lost("it was released");
+    const auto is_idle = [this] { return request_ == nullptr; };
+    renew_at_ = Deadline::never();
+    (void)client_.loop().run(is_idle, Deadline::never());
+    if (lost_) return;
+    is_retry_ = false;
+    start_write();
+    (void)client_.loop().run(is_idle, Deadline::never());
+}
+
+Result<void> LeaseLock::check() {
+    const auto has_time_left = [this] { return SteadyClock::now() - renewed_ < 2 * lock_lifetime / 3; };
+    // While the API server fails, a step that blocks writes must not wait for it again.
+    if (!lost_ && (failure_ ? !has_time_left() : SteadyClock::now() - renewed_ > lock_confirmed_for)) write_now();
+    if (lost_) return fail(*lost_);
+    return failure_ && !has_time_left() ? fail(*failure_) : Result<void>{};
+}
+
+void LeaseLock::note(const std::string& plan) {
+    if (plan == note_of(lease_)) return;
+    set_note(lease_, plan);
+    write_now();
 }
 
 }  // namespace redisctl::failover

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "kube/client.h"
 #include "kube/lease.h"
+#include "kube/request.h"
 #include "locks/lock.h"
 
 #include <memory>
@@ -22,56 +23,50 @@ struct LockHolder {
     std::string essence;         // what note() left; outlives the holder when the change was not finished
 };
 
-class LeaseLock final : public Lock {
+class LeaseLock final : public Lock, private net::Task {
   public:
-    static constexpr Millis valid_for{30'000};
-    static constexpr Millis renew_every{5'000};
-
-    // holder: see holder_identity; it must be this operation's alone. A lock that nobody holds, or a dead one, is
-    // taken. Otherwise `refused` (reason LOCKED, naming the holder), at once or, after a wait, when its holder renewed
-    // it during the time that it is valid for. What a dead one noted stays until the next note(). Other errors: of the
-    // requests; forbidden with the rule to add.
+    // `holder` must be unique to this operation. A free Lease, or that of an ended holder, is taken at once; what the
+    // last holder noted stays until the next note(). Errors: refused (LOCKED), naming the holder; those of the API.
     static Result<std::unique_ptr<LeaseLock>> acquire(kube::Client& client, const std::string& ns,
                                                       const std::string& instance, const std::string& holder,
                                                       const Takeover& takeover);
-    // By the times that it carries nobody renewed it for longer than it is valid, and nobody noted what is to be
-    // finished: worth a wait. Not to be relied upon: clocks differ.
-    static bool looks_abandoned(const kube::Lease& lease);
+    // Its renewal time is too old or in the future. Either its holder has vanished or its clock differs from ours; only
+    // watching it tells which.
+    static bool may_have_expired(const kube::Lease& lease);
+    // Its holder noted a plan that `resume` can finish.
+    static bool has_note(const kube::Lease& lease);
     // Who holds it; nullopt when nobody ever did.
     static Result<std::optional<LockHolder>> peek(kube::Client& client, const std::string& ns,
                                                   const std::string& instance, Deadline deadline);
     // "redisctl-<instance>", as an object may be called.
     static std::string lease_name(const std::string& instance);
 
-    // Gives the lock back. A process that dies does not; its lock runs out.
-    ~LeaseLock() override { release(); }
+    // Empties the holder, also after a signal; the note stays. If that fails, the Lease expires.
+    ~LeaseLock() override;
 
-    // Cheap until 5 s after the last renewal, or until less than `at_least` is left; then one request, of 2 s at most.
-    // A renewal that fails is no error while enough is left. Errors: `conflict`, reason LOCK_LOST, when somebody else
-    // has it or it was deleted, for ever after; else what went wrong with the renewal.
-    Result<void> keep(Millis at_least = Millis(0)) override;
-    // Annotation redisctl.io/operation of the Lease; empty takes it away. note() does not say when it failed.
-    Result<void> annotate(const std::string& essence);
-    void note(const std::string& essence) override { (void)annotate(essence); }
-    // Empties the holder; the note stays. Also after Ctrl-C; takes 4 s at most; when it fails the lock runs out.
-    void release() override;
-
-    // How long it is ours for sure: counted from before the last renewal was sent, by the steady clock.
-    Millis left() const;
-    // What the one before us left in its note when it did not finish; empty when there is nothing.
-    const std::string& found() const { return found_; }
+    // A renewal that fails is no error while a third of the lifetime is left.
+    Result<void> check() override;
+    // The annotation redisctl.io/operation. If the request fails, the next renewal writes it.
+    void note(const std::string& plan) override;
 
   private:
     LeaseLock(kube::Client& client, kube::Lease lease, std::string instance, TimePoint asked);
-    Result<void> write(kube::Lease next);
-    Error lost(const std::string& why);
+    void advance() override;
+    net::Interest interest() const override { return {}; }
+    Deadline deadline() const override { return request_ || lost_ ? Deadline::never() : renew_at_; }
+
+    void start_write();
+    void take_answer(Result<kube::Lease> answer);
+    void write_now();
 
     kube::Client& client_;
-    kube::Lease lease_;
-    std::string instance_, holder_, found_;
-    TimePoint renewed_;
-    TimePoint try_at_;
-    std::optional<Error> lost_;
+    kube::Lease lease_;  // as it is to be
+    const std::string instance_, holder_;
+    std::unique_ptr<kube::Request> request_;
+    bool is_reading_ = false, is_retry_ = false;
+    TimePoint sent_, renewed_;  // of the last write, and of the last one that succeeded
+    Deadline renew_at_;
+    std::optional<Error> failure_, lost_;
 };
 
 }  // namespace redisctl::failover

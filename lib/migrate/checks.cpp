@@ -1,6 +1,7 @@
 #include "migrate/checks.h"
 
 #include "base/text.h"
+#include "failover/check_names.h"
 #include "failover/pre_checks.h"
 #include "failover/pre_checks_parts.h"
 #include "failover/switch_input.h"
@@ -207,7 +208,7 @@ void check_fence(const std::string& source, const NodeFacts& node, Checks& out) 
 // Two systems differ on purpose: what the new one does otherwise is told, and refuses nothing.
 void only_tell(Checks& checks) {
     for (Check& check : checks)
-        if (check.name == "maxmemory-policy" || check.name == "persistence")
+        if (check.name == failover::check_names::maxmemory_policy || check.name == failover::check_names::persistence)
             if (refuses(check)) check.verdict = Verdict::warn;
 }
 
@@ -246,12 +247,13 @@ std::vector<Check> start_checks(const StartFacts& start) {
     check_pair({facts, options, start.sides.target, source, target}, pair);
     only_tell(pair);
     for (Check& check : pair)
-        if (check.name == "maxmemory-policy" || check.name == "settings")
+        if (check.name == failover::check_names::maxmemory_policy || check.name == failover::check_names::settings)
             check.hint = "clients will get the target's values: --copy-settings sets those that they notice";
     // Versions and logins are judged above; whether enough replicas are left shows when it has some.
     for (Check& check : pair)
-        if (check.name == "maxmemory" || check.name == "maxmemory-policy" || check.name == "persistence" ||
-            check.name == "backlog-size" || check.name == "maxclients" || check.name == "settings")
+        if (check.name == failover::check_names::maxmemory || check.name == failover::check_names::maxmemory_policy ||
+            check.name == failover::check_names::persistence || check.name == failover::check_names::backlog_size ||
+            check.name == failover::check_names::maxclients || check.name == failover::check_names::settings)
             out.push_back(std::move(check));
     return out;
 }
@@ -262,8 +264,9 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(facts, options, target));
     // It follows, and that tells more than versions and pods do. The migration itself has barred it.
     std::erase_if(checks, [&](const Check& check) {
-        return check.name == "version" || check.name == "pod" || check.name == "target-priority" ||
-               (check.name == "reverse-login" && lending != Lending::refused);
+        return check.name == failover::check_names::version || check.name == failover::check_names::pod ||
+               check.name == failover::check_names::target_priority ||
+               (check.name == failover::check_names::reverse_login && lending != Lending::refused);
     });
     only_tell(checks);
     const NodeFacts *next = facts.find(target), *master = facts.find(facts.master);

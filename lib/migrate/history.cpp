@@ -2,6 +2,7 @@
 
 #include "operations/executor.h"
 #include "operations/same_system.h"
+#include "session/journal_directory.h"
 
 #include <utility>
 
@@ -29,11 +30,11 @@ bool History::old_one_returned(const Facts& facts, const Sides& sides) const {
 History history_of(const Environment& environment, const Facts& facts, const Sides& sides) {
     const SystemId system = system_of(facts.instance, facts.picture);
     History history;
-    std::vector<Error> unreadable;
-    for (Recorded& change : read_journals(environment, unreadable)) {
+    const auto is_migration = [](const JournalSummary& one) { return one.command.starts_with("migrate "); };
+    for (Recorded& change : read_journals(environment, all_journals, is_migration)) {
         const Plan& plan = change.plan;
         const bool of_these = plan.addresses.contains(sides.target) || is_among(plan.new_nodes, sides.target);
-        if (!plan.command.starts_with("migrate ") || !concerns(change, system) || !of_these) continue;
+        if (change.unreadable || !concerns(change, system) || !of_these) continue;
         if (change.outcome == outcome_name(Outcome::rolled_back) || change.outcome == outcome_name(Outcome::refused))
             continue;
         if (change.ended && (plan.command == finish_command || plan.command == cancel_command)) break;

@@ -1,10 +1,10 @@
 #include "migrate/migrate.h"
 
 #include "base/text.h"
-#include "changes/exclusive.h"
 #include "changes/unfinished.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
+#include "failover/check_names.h"
 #include "failover/engine_choice.h"
 #include "failover/pre_checks.h"
 #include "health/one_instance.h"
@@ -24,6 +24,7 @@
 #include "migrate/plans.h"
 #include "migrate/translation.h"
 #include "migrate/watchers.h"
+#include "operations/engines.h"
 #include "operations/journal.h"
 
 #include <fmt/core.h>
@@ -60,24 +61,21 @@ std::string name_of(Verb verb) {
 class Migration {
   public:
     Migration(Context& context, const Options& options, Verb verb, ChangeObserver& observer)
-        : context_(context), options_(options), observer_(observer), verb_(verb), id_(failover::new_operation()) {
-        result_.command = name_of(verb);
-    }
+        : context_(context), options_(options), verb_(verb), change_(context, name_of(verb), observer) {}
 
     Result<Ended> run() {
         TRY_ASSIGN(const Places places, places_of(context_, options_.target));
-        context_.begin_operation(id_);
         TRY_ASSIGN(one_, one_instance(context_));
         Facts& facts = one_->facts;
-        result_.instance = facts.picture.name;
         const failover::AccessNeeded needed = [&](const Facts& known) {
             std::vector<kube::Access> all = failover::access_needed(known, options_.of_switch);
             std::ranges::move(access_to_led(known, options_.target.in_same_cluster()), std::back_inserter(all));
             return all;
         };
-        TRY(survey(context_, *one_, "redisctl:" + id_, needed));
+        TRY(survey(context_, *one_, needed));
+        change_.examined(facts.instance, facts.picture);
         const Result<Sides> sides = sides_of(facts, places);
-        if (!sides) return refused(sides.error());
+        if (!sides) return change_.refuse(sides.error());
         sides_ = *sides;
         history_ = history_of(context_.environment(), facts, sides_);
         returned_ = history_.old_one_returned(facts, sides_);
@@ -106,22 +104,20 @@ class Migration {
     }
 
   private:
-    OperationResult refused(const Error& why) const { return end_early(result_, why); }
-
     // It stands at another point than this command begins at.
     OperationResult not_now(const std::string& message, const std::string& next) {
-        return refused({ErrorCode::refused,
-                        message,
-                        {},
-                        next.empty() ? sides_.line("status") : sides_.line(next),
-                        "MIGRATION_STAGE"});
+        return change_.refuse({ErrorCode::refused,
+                               message,
+                               {},
+                               next.empty() ? sides_.line("status") : sides_.line(next),
+                               "MIGRATION_STAGE"});
     }
 
     Result<Ended> start() {
         result_.to = sides_.source;
         result_.replica = sides_.target;
         if (sides_.stage == Stage::follows) {
-            return await_data(end_early(result_, std::nullopt));
+            return await_data(change_.nothing_to_do());
         }
         if (sides_.stage == Stage::moved)
             return not_now(fmt::format("{} has taken over from {} already", sides_.target, sides_.source), "back");
@@ -129,18 +125,17 @@ class Migration {
         const bool translated = needs_translation(facts, sides_);
         if ((options_.relayed && is_led(facts, sides_.source)) ||
             ((options_.relayed || translated) && is_led(facts, sides_.target)))
-            return refused({ErrorCode::refused, "a system of an operator cannot move through a relay",
-                            "the operator lets all of its nodes follow the other system, and the relay leads only one",
-                            options_.relayed ? "let the two systems reach each other, and omit --link"
-                                             : "stop the writers, and restore a backup there: redisctl backup rdb",
-                            "LED"});
+            return change_.refuse(
+                {ErrorCode::refused, "a system of an operator cannot move through a relay",
+                 "the operator lets all of its nodes follow the other system, and the relay leads only one",
+                 options_.relayed ? "let the two systems reach each other, and omit --link"
+                                  : "stop the writers, and restore a backup there: redisctl backup rdb",
+                 "LED"});
         const failover::NodeFacts& target = *facts.find(sides_.target);
         // A start that was killed while redisctl passed the copy on leaves it so.
         if (target.view->role != redis::Role::master)
-            if (const Result<void> clear =
-                    none_unfinished(context_.environment(), head_of(context_, facts.picture, result_.command));
-                !clear)
-                return refused(clear.error());
+            if (const Result<void> clear = none_unfinished(context_.environment(), change_.empty_plan()); !clear)
+                return change_.refuse(clear.error());
         start_.lending = lending_to(target, target.admitted_by_master, login_at(sides_.target));
         start_.over_tls = has_tls(sides_.source);
         start_.other_password = other_password();
@@ -150,7 +145,7 @@ class Migration {
         // The operator's probes log in as this one (operator/redisfailover/service/generator.go).
         if (lacking && is_led(facts, sides_.source)) std::erase(lacking->users, "pinger");
         if (options_.copy_users) {
-            if (!lacking) return refused(lacking.error());
+            if (!lacking) return change_.refuse(lacking.error());
             start_.users = std::exchange(lacking->users, {});
         }
         // As long as the copy takes.
@@ -175,8 +170,7 @@ class Migration {
         if (keys > 0)
             plan.notes.push_back(
                 fmt::format("{} keys of {} are deleted, and no undo brings them back", keys, sides_.target));
-        TRY_ASSIGN(Ended started,
-                   carry_out(std::move(plan), std::move(checks), "the start", keys > 0 ? keys_go() : ""));
+        TRY_ASSIGN(Ended started, run_plan(std::move(plan), std::move(checks), "the start", keys > 0 ? keys_go() : ""));
         if (started && translation && translation->error()) {
             std::vector<Error>& errors = started->report.errors;
             errors.insert(errors.begin(), *translation->error());
@@ -193,7 +187,7 @@ class Migration {
     // It follows; now it copies everything, for as long as that takes.
     Result<Ended> await_data(Ended started) {
         using enum failover::Outcome;
-        if (!started || options_.of_switch.only_plan) return started;
+        if (!started || change_.is_dry_run()) return started;
         failover::Report& report = started->report;
         if (report.outcome != done && report.outcome != noop) return started;
         const int64_t followers =
@@ -216,7 +210,7 @@ class Migration {
         result_.to = to;
         if (sides_.stage == Stage::apart)
             return not_now(fmt::format("{} does not follow {}", to, from), verb_ == Verb::back ? "" : "start");
-        if (sides_.stage != wanted) return end_early(result_, std::nullopt);
+        if (sides_.stage != wanted) return change_.nothing_to_do();
         TRY_ASSIGN(const MoveInput input, move_input(from, to));
         Facts facts = one_->facts;
         leave_out_sentinels(facts, [&](const fleet::Node& sentinel) {
@@ -230,24 +224,26 @@ class Migration {
         if (failover::watched_by_sentinels(facts)) options.engine = engine_beside_sentinels(facts, to, options);
         TRY_ASSIGN(std::vector<Check> checks, switch_checks(facts, to, options, input.lending, way_out));
         std::erase_if(checks, [&](const Check& check) {
-            return (check.name == "sentinels" && (all_left_out || (input.back && !input.councils.new_ones.empty()))) ||
-                   (check.name == "tls-replication" && input.door);
+            return (check.name == failover::check_names::sentinels &&
+                    (all_left_out || (input.back && !input.councils.new_ones.empty()))) ||
+                   (check.name == failover::check_names::tls_replication && input.door);
         });
         // Behind NAT the master knows no address of its follower, and could not follow it.
         for (Check& check : checks)
-            if (check.name == "target-announced" && !input.door && !input.back && facts.view_of(to)->link_up == true)
+            if (check.name == failover::check_names::target_announced && !input.door && !input.back &&
+                facts.view_of(to)->link_up == true)
                 check.hint = sides_.line("cancel") + "\n" + sides_.line("relay");
-        if (!options.only_plan) {
+        if (!change_.is_dry_run()) {
             TRY_ASSIGN(const bool again, settling_.look_again(context_, checks, !history_.steps("forget").empty()));
             if (again) return run();
         }
-        return carry_out(plan_move(facts, history_, input, options), checks, "the switch");
+        return run_plan(plan_move(facts, history_, input, options), checks, "the switch");
     }
 
     Result<MoveInput> move_input(const std::string& from, const std::string& to) {
         const Facts& facts = one_->facts;
         MoveInput input;
-        input.operation = id_;
+        input.operation = change_.id();
         input.target = to;
         input.target_flags = flags_to(context_, facts.instance, node(to));
         input.back = verb_ == Verb::back;
@@ -257,7 +253,8 @@ class Migration {
         input.across = other.given() && !(context_.in_kubernetes() && other.in_same_cluster());
         input.councils = councils_of(facts, history_);
         // One that promotes would be held off with the operator.
-        const bool promotes = input.councils.old_ones.size() == 1 || options_.of_switch.engine == "fenced" ||
+        const bool promotes = input.councils.old_ones.size() == 1 ||
+                              options_.of_switch.engine == failover::engines::fenced ||
                               !failover::why_no_failover_command(facts, to, options_.of_switch.overrides).empty();
         const bool promotes_led = promotes && is_led(facts, sides_.target);
         input.old_ones_left_out = sides_.door || is_led(facts, sides_.source) || promotes_led;
@@ -297,7 +294,7 @@ class Migration {
         if (sides_.stage == Stage::follows)
             return not_now(fmt::format("{} is still the master", sides_.source), "switch");
         if (sides_.stage == Stage::apart && !returned_) return nothing_to_end();
-        return carry_out(
+        return run_plan(
             plan_finish(one_->facts, sides_, history_, own_logins()), {}, "the end",
             returned_ ? fmt::format("What {} has taken since its restart stays there alone. ", sides_.source) : "");
     }
@@ -319,22 +316,20 @@ class Migration {
         // It empties a replica. Where no start of it is known that may be one which was always the old system's.
         const bool started = std::ranges::any_of(
             history_.changes, [](const failover::Recorded& change) { return change.plan.command == start_command; });
-        return carry_out(std::move(plan), {}, "the cancellation", started ? "" : keys_go());
+        return run_plan(std::move(plan), {}, "the cancellation", started ? "" : keys_go());
     }
 
     // The two are apart, which they also are in the middle of a killed change.
     OperationResult nothing_to_end() {
-        const Result<void> clear =
-            none_unfinished(context_.environment(), head_of(context_, one_->facts.picture, result_.command));
-        return clear ? end_early(result_, std::nullopt) : refused(clear.error());
+        const Result<void> clear = none_unfinished(context_.environment(), change_.empty_plan());
+        return clear ? change_.nothing_to_do() : change_.refuse(clear.error());
     }
 
     std::string keys_go() const { return fmt::format("The keys of {} are deleted. ", sides_.target); }
 
     // `warning`: of what is lost; then the instance's name is asked for.
-    Result<Ended> carry_out(Plan plan, std::vector<Check> checks, std::string_view what, std::string warning = {}) {
+    Result<Ended> run_plan(Plan plan, std::vector<Check> checks, std::string_view what, std::string warning = {}) {
         plan.checks = std::move(checks);
-        plan.context = context_.kube_context();
         plan.other = context_.other_system();
         plan.new_nodes = side_of(one_->facts, sides_.target);
         std::ranges::sort(plan.sentinels);
@@ -347,12 +342,12 @@ class Migration {
             instance.sentinels.push_back(fleet::host_node(address, fleet::NodeKind::sentinel));
             if (!plan.other.hosts.empty()) plan.other.sentinels.push_back(name);
         }
-        Operation operation{id_, &instance, std::move(plan)};
-        operation.proposal.what = what;
-        operation.proposal.only_plan = options_.of_switch.only_plan;
-        operation.proposal.warning = std::move(warning);
-        operation.proposal.supersedes = std::move(superseded_);
-        return redisctl::carry_out(context_, std::move(operation), observer_);
+        change_.examined(instance, one_->facts.picture);
+        // The findings of `status` are about one instance. Two masters, or a detached one, are intended here.
+        return change_.run(std::move(plan), {.what = std::string(what),
+                                             .consent = {std::move(warning)},
+                                             .supersedes = std::move(superseded_),
+                                             .checks_findings = false});
     }
 
     const fleet::Node& node(const std::string& name) const { return node_named(one_->facts, name); }
@@ -387,9 +382,8 @@ class Migration {
 
     Context& context_;
     const Options& options_;
-    ChangeObserver& observer_;
     Verb verb_;
-    std::string id_;
+    Change change_;
     std::optional<OneInstance> one_;
     Sides sides_;
     History history_;
@@ -397,7 +391,7 @@ class Migration {
     StartOptions start_;
     std::vector<failover::Recorded> superseded_;
     Settling settling_;
-    OperationResult result_;
+    OperationResult& result_ = change_.result();
 };
 
 }  // namespace

@@ -3,8 +3,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "failover/switch_options.h"
 #include "session/context.h"
 

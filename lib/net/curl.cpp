@@ -1,5 +1,7 @@
 #include "net/curl.h"
 
+#include "base/reasons.h"
+
 #include <curl/curl.h>
 #include <fmt/core.h>
 
@@ -298,7 +300,7 @@ Error Transfer::broken(std::string message, int code) const {
                                                 : curl_easy_strerror(static_cast<CURLcode>(code));
     return {ErrorCode::unreachable, std::move(message), said,
             tls_ ? "the server may need a client certificate (--cert, --key)" : "",
-            tls_ && code != CURLE_OK ? "TLS" : "CLOSED"};
+            tls_ && code != CURLE_OK ? "TLS" : reasons::closed};
 }
 
 Result<size_t> Transfer::send(std::string_view bytes) {

@@ -52,13 +52,16 @@ void Loop::wait(Deadline deadline) {
     curl().wait(sockets, interrupt::fd(), std::min(deadline.left(), Millis(60'000)));
     for (size_t i = 0; i < sockets.size(); i++)
         if (sockets[i].ready) wake(*owners[i]);
-    const TimePoint now = SteadyClock::now();
+    const TimePoint now = polled_ = SteadyClock::now();
     for (Task* task : tasks_)
         if (task->deadline().passed(now)) wake(*task);
 }
 
 Result<void> Loop::run(const std::function<bool()>& done, Deadline deadline) {
+    constexpr Millis poll_every{100};
     for (;;) {
+        // A transfer that never has to wait must not starve the other tasks, such as the renewal of a lock.
+        if (SteadyClock::now() - polled_ > poll_every) wait(Deadline::after(Millis(0)));
         curl().perform();
         advance_woken();
         if (done()) return {};
@@ -68,8 +71,8 @@ Result<void> Loop::run(const std::function<bool()>& done, Deadline deadline) {
     }
 }
 
-Result<void> Loop::pause(Deadline until) {
-    Result<void> waited = run([&] { return until.passed(); }, until);
+Result<void> Loop::pause(Deadline until, const std::function<bool()>& enough) {
+    Result<void> waited = run([&] { return until.passed() || (enough && enough()); }, until);
     // Which of the two is seen first makes no difference.
     return waited || waited.error().code != ErrorCode::timeout ? waited : Result<void>{};
 }

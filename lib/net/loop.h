@@ -41,11 +41,11 @@ class Loop {
     void remove(Task& task);
     void wake(Task& task);
 
-    // Runs until done() is true. Errors: `timeout` when the deadline passed first, `interrupted` on SIGINT or SIGTERM.
+    // Runs until done() is true. Errors: `timeout` when the deadline passed first, `interrupted` on a signal.
     Result<void> run(const std::function<bool()>& done, Deadline deadline);
 
     // Lets time pass; what is under way goes on. Errors: interrupted.
-    Result<void> pause(Deadline until);
+    Result<void> pause(Deadline until, const std::function<bool()>& enough = {});
 
     // libcurl, made at first use: looking at plain hosts pays for it too, `version --client` does not.
     Curl& curl();
@@ -57,6 +57,7 @@ class Loop {
     std::unique_ptr<Curl> curl_;
     std::vector<Task*> tasks_;
     std::vector<Task*> woken_;
+    TimePoint polled_ = SteadyClock::now();
 };
 
 }  // namespace redisctl::net

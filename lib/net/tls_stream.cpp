@@ -1,5 +1,7 @@
 #include "net/tls_stream.h"
 
+#include "base/reasons.h"
+
 #include <arpa/inet.h>
 #include <fmt/core.h>
 #include <openssl/bio.h>
@@ -148,7 +150,7 @@ Result<void> TlsStream::read_plain(std::string& in) {
         const int reason = SSL_get_error(session_->ssl.get(), n);
         if (reason == SSL_ERROR_WANT_READ || reason == SSL_ERROR_WANT_WRITE) return {};
         if (reason == SSL_ERROR_ZERO_RETURN)
-            return fail(Error{ErrorCode::unreachable, "the node closed the connection", {}, {}, "CLOSED"});
+            return fail(Error{ErrorCode::unreachable, "the node closed the connection", {}, {}, reasons::closed});
         // With TLS 1.3 the server's verdict on a client certificate comes after the handshake.
         return fail(Error{ErrorCode::unreachable, "the node ended the TLS session", last_error(),
                           "the server may need a client certificate (--cert, --key)", "TLS"});

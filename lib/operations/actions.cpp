@@ -1,6 +1,7 @@
 #include "operations/actions.h"
 
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "net/endpoint.h"
 #include "operations/clients.h"
 #include "operations/conditions.h"
@@ -186,8 +187,6 @@ class Performer {
             // It can take hours: the first Ctrl-C ends it, and all is undone.
             if (interrupt::count() > 0)
                 return fail(ErrorCode::interrupted, fmt::format("stopped before {} had all data", copy.node));
-            // Others take a lock for abandoned that is not renewed.
-            TRY(world_.hold_lock(Millis(0)));
             TRY(world_.pause(one_look));
         }
     }
@@ -247,7 +246,7 @@ class Performer {
                 error = redis::reply_error(answers[0]->front(), "SET");
                 // Before a switch: a master that takes nobody's writes has none to lose, and is what many want to
                 // leave.
-                if (probe.replicas > 0 && (error.reason == "MISCONF" || error.reason == "OOM")) return {};
+                if (probe.replicas > 0 && (error.reason == reasons::misconf || error.reason == reasons::oom)) return {};
             }
             if (deadline.passed()) return fail(std::move(error));
             TRY(world_.pause(Millis(5)));
@@ -366,7 +365,7 @@ class Performer {
 
 bool may_have_arrived(const Error& error) {
     const bool refused = error.code == ErrorCode::unreachable && error.reason.empty();
-    return !refused && error.reason != "CONNECT_TIMEOUT" && error.reason != "NOT_RUNNING";
+    return !refused && error.reason != reasons::connect_timeout && error.reason != reasons::not_running;
 }
 
 Result<void> perform(InstanceClient& world, const Action& action, Readings& readings) {

@@ -16,6 +16,10 @@ std::string_view verdict_name(Verdict verdict) {
     return "unknown";
 }
 
+Verdict verdict_if(std::optional<bool> good) {
+    return !good ? Verdict::unknown : *good ? Verdict::ok : Verdict::block;
+}
+
 bool refuses(const Check& check) {
     return check.verdict == Verdict::block || check.verdict == Verdict::unknown;
 }

@@ -1,6 +1,7 @@
 #include "operations/executor.h"
 
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "operations/conditions.h"
 #include "operations/promotion.h"
 #include "redis/node_view.h"
@@ -21,7 +22,6 @@ namespace {
 constexpr Millis longest_look{5'000}, shortest_look{200};
 constexpr Millis condition_answered_in{1'000};
 constexpr Millis loads_within{30'000};
-constexpr Millis renew_lock_every{5'000};
 constexpr Millis look_again_in{500}, look_again_at_once_in{20};
 // Behind the switch: as long as a container takes to come back.
 constexpr Millis master_gone_after{4'000};
@@ -68,6 +68,14 @@ class Run {
             Result<void> done = stop ? fail(*stop) : run(step);
             if (!done && is_worth_repeating(step, done.error())) done = run(step);
             if (done) continue;
+            if (!stop && interrupt::count() > 0 && stops_at_signal(step)) {
+                stop = Error{ErrorCode::interrupted, fmt::format("stopped during {}", step.id), {}, {}, {}};
+                if (report_.committed) {
+                    report_.errors.push_back(std::move(*stop).with_hint("redisctl resume"));
+                    break;
+                }
+                done = fail(*stop);
+            }
             if (new_master_died_) {
                 report_.errors.push_back(died());
                 break;
@@ -189,6 +197,12 @@ class Run {
         }
     }
 
+    // A signal ends a step that only waits, unless a new master has been promoted and the remaining steps route to it.
+    bool stops_at_signal(const Step& step) const {
+        const bool moves_master = !plan_.to.empty() && plan_.replica.empty();
+        return std::holds_alternative<Wait>(step.action) && !step.commits && !(report_.committed && moves_master);
+    }
+
     std::optional<Error> asked_to_stop(const Step& step) {
         if (interrupt::count() == 0 && observer_.may_go_on(step)) return std::nullopt;
         return Error{ErrorCode::interrupted, fmt::format("stopped before {}", step.id), {}, {}, {}};
@@ -198,10 +212,7 @@ class Run {
         StepReport report{step.id, step.node, status, took, std::move(error)};
         observer_.on(step, report);
         if (status == StepStatus::started) return;
-        nlohmann::ordered_json record{
-            {"record", "step"}, {"step", step.id}, {"status", status_name(status)}, {"tookUs", took.count()}};
-        if (report.error) record["error"] = report.error->message;
-        journal_.note(record);
+        journal_.note(step_record(report));
         const auto same = std::find_if(report_.steps.begin(), report_.steps.end(),
                                        [&](const StepReport& one) { return one.id == step.id; });
         if (same == report_.steps.end())
@@ -271,17 +282,7 @@ class Run {
             if (std::exchange(look_in, look_again_at_once_in) == look_again_in) end = Deadline::after(2 * patience);
         }
         if (kept == nullptr && report_.committed) return wait_behind_switch(step, end);
-        return kept == nullptr ? wait_before_switch(step, end)
-                               : await(world_, plan_, step.after, Deadline::after(Millis(0)));
-    }
-
-    // Others take a lock for abandoned that is not renewed.
-    Holds wait_before_switch(const Step& step, Deadline end) {
-        for (;;) {
-            Holds after = await(world_, plan_, step.after, end.earlier(Deadline::after(renew_lock_every)));
-            if (after.truth == Truth::yes || end.passed() || !world_.pause(Millis(1))) return after;
-            if (!world_.hold_lock(Millis(0))) return after;
-        }
+        return await(world_, plan_, step.after, kept == nullptr ? end : Deadline::after(Millis(0)));
     }
 
     // All that is waited for needs the new master: when it has died as well nobody waits for the rest.
@@ -315,7 +316,7 @@ class Run {
         const Deadline loaded = Deadline::after(loads_within);
         for (;;) {
             Result<void> performed = perform(world_, step.action, report_.readings);
-            const bool loading = !performed && performed.error().reason == "LOADING";
+            const bool loading = !performed && performed.error().reason == reasons::loading;
             if (!loading || !report_.committed || loaded.passed() || !world_.pause(Millis(100))) return performed;
             if (!step.after.empty() && known(step.after).truth == Truth::yes) return {};
         }
@@ -328,14 +329,13 @@ class Run {
             return fail(std::move(error));
         }
         if (changes(step.action)) {
-            if (!report_.committed) TRY(world_.hold_lock(Millis(2 * step.patience_ms)));
+            if (!report_.committed) TRY(world_.check_lock());
             if (const Result<void> intended = journal_.intend(step.id); !intended && !report_.committed)
                 return fail(intended.error());
             begun_.insert(step.id);
             report_.changed = true;
         }
-        // In the middle of a step nobody is interrupted.
-        const interrupt::Patience patience(3);
+        const interrupt::Patience patience(stops_at_signal(step) ? 1 : 3);
         if (step.opens_window && !report_.readings.window_opened) report_.readings.window_opened = SteadyClock::now();
         const bool had_offset = report_.readings.final_offset.has_value();
         Result<void> performed = do_it(step);
@@ -417,8 +417,8 @@ class Run {
     bool never_done(const Step& step, const Error& refusal) {
         const auto before = refused_.find(step.id);
         const bool outright =
-            refusal.reason == "UNKNOWN_COMMAND" ||
-            (refusal.reason == "NOPERM" && before != refused_.end() && before->second == refusal.reason);
+            refusal.reason == reasons::unknown_command ||
+            (refusal.reason == reasons::noperm && before != refused_.end() && before->second == refusal.reason);
         if (!outright) return false;
         const std::vector<Holds> all = examine(world_, plan_, step.undone, Deadline::after(Millis(1'000)));
         return std::none_of(all.begin(), all.end(), [](const Holds& holds) { return holds.truth == Truth::no; });
@@ -493,6 +493,13 @@ std::string_view status_name(StepStatus status) {
             return "skipped";
     }
     return "skipped";
+}
+
+nlohmann::ordered_json step_record(const StepReport& step) {
+    nlohmann::ordered_json record{
+        {"record", "step"}, {"step", step.id}, {"status", status_name(step.status)}, {"tookUs", step.took.count()}};
+    if (step.error) record["error"] = step.error->message;
+    return record;
 }
 
 std::string_view outcome_name(Outcome outcome) {

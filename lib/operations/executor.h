@@ -24,6 +24,7 @@ struct StepReport {
     Micros took{};
     std::optional<Error> error;
 };
+nlohmann::ordered_json step_record(const StepReport& step);  // for the journal
 
 // done; noop: it was so already; refused: nothing was changed; rolled_back: what was changed is undone and verified,
 // without an error when that was asked for; incomplete: changed, and something is left to do; unknown: who knows

@@ -72,8 +72,8 @@ class InstanceClient {
     // Lets time pass. Errors: interrupted.
     virtual Result<void> pause(Millis duration) = 0;
 
-    // The lock is ours for at least this long. Errors: conflict when it was lost, unreachable …
-    virtual Result<void> hold_lock(Millis at_least) = 0;
+    // Lock::check() of the instance's lock.
+    virtual Result<void> check_lock() = 0;
 
     // Kubernetes; without it each is an error.
     virtual Result<kube::Service> service(const std::string& name) = 0;

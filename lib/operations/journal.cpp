@@ -1,7 +1,8 @@
-#include "base/json_values.h"
 #include "operations/journal.h"
 
 #include "base/interrupt.h"
+#include "base/json_values.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "locks/lock.h"
@@ -46,7 +47,7 @@ Result<void> lock_file(const Fd& file, const std::string& operation) {
     return fail(Error{ErrorCode::refused, fmt::format("operation {} is still running", operation),
                       errno == EAGAIN || errno == EACCES ? "the process that began or resumed it is still running"
                                                          : std::strerror(errno),
-                      "redisctl history", "LOCKED"});
+                      "redisctl history", reasons::locked});
 }
 
 bool is_locked(const std::string& path) {
@@ -69,8 +70,7 @@ std::string new_operation() {
 }
 
 std::string journal_folder(const Environment& environment) {
-    if (const auto state = environment("XDG_STATE_HOME"); state && !state->empty()) return *state + "/redisctl/ops";
-    return environment("HOME").value_or("") + "/.local/state/redisctl/ops";
+    return state_directory(environment) + "/ops";
 }
 
 std::string journal_path(const Environment& environment, const std::string& operation) {
@@ -178,13 +178,21 @@ Plan remains_of(const Json& json) {
     return plan;
 }
 
+bool names_saved_data(const Json& record) {
+    if (record.contains("undoneBy")) return true;
+    if (!record.contains("result") || !record["result"].contains("unshared")) return false;
+    return std::ranges::any_of(record["result"]["unshared"],
+                               [](const Json& one) { return !text_at(one, "file").empty(); });
+}
+
 Error cannot_read(const std::string& path, const std::string& operation, const std::string& why) {
     return {ErrorCode::protocol, fmt::format("the journal {} cannot be read", path), why,
             fmt::format("redisctl abort {} --forget", operation), "UNREADABLE"};
 }
 
-// Also of one whose plan cannot be read. Errors: not_found.
-Result<Recorded> read_what_is_there(const std::string& path) {
+}  // namespace
+
+Result<Recorded> read_damaged_journal(const std::string& path) {
     TRY_ASSIGN(const std::vector<Json> records, read_records(path));
     Recorded recorded;
     recorded.path = path;
@@ -193,6 +201,7 @@ Result<Recorded> read_what_is_there(const std::string& path) {
     for (const Json& record : records) {
         const std::string kind = text_at(record, "record");
         if (record.contains("undoneBy")) recorded.undone_by = text_at(record, "undoneBy");
+        recorded.names_saved_data = recorded.names_saved_data || names_saved_data(record);
         if (record.contains("holder")) recorded.holders.insert(text_at(record, "holder"));
         if (kind == "plan" && record.contains("plan")) {
             recorded.started = text_at(record, "at");
@@ -220,6 +229,7 @@ Result<Recorded> read_what_is_there(const std::string& path) {
             recorded.ended_at = text_at(record, "at");
             if (!record.contains("result")) continue;
             recorded.outcome = text_at(record["result"], "outcome");
+            if (record["result"].contains("forgotten")) recorded.goes_on_by.clear();
             // A Sentinel may have promoted another one than was planned.
             if (const std::string to = text_at(record["result"], "to"); !to.empty()) recorded.plan.to = to;
         } else if (kind == "resumed") {
@@ -234,32 +244,8 @@ Result<Recorded> read_what_is_there(const std::string& path) {
     return recorded;
 }
 
-// Its last line is a whole record of its end. That is found much faster than its plan is read.
-bool has_ended(const std::string& path) {
-    std::ifstream file(path);
-    std::string last;
-    for (std::string line; std::getline(file, line);)
-        if (!line.empty()) last = std::move(line);
-    return last.starts_with(R"({"record":"end")") && Json::accept(last);
-}
-
-std::vector<Recorded> read_folder(const Environment& environment, bool pass_over_ended) {
-    std::vector<Recorded> all;
-    std::error_code failed;
-    for (const auto& entry : std::filesystem::directory_iterator(journal_folder(environment), failed)) {
-        if (entry.path().extension() != ".jsonl" || (pass_over_ended && has_ended(entry.path()))) continue;
-        if (Result<Recorded> recorded = read_what_is_there(entry.path())) all.push_back(std::move(*recorded));
-    }
-    std::sort(all.begin(), all.end(), [](const Recorded& a, const Recorded& b) {
-        return std::tie(a.started, a.written, a.operation) > std::tie(b.started, b.written, b.operation);
-    });
-    return all;
-}
-
-}  // namespace
-
 Result<Recorded> read_journal(const std::string& path) {
-    TRY_ASSIGN(Recorded recorded, read_what_is_there(path));
+    TRY_ASSIGN(Recorded recorded, read_damaged_journal(path));
     if (recorded.unreadable) return fail(std::move(*recorded.unreadable));
     return recorded;
 }
@@ -267,6 +253,17 @@ Result<Recorded> read_journal(const std::string& path) {
 bool is_left(const Recorded& recorded) {
     if (recorded.running) return false;
     return !recorded.ended || (!recorded.goes_on_by.empty() && recorded.outcome == "incomplete");
+}
+
+bool has_ended_harmlessly(const Environment& environment, const std::string& holder) {
+    const Result<Recorded> recorded = read_damaged_journal(journal_path(environment, operation_of_holder(holder)));
+    return recorded && recorded->holders.contains(holder) && !recorded->running &&
+           (recorded->ended || !recorded->goes_on_by.empty());
+}
+
+bool restores_keys(std::string_view command) {
+    return command == "restore rdb" || command == "restore aof" || command == "restore all" ||
+           command == "snapshot restore";
 }
 
 Error is_finished(const Recorded& recorded) {
@@ -288,37 +285,6 @@ bool made_master(const Recorded& recorded, const std::string& node) {
     return (plan.to == node || std::ranges::find(plan.instead, node, &Plan::to) != plan.instead.end()) &&
            std::ranges::any_of(plan.steps,
                                [&](const Step& step) { return step.commits && recorded.intended.contains(step.id); });
-}
-
-std::vector<Recorded> read_all_journals(const Environment& environment) {
-    return read_folder(environment, false);
-}
-
-std::vector<Recorded> read_open_journals(const Environment& environment) {
-    std::vector<Recorded> open = read_folder(environment, true);
-    std::erase_if(open, [](const Recorded& one) { return one.ended; });
-    return open;
-}
-
-std::vector<Recorded> read_recent_journals(const Environment& environment, size_t count) {
-    std::vector<std::pair<std::filesystem::file_time_type, std::string>> files;
-    std::error_code failed;
-    for (const auto& entry : std::filesystem::directory_iterator(journal_folder(environment), failed))
-        if (entry.path().extension() == ".jsonl") files.emplace_back(entry.last_write_time(failed), entry.path());
-    std::ranges::sort(files, std::greater());
-    std::vector<Recorded> recent;
-    for (size_t i = 0; i < std::min(count, files.size()); i++)
-        if (Result<Recorded> recorded = read_journal(files[i].second)) recent.push_back(std::move(*recorded));
-    return recent;
-}
-
-std::vector<Recorded> read_journals(const Environment& environment, std::vector<Error>& unreadable) {
-    std::vector<Recorded> all = read_all_journals(environment);
-    std::erase_if(all, [&](const Recorded& one) {
-        if (one.unreadable && !one.ended) unreadable.push_back(*one.unreadable);
-        return one.unreadable.has_value();
-    });
-    return all;
 }
 
 }  // namespace redisctl::failover

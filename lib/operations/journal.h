@@ -73,6 +73,7 @@ struct Recorded {
     // way until then.
     std::string goes_on_by;
     std::string undone_by;  // the line that brings back what it has replaced; empty: there is none
+    bool names_saved_data = false;  // a safety backup, or writes that a demoted master had
     struct Place {
         uint64_t done = 0, of = 0;
     };
@@ -82,6 +83,12 @@ struct Recorded {
 // Not over, and nobody is at work on it: it was killed, or it ended where its own command can go on with it.
 bool is_left(const Recorded& recorded);
 
+// The holder of a lock was a process of this machine, and its journal shows that it has left no temporary setting.
+bool has_ended_harmlessly(const Environment& environment, const std::string& holder);
+
+// Whether this command writes the keys of a backup to the master.
+bool restores_keys(std::string_view command);
+
 // "3f9c1a…": 12 hexadecimal digits, new each time.
 std::string new_operation();
 
@@ -89,6 +96,8 @@ std::string journal_folder(const Environment& environment);
 std::string journal_path(const Environment& environment, const std::string& operation);
 // All that stands in one. Errors: not_found. A half-written line (the disk was full, the machine died) is ignored.
 Result<std::vector<nlohmann::ordered_json>> read_records(const std::string& path);
+// Also of one whose plan cannot be read. Errors: not_found.
+Result<Recorded> read_damaged_journal(const std::string& path);
 // Errors: also protocol.
 Result<Recorded> read_journal(const std::string& path);
 // Why it cannot be taken up again.
@@ -97,14 +106,5 @@ Error is_finished(const Recorded& recorded);
 bool concerns(const Recorded& recorded, const SystemId& system);
 // Not over, and past its point of no return this node was made the master, or was about to be.
 bool made_master(const Recorded& recorded, const std::string& node);
-
-// All, newest first, also those that cannot be read.
-std::vector<Recorded> read_all_journals(const Environment& environment);
-// Only those that have not ended: cheap however many have.
-std::vector<Recorded> read_open_journals(const Environment& environment);
-// The most recently written ones.
-std::vector<Recorded> read_recent_journals(const Environment& environment, size_t count);
-// Those of all that can be read; of the others `unreadable` tells.
-std::vector<Recorded> read_journals(const Environment& environment, std::vector<Error>& unreadable);
 
 }  // namespace redisctl::failover

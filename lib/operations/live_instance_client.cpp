@@ -1,5 +1,6 @@
 #include "operations/live_instance_client.h"
 
+#include "base/reasons.h"
 #include "kube/changes.h"
 #include "kube/endpoints_watch.h"
 #include "kube/reads.h"
@@ -102,8 +103,8 @@ Result<void> LiveInstanceClient::pause(Millis duration) {
     return loop_.pause(Deadline::after(duration));
 }
 
-Result<void> LiveInstanceClient::hold_lock(Millis at_least) {
-    return lock_ ? lock_->keep(at_least) : Result<void>{};
+Result<void> LiveInstanceClient::check_lock() {
+    return lock_ ? lock_->check() : Result<void>{};
 }
 
 Result<kube::Service> LiveInstanceClient::service(const std::string& name) {
@@ -160,7 +161,7 @@ Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name,
             error.reason = uncertain;
             abandoned_patches_.emplace(kind, name);
         }
-        if (error.reason != "PATCH_TEST" || attempt == most_attempts) return fail(std::move(error));
+        if (error.reason != reasons::patch_test || attempt == most_attempts) return fail(std::move(error));
         // The kubelet's status updates change the version too.
         const Result<std::string> current = resource_version(kind, name);
         if (!current || *current == version) return fail(std::move(error));
@@ -184,7 +185,7 @@ Result<void> LiveInstanceClient::annotate(const std::string& name, const std::ma
     if (ops.empty()) return {};
     const Deadline deadline = Deadline::after(api_request);
     auto patched = kube::guarded_patch(*client_, kube::resource::services, instance_.ns, name, ops, deadline);
-    if (!patched && none_read && patched.error().reason == "PATCH_TEST") {
+    if (!patched && none_read && patched.error().reason == reasons::patch_test) {
         ops.insert(ops.begin(), {"add", "/metadata/annotations", "{}"});
         patched = kube::guarded_patch(*client_, kube::resource::services, instance_.ns, name, ops, deadline);
     }

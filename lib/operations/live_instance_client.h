@@ -38,7 +38,7 @@ class LiveInstanceClient final : public InstanceClient {
     Result<void> copy_keys(const CopyKeys& copy) override;
     Answer ask_as(const Ask& ask, const redis::Login& login, Deadline deadline) override;
     Result<void> pause(Millis duration) override;
-    Result<void> hold_lock(Millis at_least) override;
+    Result<void> check_lock() override;
     Result<kube::Service> service(const std::string& name) override;
     Result<kube::Pod> pod(const std::string& name) override;
     Result<void> patch(ObjectKind kind, const std::string& name, const std::vector<PatchOp>& ops) override;

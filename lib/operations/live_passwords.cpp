@@ -6,6 +6,7 @@
 #include "kube/reads.h"
 #include "operations/actions.h"
 #include "operations/live_instance_client.h"
+#include "operations/passwords.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -18,18 +19,6 @@ namespace {
 
 constexpr Millis answered_in{10'000};
 constexpr size_t random_bytes = 32;
-
-// One line of text: configuration files hold nothing else.
-Result<Secret> new_password_from(const std::string& from) {
-    if (from.empty()) return new_password(random_bytes);
-    TRY_ASSIGN(std::string text, from == "-" ? text_of_stdin() : text_of_file(from));
-    text = without_line_end(std::move(text));
-    const std::string where = from == "-" ? "stdin" : from;
-    if (text.empty()) return fail(ErrorCode::usage, fmt::format("{} contains no password", where));
-    if (text.find_first_of(std::string_view("\n\r\0", 3)) != text.npos)
-        return fail(ErrorCode::usage, fmt::format("{} has more than one line", where), "a password is one line");
-    return Secret(std::move(text));
-}
 
 std::string key_path(const std::string& key) {
     return kube::json_pointer({"data", key});
@@ -47,6 +36,20 @@ Result<void> patch_secret(kube::Client& client, const kube::SecretObject& secret
 }
 
 }  // namespace
+
+Result<Secret> new_password_from(const std::string& from) {
+    if (from.empty()) return new_password(random_bytes);
+    // Stdin can be read only once, and is validated before the step that uses it.
+    static std::optional<Result<std::string>> from_stdin;
+    if (from == "-" && !from_stdin) from_stdin = text_of_stdin();
+    TRY_ASSIGN(std::string text, from == "-" ? *from_stdin : text_of_file(from));
+    text = without_line_end(std::move(text));
+    const std::string where = from == "-" ? "stdin" : from;
+    if (text.empty()) return fail(ErrorCode::usage, fmt::format("{} contains no password", where));
+    if (text.find_first_of(std::string_view("\n\r\0", 3)) != text.npos)
+        return fail(ErrorCode::usage, fmt::format("{} has more than one line", where), "a password is one line");
+    return Secret(std::move(text));
+}
 
 Result<Secret> LiveInstanceClient::password(const PasswordAt& at) {
     const Deadline deadline = Deadline::after(answered_in);

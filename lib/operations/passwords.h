@@ -10,6 +10,10 @@
 
 namespace redisctl::failover {
 
+// From a file, from stdin ("-"), or random (empty). Errors: usage, unless it is one line: configuration files hold
+// nothing else.
+Result<Secret> new_password_from(const std::string& from);
+
 // What is sent. Errors: those of the password; refused, where it is the one to be spared.
 Result<Send> with_password(InstanceClient& world, const SendPassword& send);
 // Errors: those of the node that has the users.

@@ -29,18 +29,19 @@ Result<void> can_ask(const std::string& flag) {
     return {};
 }
 
-Result<std::string> ask_line(const std::string& question, const std::string& flag) {
+Result<std::string> ask_line(const std::string& question, const std::string& flag, const std::function<void()>& idle) {
     TRY_ASSIGN(const Fd terminal, open_terminal(flag));
     (void)!::write(terminal.get(), question.data(), question.size());
     std::string line;
     for (;;) {
         std::array<pollfd, 2> ready{{{terminal.get(), POLLIN, 0}, {interrupt::fd(), POLLIN, 0}}};
-        const int n = ::poll(ready.data(), ready.size(), -1);
+        const int n = ::poll(ready.data(), ready.size(), idle ? 0 : -1);
         if (interrupt::count() > 0) {
             (void)!::write(terminal.get(), "\n", 1);
             return fail(ErrorCode::interrupted, "interrupted");
         }
-        if (n < 0 && errno == EINTR) continue;
+        if (n == 0) idle();
+        if (n == 0 || (n < 0 && errno == EINTR)) continue;
         std::array<char, 256> buffer;
         const ssize_t got = ::read(terminal.get(), buffer.data(), buffer.size());
         if (got <= 0) return line;

@@ -1,5 +1,6 @@
 #include "redis/connection.h"
 
+#include "base/reasons.h"
 #include "redis/reply_error.h"
 
 #include <algorithm>
@@ -75,8 +76,8 @@ Result<void> Connection::take_greeting(const Value& reply) {
     Error error = reply_error(reply, is_auth ? "AUTH" : "CLIENT");
     // A node that takes no client at all says so once and hangs up. Else the name is a courtesy: an ACL may deny
     // CLIENT, and the replies count all the same.
-    const bool turned_away = error.reason == "MAX_CLIENTS" || error.reason == "DENIED";
-    if (!turned_away && (!is_auth || (login_->found && error.reason == "NO_PASSWORD_SET"))) return {};
+    const bool turned_away = error.reason == reasons::max_clients || error.reason == reasons::denied;
+    if (!turned_away && (!is_auth || (login_->found && error.reason == reasons::no_password_set))) return {};
     return fail(std::move(error));
 }
 

@@ -1,5 +1,6 @@
 #include "redis/node_view.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
@@ -148,7 +149,7 @@ Result<NodeView> parse_node_view(const std::vector<Value>& replies) {
     const auto& role = replies[3];
     if (role.is_error()) {
         auto error = reply_error(role, "ROLE");
-        if (error.reason != "NOPERM" && error.reason != "UNKNOWN_COMMAND") return fail(std::move(error));
+        if (error.reason != reasons::noperm && error.reason != reasons::unknown_command) return fail(std::move(error));
     } else {
         TRY(read_role(view, role));
     }

@@ -1,5 +1,6 @@
 #include "redis/rdb_reader.h"
 
+#include "base/reasons.h"
 #include "redis/crc64.h"
 #include "redis/rdb_walk.h"
 
@@ -113,7 +114,7 @@ Result<RdbFacts> RdbReader::finish() {
                               "the RDB is broken: its checksum is wrong",
                               fmt::format("it has {:016x}, but its data give {:016x}", wanted, impl.crc),
                               {},
-                              "RDB_CHECKSUM"});
+                              reasons::rdb_checksum});
         impl.facts.checksum = wanted == 0 ? RdbChecksum::absent : RdbChecksum::good;
     }
     return std::move(impl.facts);

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "health/sentinel_look.h"
-#include "operations/journal.h"
 #include "redis/command_facts.h"
 #include "repair/sentinel_reset.h"
 #include "repair/sentinel_set.h"
@@ -29,17 +28,15 @@ constexpr Millis failover_ends_in{20'000}, look_again_in{500};
 // What both changes have around their own checks and plan.
 class SentinelChange {
   public:
-    SentinelChange(Context& context, const SentinelChangeOptions& options, ChangeObserver& observer, const char* command)
-        : context_(context), options_(options), observer_(observer), id_(failover::new_operation()) {
-        result_.command = command;
-    }
+    SentinelChange(Context& context, const SentinelChangeOptions& options, ChangeObserver& observer,
+                   const char* command)
+        : context_(context), options_(options), change_(context, command, observer, options.parent) {}
 
     // A failover of theirs is waited for: it ends within its own time, and no change can begin before.
     Result<CouncilFacts> look() {
-        context_.begin_operation(id_);
         TRY_ASSIGN(seen_, look_at_sentinels(context_));
         const Millis patience = std::min(failover_ends_in, context_.globals().timeout.value_or(failover_ends_in));
-        for (const Deadline end = Deadline::after(options_.only_plan ? Millis(0) : patience);
+        for (const Deadline end = Deadline::after(change_.is_dry_run() ? Millis(0) : patience);
              is_failing_over() && !end.passed();) {
             context_.messages().progress("waiting until the Sentinels finish their failover");
             TRY(context_.loop().pause(Deadline::after(look_again_in)));
@@ -66,8 +63,7 @@ class SentinelChange {
                 result_.report.warnings.push_back(
                     Error{sentinel.error->code, fmt::format("{} is skipped: it does not answer", sentinel.name),
                           sentinel.error->message, sentinel.error->hint, std::string(sentinel.error->name())});
-        result_.instance = facts.picture.name;
-        result_.ns = facts.picture.ns;
+        change_.examined(instance(), facts.picture);
         for (const std::string& name : options_.sentinels)
             if (!facts.index_of(name)) {
                 std::vector<std::string> names;
@@ -92,26 +88,21 @@ class SentinelChange {
     OperationResult nothing_to_do(const std::map<std::string, std::string>& kept = {}) {
         for (const auto& [name, why] : kept)
             result_.report.warnings.push_back({ErrorCode::timeout, fmt::format("{}: {}", name, why), {}, {}, {}});
-        return end_early(result_, std::nullopt);
+        return change_.nothing_to_do();
     }
 
-    Result<Ended> carry_out(Plan plan, std::vector<Check> checks) {
-        plan.context = context_.kube_context();
+    Result<Ended> run(Plan plan, std::vector<Check> checks) {
         plan.checks = std::move(checks);
         for (const Error& warning : result_.report.warnings) plan.notes.push_back(warning.message);
-        Operation operation{id_, &instance(), std::move(plan)};
-        operation.proposal.what = result_.command;
-        operation.proposal.only_plan = options_.only_plan;
-        return redisctl::carry_out(context_, std::move(operation), observer_);
+        return change_.run(std::move(plan), {});
     }
 
   private:
     Context& context_;
     const SentinelChangeOptions& options_;
-    ChangeObserver& observer_;
-    const std::string id_;
+    Change change_;
     SentinelLook seen_;
-    OperationResult result_;
+    OperationResult& result_ = change_.result();
 };
 
 // nullopt: the master does not say.
@@ -148,7 +139,7 @@ Result<Ended> reset_sentinels(Context& context, const SentinelChangeOptions& opt
     if (failover::to_reset(facts, wish).empty() && failover::unread(facts, wish).empty())
         return change.nothing_to_do(failover::not_gone_yet(facts));
     TRY_ASSIGN(std::vector<Check> checks, failover::reset_checks(facts, wish));
-    return change.carry_out(failover::plan_reset(facts, wish), std::move(checks));
+    return change.run(failover::plan_reset(facts, wish), std::move(checks));
 }
 
 Result<Ended> sync_sentinels(Context& context, const SentinelChangeOptions& options, ChangeObserver& observer) {
@@ -159,7 +150,7 @@ Result<Ended> sync_sentinels(Context& context, const SentinelChangeOptions& opti
     if (failover::in_step(facts, agreement)) return change.nothing_to_do();
     const failover::SyncWish wish{options.overrides, options.patience, renamed_on(context, facts, change.instance())};
     TRY_ASSIGN(std::vector<Check> checks, failover::sync_checks(facts, agreement, wish));
-    return change.carry_out(failover::plan_sync(facts, agreement, wish), std::move(checks));
+    return change.run(failover::plan_sync(facts, agreement, wish), std::move(checks));
 }
 
 Result<Ended> set_on_sentinels(Context& context, const SentinelChangeOptions& options, const std::string& name,
@@ -168,7 +159,7 @@ Result<Ended> set_on_sentinels(Context& context, const SentinelChangeOptions& op
     SentinelChange change(context, options, observer, "sentinel set");
     TRY_ASSIGN(const CouncilFacts facts, change.look());
     if (failover::is_set_everywhere(facts, setting)) return change.nothing_to_do();
-    return change.carry_out(failover::plan_set(facts, setting), failover::set_checks(facts, setting));
+    return change.run(failover::plan_set(facts, setting), failover::set_checks(facts, setting));
 }
 
 }  // namespace redisctl

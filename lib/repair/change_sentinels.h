@@ -4,8 +4,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "session/context.h"
 
 #include <functional>
@@ -20,7 +20,7 @@ struct SentinelChangeOptions {
     Millis patience{60'000};  // until a changed one knows all nodes again
     // reset: hosts whose pods are certainly gone for good; nullptr: who falls silent counts as gone after a while.
     std::function<bool(const std::string& host)> is_gone = nullptr;
-    bool only_plan = false;
+    TaskRun* parent = nullptr;  // a larger change that this one is a step of
 };
 
 // What refuses them is in the result. Errors: usage; not_found, for a Sentinel; those of the look; output's own.

@@ -1,13 +1,14 @@
 #include "repair/guard_failover.h"
 
+#include "base/reasons.h"
 #include "failover/access_needed.h"
 #include "failover/pre_checks_parts.h"
 #include "failover/switching.h"
 #include "kube/reads.h"
 #include "locks/lease_lock.h"
-#include "operations/journal.h"
 #include "repair/heal.h"
 #include "repair/resume.h"
+#include "session/journal_directory.h"
 
 #include <fmt/core.h>
 
@@ -34,24 +35,12 @@ failover::SwitchOptions unasked() {
     return options;
 }
 
-// The steps are told; who wants the plan finds it in the journal.
-class StepsOnly final : public ChangeObserver {
+// The guard prints only the steps; the plan is in the journal.
+class StepsOnly final : public PartObserver {
   public:
-    StepsOnly(ChangeObserver& whole, const std::function<void()>& step) : whole_(whole), step_(step) {}
-
-    Result<void> planned(const ShownPlan&, bool) override { return {}; }
-    Result<void> agree(const std::string&, const std::string&) override { return {}; }
-    Result<void> may_go_on(const std::string&) override { return {}; }
-    void step(const std::string& operation, int seq, const failover::StepReport& report,
-              const std::string& what) override {
-        whole_.step(operation, seq, report, what);
-        step_();
-    }
-    Result<void> part_ended(const OperationResult& part) override { return whole_.part_ended(part); }
-
-  private:
-    ChangeObserver& whole_;
-    const std::function<void()>& step_;
+    using PartObserver::PartObserver;
+    bool keeps_watching() const override { return true; }
+    Result<void> planned(const ShownPlan&) override { return {}; }
 };
 
 const failover::DeletePod* deleted_by(const Plan& plan) {
@@ -81,7 +70,7 @@ Result<std::optional<Error>> why_no_failover_by_guard(Context& context, OneInsta
             "run three Sentinels, which elect a master; until then, when the host is off: redisctl failover "
             "--accept-data-loss",
             "NO_FENCE");
-    TRY(survey(context, one, "redisctl:guard", failover::access_for(unasked())));
+    TRY(survey(context, one, failover::access_for(unasked())));
     std::vector<failover::Check> checks;
     failover::check_permissions(one.facts.kubernetes->reviews, checks);
     if (std::ranges::any_of(checks, failover::refuses)) return refused_by(context, "guard --failover-after", checks);
@@ -89,21 +78,16 @@ Result<std::optional<Error>> why_no_failover_by_guard(Context& context, OneInsta
 }
 
 GuardFailover::GuardFailover(Context& context, Millis after, std::string ns, std::string instance,
-                             ChangeObserver& observer, std::function<void()> step)
-    : context_(context),
-      after_(after),
-      ns_(std::move(ns)),
-      instance_(std::move(instance)),
-      observer_(observer),
-      step_(std::move(step)) {}
+                             ChangeObserver& observer)
+    : context_(context), after_(after), ns_(std::move(ns)), instance_(std::move(instance)), observer_(observer) {}
 
 // On this machine, or on the Lease, where a guard in another pod left it.
 std::optional<failover::Noted> GuardFailover::left_behind() {
     const auto ours = [&](const Plan& plan) {
         return (plan.command == own_command || plan.command == "heal") && plan.ns == ns_ && plan.instance == instance_;
     };
-    for (failover::Recorded& one : failover::read_all_journals(context_.environment()))
-        if (!one.ended && !one.running && !one.unreadable && ours(one.plan))
+    for (failover::Recorded& one : failover::read_open_journals(context_.environment()))
+        if (!one.running && !one.unreadable && ours(one.plan))
             return failover::Noted{one.operation, std::move(one.plan)};
     const auto lease = failover::LeaseLock::peek(*context_.client(), ns_, instance_, Deadline::after(asked_in));
     if (!lease || !*lease) return std::nullopt;
@@ -137,7 +121,7 @@ GuardFailover::Change GuardFailover::change_of(const Result<Ended>& ended) {
     }
     OperationResult result = **ended;
     // It is attached when it does.
-    std::erase_if(result.report.warnings, [](const Error& one) { return one.reason == "OLD_MASTER_AWAY"; });
+    std::erase_if(result.report.warnings, [](const Error& one) { return one.reason == reasons::old_master_away; });
     change.changed = result.report.changed;
     if (result.report.committed) {
         change.from = result.from;
@@ -156,7 +140,7 @@ std::optional<GuardFailover::Change> GuardFailover::end_left() {
     may_be_left_ = left.has_value();
     if (!left) return std::nullopt;
     const Result<Continue> how = way_on(left->plan);
-    StepsOnly observer(observer_, step_);
+    StepsOnly observer(observer_);
     Change change =
         how ? change_of(end_operation(context_, left->operation, *how, true, observer)) : change_of(fail(how.error()));
     if (may_be_left_ || change.error) {
@@ -175,7 +159,7 @@ std::optional<GuardFailover::Change> GuardFailover::look(const fleet::Instance& 
     if (way == Outage::Way::none) told_.reset();
     if (way == Outage::Way::none || way == Outage::Way::wait || lasted < after_) return std::nullopt;
     if (!try_again_.passed()) return told_ ? std::optional(Change{false, {}, {}, told_}) : std::nullopt;
-    StepsOnly observer(observer_, step_);
+    StepsOnly observer(observer_);
     Change change;
     if (way == Outage::Way::heal) {
         change = bring_together({}).value_or(Change{});
@@ -194,8 +178,7 @@ std::optional<GuardFailover::Change> GuardFailover::bring_together(const std::st
     try_again_ = Deadline::after(try_again_in);
     HealRequest request;
     request.keep = keep;
-    request.only_plan = false;
-    StepsOnly observer(observer_, step_);
+    StepsOnly observer(observer_);
     const Result<Healed> healed = heal(context_, request, observer);
     return change_of(healed ? Result<Ended>(healed->change) : fail(healed.error()));
 }

@@ -5,16 +5,15 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/change.h"
 #include "changes/instance_lock.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "fleet/node.h"
 #include "health/one_instance.h"
 #include "repair/outage.h"
 #include "session/context.h"
 #include "session/views.h"
 
-#include <functional>
 #include <optional>
 #include <string>
 
@@ -33,9 +32,8 @@ class GuardFailover {
         std::optional<Error> error;  // why there still is none, or two
     };
 
-    // `step`: called at each step of a change. The context's target is the one instance.
-    GuardFailover(Context& context, Millis after, std::string ns, std::string instance, ChangeObserver& observer,
-                  std::function<void()> step);
+    // The context's target is the one instance.
+    GuardFailover(Context& context, Millis after, std::string ns, std::string instance, ChangeObserver& observer);
 
     // The change that a guard was killed in, or could not end: undone where the old master's pod was never deleted,
     // finished when it is gone. nullopt: there is none.
@@ -57,7 +55,6 @@ class GuardFailover {
     const Millis after_;
     const std::string ns_, instance_;
     ChangeObserver& observer_;
-    const std::function<void()> step_;
     failover::Outage outage_;
     Deadline try_again_ = Deadline::after(Millis(0));
     bool may_be_left_ = true;

@@ -1,5 +1,6 @@
 #include "repair/heal.h"
 
+#include "base/reasons.h"
 #include "failover/access_needed.h"
 #include "failover/switch_input.h"
 #include "health/one_instance.h"
@@ -8,6 +9,7 @@
 #include "operations/same_system.h"
 #include "redis/info_fields.h"
 #include "repair/diagnosis.h"
+#include "session/journal_directory.h"
 #include "session/node_names.h"
 
 #include <fmt/core.h>
@@ -25,26 +27,21 @@ using failover::Facts;
 using failover::HealInput;
 using failover::Plan;
 
+constexpr size_t journals_searched_by_heal = 20;
+
 class Heal {
   public:
     Heal(Context& context, const HealRequest& request, ChangeObserver& observer)
-        : context_(context),
-          request_(request),
-          observer_(observer),
-          id_(failover::new_operation()),
-          options_(request.options) {
-        result_.command = "heal";
-        options_.operation = id_;
+        : context_(context), request_(request), change_(context, "heal", observer), options_(request.options) {
+        options_.operation = change_.id();
         options_.folder = failover::journal_folder(context.environment());
     }
 
     Result<Healed> run() {
-        context_.begin_operation(id_);
         TRY_ASSIGN(OneInstance one, one_instance(context_));
         Facts& facts = one.facts;
-        result_.instance = facts.picture.name;
-        result_.ns = facts.picture.ns;
-        TRY(survey(context_, one, "redisctl:" + id_, failover::access_for({})));
+        TRY(survey(context_, one, failover::access_for({})));
+        change_.examined(facts.instance, facts.picture);
         if (const Error* denied = failover::denied_everywhere(facts)) return fail(*denied);
         failover::LiveInstanceClient world(context_.loop(), context_.fleet(), facts.instance, context_.client());
         TRY_ASSIGN(const HealInput hearsay, hear(world, facts));
@@ -56,22 +53,14 @@ class Heal {
             failover::check_saving(facts, diagnosis, options_.give_up);
             look_at_routes(facts, diagnosis);
         }
-        result_.to = diagnosis.survivor;
-        if (diagnosis.healthy()) return Healed{end_early(result_, std::nullopt), {}};
-        Plan plan = failover::plan_heal(facts, diagnosis, options_);
-        plan.context = context_.kube_context();
-        result_.mode = plan.mode;
-        if (request_.only_plan) {
-            TRY(observer_.planned({plan}, true));
-            return Healed{std::nullopt, way_on(diagnosis)};
-        }
-        Operation operation{id_, &facts.instance, std::move(plan)};
-        operation.proposal.what = "heal";
-        if (diagnosis.loses()) operation.proposal.warning = "Recent writes can be lost. ";
-        operation.proposal.supersedes = std::move(superseded_);
+        change_.result().to = diagnosis.survivor;
+        if (diagnosis.healthy()) return Healed{change_.nothing_to_do(), {}};
+        Proposal proposal{.supersedes = std::move(superseded_)};
+        if (diagnosis.loses()) proposal.consent.warning = "Recent writes can be lost. ";
         // A switch that only waits for a Service is idle too, but has changed nothing on the nodes.
-        if (diagnosis.changes_servers()) operation.abandoned = hearsay.record;
-        TRY_ASSIGN(Ended ended, carry_out(context_, std::move(operation), observer_));
+        if (diagnosis.changes_servers()) proposal.abandoned = hearsay.record;
+        TRY_ASSIGN(Ended ended, change_.run(failover::plan_heal(facts, diagnosis, options_), proposal));
+        if (change_.is_dry_run()) return Healed{std::nullopt, way_on(facts, diagnosis)};
         return Healed{std::move(ended), {}};
     }
 
@@ -93,7 +82,13 @@ class Heal {
                            failover::read_unshared(world, one, other, options_.limits));
             }
         const failover::SystemId system = failover::system_of(facts.instance, facts.picture);
-        for (failover::Recorded& recorded : failover::read_all_journals(context_.environment())) {
+        // Recent switches name the previous values of temporary settings.
+        std::vector<failover::Recorded> journals = failover::read_journals(
+            context_.environment(), journals_searched_by_heal, &failover::JournalSummary::names_master);
+        std::erase_if(journals, [](const failover::Recorded& one) { return !one.ended; });
+        const std::vector<failover::Recorded> open = failover::read_open_journals(context_.environment());
+        journals.insert(journals.begin(), open.begin(), open.end());
+        for (failover::Recorded& recorded : journals) {
             if (!failover::concerns(recorded, system)) continue;
             if (!recorded.ended && both_masters(masters, recorded.plan)) {
                 superseded_.push_back(recorded);
@@ -138,7 +133,7 @@ class Heal {
         for (size_t i = 0; i < answers.size(); i++) {
             if (answers[i]) continue;
             if (answers[i].error().code == ErrorCode::interrupted) return fail(answers[i].error());
-            if (answers[i].error().reason == "NO_ANSWER") paused.push_back(asks[i].node);
+            if (answers[i].error().reason == reasons::no_answer) paused.push_back(asks[i].node);
         }
         return paused;
     }
@@ -163,20 +158,18 @@ class Heal {
         }
     }
 
-    std::string way_on(const Diagnosis& diagnosis) const {
+    std::string way_on(const Facts& facts, const Diagnosis& diagnosis) const {
         if (!diagnosis.checks.empty()) return diagnosis.checks.front().hint;
         std::vector<std::string> more{"--apply"};
-        if (diagnosis.loses()) more.insert(more.end(), {"--confirm", result_.instance});
+        if (diagnosis.loses()) more.insert(more.end(), {"--confirm", facts.picture.name});
         return context_.line_with(more);
     }
 
     Context& context_;
     const HealRequest& request_;
-    ChangeObserver& observer_;
-    const std::string id_;
+    Change change_;
     failover::HealOptions options_;
     std::vector<failover::Recorded> superseded_;
-    OperationResult result_;
 };
 
 }  // namespace

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "repair/heal_planner.h"
 #include "session/context.h"
 
@@ -15,7 +15,6 @@ namespace redisctl {
 struct HealRequest {
     failover::HealOptions options;  // all but its operation and folder, which are filled in
     std::string keep;               // the node that stays the master where each has writes of its own; empty: decided
-    bool only_plan = true;
 };
 
 struct Healed {

@@ -1,8 +1,9 @@
 #include "repair/keep_guard.h"
 
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/text.h"
-#include "changes/operation.h"
+#include "changes/change.h"
 #include "health/one_instance.h"
 #include "locks/lease_lock.h"
 #include "operations/journal.h"
@@ -52,7 +53,7 @@ class Watching {
                                                  static_cast<double>(options.failover_after->count()) / 1000));
     }
 
-    Result<OperationResult> run() {
+    Result<Ended> run() {
         // Not by its id: switches refuse while another operation is connected, and may go on beside a guard, which does
         // nothing while the instance is locked.
         context_.begin_operation("guard");
@@ -63,19 +64,18 @@ class Watching {
         const topology::Picture& picture = one.facts.picture;
         result_.instance = name_ = picture.name;
         result_.ns = ns_ = picture.ns;
+        std::optional<Error> why;
         if (options_.failover_after) {
-            TRY_ASSIGN(const std::optional<Error> why, why_no_failover_by_guard(context_, one));
-            if (why) return end_early(result_, why);
+            TRY_ASSIGN(why, why_no_failover_by_guard(context_, one));
         }
-        if (const std::optional<Error> why = why_not(one)) return end_early(result_, why);
-        if (const Result<void> agreed = observer_.agree(picture.full_name(), {}); !agreed)
-            return end_early(result_, agreed.error());
+        if (!why) why = why_not(one);
+        if (why) return refused(*why);
+        if (observer_.is_dry_run()) return show_plan(picture);
+        if (const Result<void> agreed = observer_.agree(name_, {}); !agreed) return refused(agreed.error());
         context_.choose(ns_, name_);
-        Result<void> taken = take_lease();
-        if (!taken) return end_early(result_, taken.error());
+        if (const Result<void> taken = take_lease(); !taken) return refused(taken.error());
         if (options_.failover_after) {
-            failover_.emplace(context_, *options_.failover_after, ns_, name_, observer_,
-                              [this] { (void)lease_->keep(); });
+            failover_.emplace(context_, *options_.failover_after, ns_, name_, observer_);
             // What was seen before is not so any more.
             if (failover_->end_left()) {
                 TRY_ASSIGN(one, one_instance(context_));
@@ -86,10 +86,10 @@ class Watching {
             fmt::format("watching {} every {} ms", picture.full_name(), interval_.count()));
         raise(act(one.facts.instance).alarms);
         while (pause()) {
-            const Result<void> kept = lease_->keep(2 * interval_);
+            const Result<void> kept = lease_->check();
             if (kept)
                 look_again();
-            else if (kept.error().reason == "LOCK_LOST")
+            else if (kept.error().reason == reasons::lock_lost)
                 return ended(kept.error());
             else
                 cannot_look(kept.error());  // without the Lease nothing is done
@@ -98,6 +98,27 @@ class Watching {
     }
 
   private:
+    OperationResult refused(const Error& why) {
+        result_.lost_bytes = 0;
+        return ended(why);
+    }
+
+    Result<Ended> show_plan(const topology::Picture& picture) {
+        failover::Plan plan;
+        plan.command = result_.command;
+        plan.instance = name_;
+        plan.ns = ns_;
+        plan.system = picture.system;
+        plan.context = context_.kube_context();
+        plan.master = picture.master;
+        std::vector<Task> steps{{"watch", fmt::format("Check the nodes every {} ms.", interval_.count())},
+                                {"attach", "Make a pod that restarts as a second master follow the master."}};
+        if (options_.failover_after)
+            steps.push_back({"failover", "If the master stays down, delete its pod and promote a replica."});
+        TRY(observer_.planned({plan, steps}));
+        return Ended();
+    }
+
     std::optional<Error> why_not(const OneInstance& one) const {
         const topology::Picture& picture = one.facts.picture;
         if (context_.in_kubernetes() && picture.traits().home != topology::Home::none) return std::nullopt;
@@ -129,9 +150,9 @@ class Watching {
         };
         const auto before = LeaseLock::peek(*context_.client(), ns_, guard_name(), Deadline::after(lease_read_in));
         auto lease = LeaseLock::acquire(*context_.client(), ns_, guard_name(), holder(), takeover);
-        if (!lease && lease.error().reason == "LOCKED")
+        if (!lease && lease.error().reason == reasons::locked)
             return fail(Error{ErrorCode::refused, fmt::format("another guard already watches {}", name_),
-                              lease.error().cause, "one guard is enough", "LOCKED"});
+                              lease.error().cause, "one guard is enough", reasons::locked});
         TRY(lease);
         lease_ = std::move(*lease);
         if (before && *before) free_lock_of((*before)->holder);
@@ -145,7 +166,7 @@ class Watching {
         const auto lock = LeaseLock::peek(*context_.client(), ns_, name_, Deadline::after(lease_read_in));
         if (dead.empty() || !lock || !*lock || process((*lock)->holder) != process(dead)) return;
         failover::Takeover takeover;
-        takeover.dead.insert((*lock)->holder);
+        takeover.has_ended = [&](const std::string& other) { return other == (*lock)->holder; };
         (void)LeaseLock::acquire(*context_.client(), ns_, name_, holder(), takeover);
     }
 
@@ -185,7 +206,7 @@ class Watching {
     void fail_over(const fleet::Instance& instance, const topology::Picture& picture, const Views& views,
                    Judgement& judgement) {
         const auto has_its_own = [](const Judgement::Alarm& alarm) {
-            return alarm.error.reason == "DIVERGED" || alarm.error.reason == "UNRELATED";
+            return alarm.error.reason == reasons::diverged || alarm.error.reason == reasons::unrelated;
         };
         std::optional<GuardFailover::Change> change = failover_->end_left();
         if (!change) change = failover_->look(instance, picture, views);
@@ -285,7 +306,7 @@ class Watching {
 
 }  // namespace
 
-Result<OperationResult> keep_guard(Context& context, const GuardOptions& options, ChangeObserver& observer) {
+Result<Ended> keep_guard(Context& context, const GuardOptions& options, ChangeObserver& observer) {
     return Watching(context, options, observer).run();
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/change.h"
 #include "changes/documents.h"
 #include "changes/observer.h"
 #include "session/context.h"
@@ -20,6 +21,6 @@ struct GuardOptions {
 
 // The observer hears of each attachment, and of each alarm when it begins ("alarm") and ends ("calm"). What refuses the
 // guard, or ends it, is in the result. Errors: those of the look.
-Result<OperationResult> keep_guard(Context& context, const GuardOptions& options, ChangeObserver& observer);
+Result<Ended> keep_guard(Context& context, const GuardOptions& options, ChangeObserver& observer);
 
 }  // namespace redisctl

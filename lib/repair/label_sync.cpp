@@ -57,7 +57,7 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
                                         const std::vector<std::string>& overrides) {
     std::vector<Check> checks;
     const std::vector<const NodePicture*> masters = masters_in(picture);
-    std::vector<std::string> names, silent, others;
+    std::vector<std::string> names, silent;
     for (const NodePicture* master : masters) names.push_back(master->name);
     Verdicts(checks, "one-master", {}, "exactly one node reports the role master",
              masters.size() > 1 ? "redisctl heal" : "redisctl failover")
@@ -70,21 +70,9 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
         .good_if(silent.empty(), silent.empty() ? "all" : fmt::format("silent: {}", fmt::join(silent, ", ")));
     checks.back().overridable = true;
 
-    if (masters.size() == 1 && !picture.sentinels.empty()) {
-        size_t agree = 0;
-        for (const topology::SentinelPicture& sentinel : picture.sentinels)
-            if (sentinel.master_node == masters.front()->name)
-                agree++;
-            else
-                others.push_back(fmt::format("{} {}", sentinel.name,
-                                             !sentinel.view                 ? "does not answer"
-                                             : sentinel.master_node.empty() ? "names another node"
-                                                                            : "names " + sentinel.master_node));
-        // What they are about to make the master is nobody's yet.
-        Verdicts(checks, "sentinels-agree", {}, "most Sentinels name the master",
-                 "wait until the failover ends: redisctl sentinel")
-            .good_if(agree * 2 > picture.sentinels.size(),
-                     others.empty() ? "all" : fmt::format("{}", fmt::join(others, ", ")));
+    if (masters.size() == 1) {
+        check_sentinels_agree(picture, masters.front()->name, checks);
+        check_replicas_agree(picture, masters.front()->name, checks);
     }
     check_permissions(reviews, checks);
     TRY(apply_overrides(checks, overrides, label_overrides()));

@@ -6,12 +6,12 @@
 #include "kube/request.h"
 #include "kube/resource.h"
 #include "locks/lease_lock.h"
-#include "operations/journal.h"
 #include "operations/passwords.h"
 #include "redis/client_list.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 #include "repair/password_plan.h"
+#include "session/journal_directory.h"
 
 #include <fmt/core.h>
 
@@ -50,18 +50,14 @@ bool reads_at_start(const kube::Pod& pod, const fleet::SecretRef& secret) {
 
 class PasswordChange {
   public:
-    PasswordChange(Context& context, const PasswordOptions& options, ChangeObserver& observer, std::string_view command)
-        : context_(context),
-          options_(options),
-          observer_(observer),
-          id_(failover::new_operation()),
-          command_(command) {}
+    PasswordChange(Context& context, ChangeObserver& observer, std::string_view command)
+        : context_(context), change_(context, std::string(command), observer) {}
 
     Result<PasswordFacts> look() {
-        context_.begin_operation(id_);
         TRY_ASSIGN(one_, one_instance(context_));
         find_secret();
-        TRY(survey(context_, one_, "redisctl:" + id_, [this](const Facts& facts) { return access(facts); }));
+        TRY(survey(context_, one_, [this](const Facts& facts) { return access(facts); }));
+        change_.examined(one_.facts.instance, one_.facts.picture);
         PasswordFacts known{std::move(one_.facts), {}, {}, secret_, {}, {}};
         TRY(read_since(known));
         TRY(ask_nodes(known));
@@ -69,22 +65,11 @@ class PasswordChange {
         return known;
     }
 
-    Result<Ended> nothing_to_do(const Facts& facts) const {
-        Operation operation;
-        operation.id = id_;
-        operation.plan.command = command_;
-        operation.plan.instance = facts.picture.name;
-        operation.plan.ns = facts.picture.ns;
-        return end_early(result_for(operation), std::nullopt);
-    }
+    OperationResult nothing_to_do() const { return change_.nothing_to_do(); }
 
-    Result<Ended> carry_out(const PasswordFacts& known, Plan plan, std::vector<Check> checks) {
-        plan.context = context_.kube_context();
+    Result<Ended> run(Plan plan, std::vector<Check> checks) {
         plan.checks = std::move(checks);
-        Operation operation{id_, &known.facts.instance, std::move(plan)};
-        operation.proposal.what = command_;
-        operation.proposal.only_plan = options_.only_plan;
-        return redisctl::carry_out(context_, std::move(operation), observer_);
+        return change_.run(std::move(plan), {});
     }
 
   private:
@@ -117,8 +102,10 @@ class PasswordChange {
             return {};
         }
         const failover::SystemId system = failover::system_of(known.facts.instance, known.facts.picture);
-        for (const failover::Recorded& recorded : failover::read_all_journals(context_.environment())) {
-            if (recorded.plan.command != rotate || !failover::concerns(recorded, system)) continue;
+        const auto is_rotation = [](const failover::JournalSummary& one) { return one.command == rotate; };
+        for (const failover::Recorded& recorded :
+             failover::read_journals(context_.environment(), failover::all_journals, is_rotation)) {
+            if (!failover::concerns(recorded, system)) continue;
             known.since = recorded.started;
             break;
         }
@@ -194,9 +181,7 @@ class PasswordChange {
     }
 
     Context& context_;
-    const PasswordOptions& options_;
-    ChangeObserver& observer_;
-    const std::string id_, command_;
+    Change change_;
     OneInstance one_;
     std::optional<fleet::SecretRef> secret_;
 };
@@ -209,9 +194,11 @@ Result<PasswordWish> wish_for(const PasswordOptions& options, const PasswordFact
         return fail(ErrorCode::usage, "no file is given for the new password",
                     "no Secret holds it here, and an interrupted change reads it again",
                     "redisctl password rotate --new-password-file FILE (a new one is made if there is no such file)");
+    if (from_stdin) TRY(failover::new_password_from(options.file));
     if (options.file.empty() || from_stdin) return wish;
     wish.file = std::filesystem::absolute(options.file).lexically_normal().string();
     wish.file_exists = std::filesystem::exists(wish.file);
+    if (wish.file_exists) TRY(failover::new_password_from(wish.file));
     if (known.secret && !wish.file_exists)
         return fail(ErrorCode::usage, fmt::format("there is no file {}", options.file), {},
                     "without --new-password-file a new password is made");
@@ -221,28 +208,28 @@ Result<PasswordWish> wish_for(const PasswordOptions& options, const PasswordFact
 }  // namespace
 
 Result<Ended> rotate_password(Context& context, const PasswordOptions& options, ChangeObserver& observer) {
-    PasswordChange change(context, options, observer, rotate);
+    PasswordChange change(context, observer, rotate);
     TRY_ASSIGN(const PasswordFacts known, change.look());
     TRY_ASSIGN(const PasswordWish wish, wish_for(options, known));
     TRY_ASSIGN(std::vector<Check> checks, failover::rotate_checks(known, wish));
-    return change.carry_out(known, failover::plan_rotate(known, wish), std::move(checks));
+    return change.run(failover::plan_rotate(known, wish), std::move(checks));
 }
 
 Result<Ended> finish_rotation(Context& context, const PasswordOptions& options, ChangeObserver& observer) {
-    PasswordChange change(context, options, observer, "password rotate --finish");
+    PasswordChange change(context, observer, "password rotate --finish");
     TRY_ASSIGN(const PasswordFacts known, change.look());
     const auto two = [](const auto& node) { return node.count.value_or(1) > 1; };
     if (std::ranges::none_of(known.nodes, two) && std::ranges::none_of(known.sentinels, two) &&
         (!known.secret || known.since.empty()))
-        return change.nothing_to_do(known.facts);
+        return change.nothing_to_do();
     PasswordWish wish;
     wish.overrides = options.overrides;
     TRY_ASSIGN(std::vector<Check> checks, failover::finish_checks(known, wish));
-    return change.carry_out(known, failover::plan_finish(known), std::move(checks));
+    return change.run(failover::plan_finish(known), std::move(checks));
 }
 
-Result<Ended> sync_passwords(Context& context, const PasswordOptions& options, ChangeObserver& observer) {
-    PasswordChange change(context, options, observer, "password sync");
+Result<Ended> sync_passwords(Context& context, const PasswordOptions&, ChangeObserver& observer) {
+    PasswordChange change(context, observer, "password sync");
     TRY_ASSIGN(const PasswordFacts known, change.look());
     const auto differing = std::ranges::count_if(known.nodes, &NodePasswords::differs);
     if (differing == static_cast<std::ptrdiff_t>(known.nodes.size()))
@@ -250,8 +237,8 @@ Result<Ended> sync_passwords(Context& context, const PasswordOptions& options, C
                     "give the one that they are to have with --password-file FILE");
     TRY_ASSIGN(std::vector<Check> checks, failover::sync_checks(known));
     if (!failover::needs_password_sync(known) && std::ranges::none_of(checks, failover::refuses))
-        return change.nothing_to_do(known.facts);
-    return change.carry_out(known, failover::plan_password_sync(known), std::move(checks));
+        return change.nothing_to_do();
+    return change.run(failover::plan_password_sync(known), std::move(checks));
 }
 
 }  // namespace redisctl

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "session/context.h"
 
 #include <string>
@@ -13,7 +13,7 @@ namespace redisctl {
 
 struct PasswordOptions {
     std::string file;  // --new-password-file; empty: one is made
-    bool sentinels = false, only_plan = false;
+    bool sentinels = false;
     std::vector<std::string> overrides;
 };
 

@@ -1,3 +1,4 @@
+#include "base/reasons.h"
 #include "base/text.h"
 #include "failover/pre_checks.h"
 #include "failover/pre_checks_parts.h"
@@ -40,7 +41,7 @@ void check_passwords(const PasswordFacts& known, Checks& out) {
     std::vector<std::string> two;
     const auto look = [&](const std::string& name, const Result<size_t>& count, std::string_view since) {
         if (!count) {
-            const bool too_old = count.error().reason == "UNKNOWN_COMMAND";
+            const bool too_old = count.error().reason == reasons::unknown_command;
             Verdicts(out, "second-password", name, "ACL: two passwords at a time",
                      too_old ? fmt::format("upgrade to {} first; or change it with an outage: redisctl config set "
                                            "requirepass --value-file FILE",

@@ -1,5 +1,6 @@
 #include "repair/resume.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "changes/instance_lock.h"
 #include "changes/other_choice.h"
@@ -8,9 +9,10 @@
 #include "locks/lease_lock.h"
 #include "net/endpoint.h"
 #include "operations/conditions.h"
-#include "operations/journal.h"
+#include "operations/engines.h"
 #include "operations/live_instance_client.h"
 #include "operations/same_system.h"
+#include "session/journal_directory.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
@@ -27,6 +29,8 @@ namespace {
 
 using failover::Plan;
 using failover::Recorded;
+
+constexpr size_t journals_searched_by_resume = 20;
 
 std::string listed(const std::vector<Recorded>& all) {
     std::string text;
@@ -72,11 +76,9 @@ bool is_aimed_at(const Globals& globals, const Plan& plan) {
 
 // The one that is named, or the only one of this target that is not finished. nullopt: none on this machine.
 Result<std::optional<Recorded>> recorded_here(const Context& context, const std::string& wanted, Continue how) {
-    std::vector<Recorded> all = failover::read_all_journals(context.environment());
     if (!wanted.empty()) {
-        const auto named =
-            std::find_if(all.begin(), all.end(), [&](const Recorded& one) { return one.operation == wanted; });
-        if (named == all.end()) return std::optional<Recorded>();
+        Result<Recorded> named = failover::read_damaged_journal(failover::journal_path(context.environment(), wanted));
+        if (!named || wanted.find('/') != std::string::npos) return std::optional<Recorded>();
         if (named->unreadable && !named->ended) return fail(*named->unreadable);
         if (!named->goes_on_by.empty() && failover::is_left(*named)) return fail(of_its_own(*named, how));
         // Its guardian may have been faster than the user.
@@ -84,13 +86,17 @@ Result<std::optional<Recorded>> recorded_here(const Context& context, const std:
         if (named->ended && !by_another) return fail(failover::is_finished(*named));
         return std::optional(std::move(*named));
     }
-    std::erase_if(all, [&](const Recorded& one) {
+    const auto is_of_other_target = [&](const Recorded& one) {
         return !is_aimed_at(context.globals(), one.plan) && !(one.unreadable && one.plan.instance.empty());
-    });
-    const auto last = std::ranges::find_if(all, [](const Recorded& one) { return !one.goes_on_by.empty(); });
-    const auto own = last != all.end() && failover::is_left(*last) ? std::optional(*last) : std::nullopt;
-    std::erase_if(all, [](const Recorded& one) { return one.ended || !one.goes_on_by.empty(); });
-    if (all.empty() && own) return fail(of_its_own(*own, how));
+    };
+    std::vector<Recorded> all = failover::read_open_journals(context.environment());
+    std::erase_if(all, [&](const Recorded& one) { return is_of_other_target(one) || !one.goes_on_by.empty(); });
+    if (all.empty()) {
+        const std::vector<Recorded> recent =
+            failover::read_journals(context.environment(), journals_searched_by_resume);
+        const auto last = std::ranges::find_if_not(recent, is_of_other_target);
+        if (last != recent.end() && failover::is_left(*last)) return fail(of_its_own(*last, how));
+    }
     if (all.size() > 1)
         return fail(ErrorCode::not_found, "several operations are unfinished", "unfinished: " + listed(all),
                     all.front().unreadable ? all.front().unreadable->hint : "redisctl resume " + all.front().operation);
@@ -120,6 +126,7 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
                           {}});
     for (const failover::Step& step : recorded.plan.steps)
         if (failover::changes(step.action)) recorded.intended.insert(step.id);
+    if (context.globals().change.dry_run) return recorded;
     TRY_ASSIGN(const failover::Journal journal,
                failover::Journal::create(context.environment(), recorded.operation, recorded.plan));
     recorded.path = journal.path();
@@ -178,7 +185,7 @@ bool nothing_written_since(failover::InstanceClient& world, const Recorded& reco
 bool fenced_by_us(failover::InstanceClient& world, const Recorded& recorded) {
     const Plan& plan = recorded.plan;
     const auto run_id = plan.baseline.run_ids.find(plan.from);
-    if (plan.engine != "sentinel" || run_id == plan.baseline.run_ids.end()) return false;
+    if (plan.engine != failover::engines::sentinel || run_id == plan.baseline.run_ids.end()) return false;
     if (failover::held_by(plan) && !nothing_written_since(world, recorded)) return false;
     const std::vector<failover::Condition> fenced{failover::SameProcess{plan.from, run_id->second},
                                                   failover::WritesRefused{plan.from}};
@@ -187,20 +194,29 @@ bool fenced_by_us(failover::InstanceClient& world, const Recorded& recorded) {
 
 // Those that the target leaves out.
 std::string others_are_left(const Context& context) {
-    std::vector<Recorded> all = failover::read_all_journals(context.environment());
-    std::erase_if(all, [](const Recorded& one) { return one.ended || !one.goes_on_by.empty(); });
+    std::vector<Recorded> all = failover::read_open_journals(context.environment());
+    std::erase_if(all, [](const Recorded& one) { return !one.goes_on_by.empty(); });
     return all.empty() ? "" : "unfinished in other systems: " + listed(all);
 }
 
 }  // namespace
 
-Result<OperationResult> forget_operation(Context& context, const std::string& operation) {
+Result<Ended> forget_operation(Context& context, const std::string& operation, ChangeObserver& observer) {
     const std::string path = failover::journal_path(context.environment(), operation);
     if (operation.empty() || operation.find('/') != std::string::npos || !std::filesystem::exists(path))
         return fail(ErrorCode::not_found,
                     operation.empty() ? "--forget needs the ID of the operation"
                                       : fmt::format("there is no operation {}", printable(operation)),
                     {}, "redisctl history");
+    TRY_ASSIGN(const Recorded recorded, failover::read_damaged_journal(path));
+    if (observer.is_dry_run()) {
+        const std::vector<Task> steps{{"forget", fmt::format("Close operation {}, and undo nothing.", operation)}};
+        Plan plan = recorded.plan;
+        plan.steps.clear();
+        TRY(observer.planned({plan, steps}));
+        return Ended();
+    }
+    TRY(observer.agree(recorded.plan.instance, {.is_implied = true}));
     TRY_ASSIGN(failover::Journal journal, failover::Journal::reopen(context.environment(), path, operation));
     TRY(journal.end({{"outcome", "incomplete"}, {"forgotten", true}}));
     OperationResult result;
@@ -221,7 +237,8 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
         if (recorded->ended) return ended_by_another(*recorded, how);
         aim(context, recorded->plan);
     }
-    context.begin_operation(recorded ? recorded->operation : "resume");
+    Change change(context, how == Continue::forward ? "resume" : "abort", observer);
+    if (recorded) change.resume(*recorded, how);
     TRY_ASSIGN(OneInstance one, one_instance(context));
     if (!recorded) {
         if (!context.client())
@@ -241,28 +258,25 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
                               recorded->plan.instance, one.facts.picture.full_name()),
                   fmt::format("redisctl {} {}", how == Continue::forward ? "resume" : "abort", recorded->operation),
                   "OTHER_SYSTEM"});
-    Operation operation;
-    operation.id = recorded->operation;
-    operation.instance = &one.facts.instance;
-    operation.plan = recorded->plan;
-    operation.how = how;
+    change.resume(*recorded, how);
+    change.examined(one.facts.instance, one.facts.picture);
     failover::LiveInstanceClient world(context.loop(), context.fleet(), one.facts.instance, context.client());
-    operation.plan = failover::plan_that_came(world, std::move(operation.plan), recorded->intended);
-    const Plan& plan = operation.plan;
+    const Plan plan = failover::plan_that_came(world, recorded->plan, recorded->intended);
     // Who is asked first has no time to think about it: then two masters are for heal.
-    if (is_sure && changes_allowed(context.environment())) fence_what_is_held(world, one, *recorded);
+    if (is_sure && !change.is_dry_run() && changes_allowed(context.environment()))
+        fence_what_is_held(world, one, *recorded);
     const bool two =
         plan.from != plan.to && is_master(one.facts.picture, plan.from) && is_master(one.facts.picture, plan.to);
     if (two && !fenced_by_us(world, *recorded))
-        return end_early(
-            result_for(operation),
+        return change.refuse(
             Error{ErrorCode::refused, fmt::format("{} and {} are both masters", plan.from, plan.to),
                   "one of them was restarted, or promoted by something else; redisctl heal decides which one stays",
-                  "redisctl heal", "TWO_MASTERS"});
+                  "redisctl heal", reasons::two_masters});
     // The pause may have run out after the old master's offset was read; fenced_by_us() has ruled that out for two.
     if (failover::held_by(plan) && !two) recorded->final_offset.reset();
-    operation.recorded = std::move(*recorded);
-    return carry_out(context, std::move(operation), observer);
+    change.resume(std::move(*recorded), how);
+    // The findings of `status` do not apply to the two instances of a migration.
+    return change.run(plan, {.checks_findings = plan.new_nodes.empty()});
 }
 
 }  // namespace redisctl

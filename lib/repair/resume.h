@@ -2,9 +2,9 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/change.h"
 #include "changes/documents.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "session/context.h"
 
 #include <string>
@@ -20,6 +20,6 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
 
 // The way on where it can neither be finished nor undone: it is over, and what it has borrowed is for heal. Errors:
 // not_found; those of its journal.
-Result<OperationResult> forget_operation(Context& context, const std::string& operation);
+Result<Ended> forget_operation(Context& context, const std::string& operation, ChangeObserver& observer);
 
 }  // namespace redisctl

@@ -130,6 +130,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     check_loading("master-loading", facts.master, one.master(), out);
     check_cluster_mode(facts, out);
     check_other_operations(facts, out);
+    check_sentinels_agree(facts.picture, facts.master, out);
     check_address(facts, facts.master, out);
     check_copy(one, options.node, out);
     check_data(one, out);

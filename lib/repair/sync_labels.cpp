@@ -1,6 +1,5 @@
 #include "repair/sync_labels.h"
 
-#include "operations/journal.h"
 #include "repair/label_sync.h"
 #include "session/look.h"
 #include "topology/role_labels.h"
@@ -16,33 +15,27 @@ constexpr Millis review_in{5'000};
 
 }  // namespace
 
-Result<Ended> sync_labels(Context& context, const std::vector<std::string>& overrides, bool only_plan,
-                          ChangeObserver& observer) {
+Result<Ended> sync_labels(Context& context, const std::vector<std::string>& overrides, ChangeObserver& observer) {
     if (context.globals().without_kubernetes())
         return fail(ErrorCode::not_found, "plain hosts have no labels",
                     "labels exist only in Kubernetes, which --host and --sentinel do not use",
                     "redisctl label sync -n NAMESPACE");
-    const std::string id = failover::new_operation();
-    context.begin_operation(id);
+    Change change(context, "label sync", observer);
     TRY_ASSIGN(const Look seen, look_at_one(context, "label sync works on one at a time"));
     const topology::Picture& picture = seen.pictures.front();
     const fleet::Instance& instance = seen.found.inventory.instances.front();
     // Whether a Service leads by a label decides what the label has to be.
     if (seen.found.services_error) return fail(*seen.found.services_error);
     const std::vector<topology::WrongLabel> wrong = topology::wrong_labels(instance, picture);
-    Operation operation{id, &instance, failover::plan_label_sync(instance, picture, wrong)};
-    const auto nothing_to_do = [&] { return end_early(result_for(operation), std::nullopt); };
+    change.examined(instance, picture);
     const auto answered = [](const topology::NodePicture& node) { return node.view.has_value(); };
-    if (wrong.empty() && std::ranges::all_of(picture.nodes, answered)) return nothing_to_do();
-    failover::Plan& plan = operation.plan;
-    plan.context = context.kube_context();
+    if (wrong.empty() && std::ranges::all_of(picture.nodes, answered)) return change.nothing_to_do();
+    failover::Plan plan = failover::plan_label_sync(instance, picture, wrong);
     TRY_ASSIGN(const auto reviews, kube::review_access(*context.client(), failover::label_access(instance, wrong),
                                                        Deadline::after(review_in)));
     TRY_ASSIGN(plan.checks, failover::label_checks(picture, reviews, overrides));
-    if (wrong.empty() && std::ranges::none_of(plan.checks, failover::refuses)) return nothing_to_do();
-    operation.proposal.what = "label sync";
-    operation.proposal.only_plan = only_plan;
-    return carry_out(context, std::move(operation), observer);
+    if (wrong.empty() && std::ranges::none_of(plan.checks, failover::refuses)) return change.nothing_to_do();
+    return change.run(std::move(plan), {});
 }
 
 }  // namespace redisctl

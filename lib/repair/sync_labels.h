@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "session/context.h"
 
 #include <string>
@@ -13,7 +13,6 @@ namespace redisctl {
 
 // What refuses it is in the result. Errors: not_found, without Kubernetes; usage, for an override; those of the look;
 // output's own.
-Result<Ended> sync_labels(Context& context, const std::vector<std::string>& overrides, bool only_plan,
-                          ChangeObserver& observer);
+Result<Ended> sync_labels(Context& context, const std::vector<std::string>& overrides, ChangeObserver& observer);
 
 }  // namespace redisctl

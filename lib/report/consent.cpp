@@ -1,5 +1,6 @@
 #include "report/consent.h"
 
+#include "base/shell_words.h"
 #include "base/text.h"
 #include "output/ask.h"
 
@@ -7,21 +8,14 @@
 
 namespace redisctl {
 
-Result<bool> ask_yes_no(const std::string& question, const std::string& flag) {
-    TRY_ASSIGN(const std::string answer, output::ask_line(question + " [y/N] ", flag));
+Result<bool> ask_yes_no(const std::string& question, const std::string& flag, const std::function<void()>& idle) {
+    TRY_ASSIGN(const std::string answer, output::ask_line(question + " [y/N] ", flag, idle));
     const std::string word = lower(answer);
     return word == "y" || word == "yes";
 }
 
-Result<void> agree_to_plan(const output::Output& output, const std::string& plan, const std::string& question) {
-    const bool unseen = output::is_document(output.settings().format);
-    TRY_ASSIGN(const bool yes, ask_yes_no(unseen ? plan + question : question, "--yes"));
-    if (yes) return {};
-    return fail(Error{ErrorCode::refused, "nothing was changed", "not confirmed", {}, "NOT_CONFIRMED"});
-}
-
 Result<void> ask_for_name(const std::string& name, const std::string& given, const std::string& warning) {
-    const std::string flag = "--confirm " + name;
+    const std::string flag = "--confirm " + shell_word(name);
     std::string typed = given;
     if (typed.empty()) {
         TRY_ASSIGN(typed, output::ask_line(fmt::format("{}To confirm, type the name of the instance ({}): ", warning,
@@ -36,7 +30,7 @@ Result<void> ask_for_name(const std::string& name, const std::string& given, con
 
 Result<void> can_be_confirmed(const std::string& name, const std::string& given) {
     if (!given.empty()) return ask_for_name(name, given, {});
-    return output::can_ask("--confirm " + name);
+    return output::can_ask("--confirm " + shell_word(name));
 }
 
 }  // namespace redisctl

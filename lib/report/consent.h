@@ -2,19 +2,15 @@
 #pragma once
 
 #include "base/result.h"
-#include "output/output.h"
 
+#include <functional>
 #include <string>
 
 namespace redisctl {
 
 // True for y or yes. Errors: refused when there is no terminal, naming the flag that stands for the answer;
 // interrupted.
-Result<bool> ask_yes_no(const std::string& question, const std::string& flag);
-
-// The plan is a part of the question where it was not shown, because the answer is a document. Errors: as above, and
-// refused (NOT_CONFIRMED).
-Result<void> agree_to_plan(const output::Output& output, const std::string& plan, const std::string& question);
+Result<bool> ask_yes_no(const std::string& question, const std::string& flag, const std::function<void()>& idle = {});
 
 // What destroys wants the instance's name: `given` by --confirm, or typed behind `warning`, which is empty or ends
 // where a sentence can begin. Errors: as above, and refused (NOT_CONFIRMED) for another name.

@@ -1,41 +1,51 @@
 #include "report/console.h"
 
+#include "base/text.h"
+#include "output/ask.h"
 #include "report/consent.h"
 #include "report/plan_view.h"
 #include "report/result_view.h"
 
 namespace redisctl {
 
-std::vector<Option> change_options(ChangeFlags& flags) {
-    return {{"--dry-run", "", "Show the plan with its checks, commands and undo, and change nothing", &flags.dry_run},
-            {"-y,--yes", "", "Do not ask for confirmation", &flags.yes},
-            {"--confirm", "NAME", "Instance name; confirms a change that can lose data, instead of typing it",
-             &flags.confirm},
-            {"--step", "", "Ask before every step", &flags.step}};
+namespace {
+
+constexpr const char* step_needs_terminal = "--step needs a terminal";
+
+}  // namespace
+
+Result<void> Console::planned(const ShownPlan& plan) {
+    return shows_plan ? show_plan(output_, plan, flags.dry_run) : Result<void>{};
 }
 
-Result<void> Console::planned(const ShownPlan& plan, bool only_plan) {
-    return show_plan(output_, plan, only_plan);
-}
-
-Result<void> Console::agree(const std::string& instance, const std::string& warning) {
-    if (!warning.empty() || !flags_.confirm.empty()) return ask_for_name(instance, flags_.confirm, warning);
-    if (flags_.yes) return {};
-    TRY_ASSIGN(const bool yes, ask_yes_no("Continue?", "--yes"));
-    if (!yes) return fail(ErrorCode::refused, "not confirmed");
-    return {};
-}
-
-Result<void> Console::may_go_on(const std::string& what) {
-    if (!flags_.step) return {};
-    TRY_ASSIGN(const bool yes, ask_yes_no(what + "\nContinue?", "--step needs a terminal"));
+Result<void> Console::ask(const std::string& instance, const Consent& consent, const std::string& unseen_plan,
+                          const std::string& question) {
+    if (flags.step) TRY(output::can_ask(step_needs_terminal));
+    if (!consent.warning.empty() || !flags.confirm.empty())
+        return ask_for_name(instance, flags.confirm, unseen_plan + consent.warning);
+    if (flags.yes || consent.is_implied) return {};
+    TRY_ASSIGN(const bool yes, ask_yes_no(unseen_plan + question, "--yes"));
     if (yes) return {};
-    return fail(Error{ErrorCode::refused, "interrupted before this step: " + what, "", "", "NOT_CONFIRMED"});
+    return fail(Error{ErrorCode::refused, "not confirmed", "nothing was changed", {}, "NOT_CONFIRMED"});
+}
+
+Result<void> Console::agree(const std::string& instance, const Consent& consent) {
+    return ask(instance, consent, "", "Continue?");
+}
+
+Result<void> Console::may_go_on(const std::string& step) {
+    if (!flags.step) return {};
+    // The lock renews itself only while the loop runs.
+    const auto run_loop = [this] { (void)context_.loop().pause(Deadline::after(Millis(20))); };
+    TRY_ASSIGN(const bool yes, ask_yes_no(step + "\nContinue?", step_needs_terminal, run_loop));
+    if (yes) return {};
+    return fail(Error{ErrorCode::refused, "interrupted before this step: " + step.substr(0, step.find(": ")), "", "",
+                      "NOT_CONFIRMED"});
 }
 
 void Console::step(const std::string& operation, int seq, const failover::StepReport& report, const std::string& what) {
     print_event(output_, operation, seq, report);
-    if (!what.empty() && !output::is_document(output_.settings().format)) output_.progress(what);
+    if (!what.empty() && !prints_documents()) output_.progress(what);
 }
 
 Result<void> Console::part_ended(const OperationResult& part) {
@@ -48,6 +58,23 @@ Result<ExitCode> Console::ended(const Result<Ended>& change) {
     const ExitCode exit = exit_of((*change)->report);
     TRY(print_result(output_, **change));
     return exit;
+}
+
+Result<void> DocumentConsole::planned(const ShownPlan& plan) {
+    if (!plan_text_) return Console::planned(plan);
+    return shows_plan && !prints_documents() ? output_.write(plan_text_()) : Result<void>{};
+}
+
+Result<void> DocumentConsole::agree(const std::string& instance, const Consent& consent) {
+    return ask(instance, consent, plan_text_ && prints_documents() ? plan_text_() : "", question_);
+}
+
+Result<Ended> DocumentConsole::unless_refused(Result<Ended> change) {
+    if (!change || !*change) return change;
+    const failover::Report& report = (*change)->report;
+    if (report.outcome == failover::Outcome::refused) return fail(report.errors.front());
+    for (const Error& warning : report.warnings) output_.note("warning: " + printable(warning.message));
+    return change;
 }
 
 }  // namespace redisctl

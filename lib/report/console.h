@@ -3,45 +3,64 @@
 
 #include "base/exit_code.h"
 #include "base/result.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "output/output.h"
 #include "session/command.h"
+#include "session/context.h"
 
+#include <functional>
 #include <string>
-#include <vector>
+#include <utility>
 
 namespace redisctl {
 
-// The flags that every change has: what to show, and what stands for a yes.
-struct ChangeFlags {
-    bool yes = false;
-    std::string confirm;  // the instance's name
-    bool dry_run = false;
-    bool step = false;  // ask before every step
-};
-
-// The flags must outlive the options.
-std::vector<Option> change_options(ChangeFlags& flags);
-
 class Console : public ChangeObserver {
   public:
-    // Both must outlive it.
-    Console(output::Output& output, const ChangeFlags& flags) : output_(output), flags_(flags) {}
+    explicit Console(Context& context)
+        : flags(context.globals().change), context_(context), output_(context.output()) {}
 
-    Result<void> planned(const ShownPlan& plan, bool only_plan) override;
-    Result<void> agree(const std::string& instance, const std::string& warning) override;
-    Result<void> may_go_on(const std::string& what) override;
+    bool is_dry_run() const override { return flags.dry_run; }
+    Result<void> planned(const ShownPlan& plan) override;
+    Result<void> agree(const std::string& instance, const Consent& consent) override;
+    Result<void> may_go_on(const std::string& step) override;
     void step(const std::string& operation, int seq, const failover::StepReport& report,
               const std::string& what) override;
+    void progress(const std::string& text) override { output_.progress(text); }
     Result<void> part_ended(const OperationResult& part) override;
 
-    // The last word of the command.
+    // Prints the result, and gives the exit code.
     Result<ExitCode> ended(const Result<Ended>& change);
 
+    ChangeFlags flags;
+    bool shows_plan = true;  // false: the user has seen it already
+
   protected:
+    bool prints_documents() const { return output::is_document(output_.settings().format); }
+    Result<void> ask(const std::string& instance, const Consent& consent, const std::string& unseen_plan,
+                     const std::string& question);
+
+    Context& context_;
     output::Output& output_;
-    const ChangeFlags& flags_;
+};
+
+// For a command that prints one document of its own instead of a Plan, Events and an OperationResult.
+class DocumentConsole final : public Console {
+  public:
+    // `plan_text` is called when the plan is complete; empty: the plan is shown like any other.
+    DocumentConsole(Context& context, std::function<std::string()> plan_text, std::string question = "Continue?")
+        : Console(context), plan_text_(std::move(plan_text)), question_(std::move(question)) {}
+
+    Result<void> planned(const ShownPlan& plan) override;
+    Result<void> agree(const std::string& instance, const Consent& consent) override;
+    void step(const std::string&, int, const failover::StepReport&, const std::string&) override {}
+
+    // Prints the warnings. Errors: also the reason why nothing was changed.
+    Result<Ended> unless_refused(Result<Ended> change);
+
+  private:
+    std::function<std::string()> plan_text_;
+    std::string question_;
 };
 
 }  // namespace redisctl

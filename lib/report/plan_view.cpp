@@ -82,10 +82,10 @@ std::optional<Table> keys_table(const Json& baseline) {
     return table;
 }
 
-std::string text_of_listed(const std::vector<ListedStep>& steps, PlanDetail detail) {
+std::string text_of_listed(std::span<const Task> steps, PlanDetail detail) {
     std::string text;
     int number = 0;
-    for (const ListedStep& step : steps) {
+    for (const Task& step : steps) {
         text += fmt::format("{:>3}. {}: {}\n", ++number, step.id, step.why);
         if (detail == PlanDetail::summary) continue;
         for (const std::string& line : step.lines) text += fmt::format("       do    {}\n", printable(line));

@@ -72,7 +72,7 @@ std::string discarded_text(const Json& result, const std::string& reason) {
         ways_back +=
             file.ends_with(".rdb")
                 ? fmt::format("to write them again: redisctl restore rdb {} --merge {}\n", shell_word(file), target)
-                : fmt::format("to write them again: redis-cli --pipe < {}\n", shell_word(file));
+                : fmt::format("to write them again: redisctl restore aof {} --replay {}\n", shell_word(file), target);
     }
     return fmt::format("{}: {}\n{}", all_saved ? "discarded" : "DATA LOST", reason, ways_back);
 }

@@ -86,8 +86,8 @@ Result<RestoreFile> read_restore_file(const backup::Named& named) {
     Survey survey(file);
     TRY_ASSIGN(backup::Checked checked, backup::check_rdb(named.path, named.manifest, &survey));
     for (const backup::Check& check : checked.checks)
-        if (check.ok == false)
-            return fail(not_whole(named.path, fmt::format("{}: {}", check.name, check.says), check.way_out));
+        if (check.has_failed())
+            return fail(not_whole(named.path, fmt::format("{}: {}", check.name, check.value), check.hint));
     if (!checked.facts->not_counted.empty()) return fail(not_whole(named.path, checked.facts->not_counted));
     file.facts = std::move(*checked.facts);
     file.bytes = checked.bytes;

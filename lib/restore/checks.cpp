@@ -39,60 +39,56 @@ class RestoreJudge {
     }
 
   private:
-    Check& add(std::string name, Verdict verdict, std::string value, std::string limit, std::string hint = {}) {
-        checks_.push_back({std::move(name), verdict, picture_.master, std::move(value), std::move(limit),
-                           std::move(hint), false, false});
-        return checks_.back();
-    }
-
     void file() {
         std::string value =
             fmt::format("{} keys, {}, format {}", file_.facts.keys(), human_bytes(file_.bytes), file_.facts.version);
         const bool vouched = file_.facts.checksum == redis::RdbChecksum::good || file_.manifest.has_value();
         if (!vouched) value += "; it has no checksum, and there is no manifest";
-        add("file", vouched ? Verdict::ok : Verdict::warn, value, "verified by its checksum or its manifest").node = "";
+        checks_.push_back(
+            {"file", vouched ? Verdict::ok : Verdict::warn, "", value, "verified by its checksum or its manifest"});
     }
 
     void origin() {
         if (!file_.manifest) return;
         const backup::Manifest& manifest = *file_.manifest;
         const bool same = manifest.instance == picture_.name && manifest.ns == picture_.ns;
-        add("origin", same ? Verdict::ok : Verdict::warn,
-            fmt::format("of {}, {}", printable(manifest.full_name()), manifest.time), "of " + picture_.full_name(),
-            same ? "" : "check that it is the right file")
-            .node = "";
+        checks_.push_back({"origin", same ? Verdict::ok : Verdict::warn, picture_.master,
+                           fmt::format("of {}, {}", printable(manifest.full_name()), manifest.time),
+                           "of " + picture_.full_name(), same ? "" : "check that it is the right file"});
     }
 
     void commands() {
         if (!file_.manifest || !file_.manifest->aof) return;
         const backup::Aof& aof = *file_.manifest->aof;
-        add("commands", Verdict::warn,
-            fmt::format("{} after the RDB, up to {}, {} not restored",
-                        aof.commands == 1 ? "1 command" : fmt::format("{} commands", aof.commands), aof.time,
-                        aof.commands == 1 ? "is" : "are"),
-            "the RDB only", fmt::format("redisctl restore aof {}", printable(file_.manifest->id)))
-            .node = "";
+        checks_.push_back({"commands", Verdict::warn, picture_.master,
+                           fmt::format("{} after the RDB, up to {}, {} not restored",
+                                       aof.commands == 1 ? "1 command" : fmt::format("{} commands", aof.commands),
+                                       aof.time, aof.commands == 1 ? "is" : "are"),
+                           "the RDB only", fmt::format("redisctl restore aof {}", printable(file_.manifest->id))});
     }
 
     void keys() {
         const int64_t there = sum_of(target_.keys);
         const std::string value = fmt::format("{} keys", there);
         if (going_on_) {
-            add("target-keys", Verdict::ok, value, "any: an interrupted restore continues");
+            checks_.push_back(
+                {"target-keys", Verdict::ok, picture_.master, value, "any: an interrupted restore continues"});
             return;
         }
         switch (mode_) {
             case RestoreMode::into_empty:
-                add("target-keys", there == 0 ? Verdict::ok : Verdict::block, value, "0 keys",
-                    there == 0 ? ""
-                               : "--merge replaces the keys that the file has and keeps the others; --replace-all "
-                                 "deletes all current keys first");
+                checks_.push_back(
+                    {"target-keys", there == 0 ? Verdict::ok : Verdict::block, picture_.master, value, "0 keys",
+                     there == 0 ? ""
+                                : "--merge replaces the keys that the file has and keeps the others; --replace-all "
+                                  "deletes all current keys first"});
                 break;
             case RestoreMode::merge:
-                add("target-keys", Verdict::ok, value, "any: --merge");
+                checks_.push_back({"target-keys", Verdict::ok, picture_.master, value, "any: --merge"});
                 break;
             case RestoreMode::replace_all:
-                add("target-keys", Verdict::ok, value, "any: --replace-all deletes them");
+                checks_.push_back(
+                    {"target-keys", Verdict::ok, picture_.master, value, "any: --replace-all deletes them"});
                 break;
         }
     }
@@ -101,20 +97,24 @@ class RestoreJudge {
     // format.
     void command() {
         if (!target_.restore_said) {
-            add("restore", Verdict::ok, "RESTORE works", "allowed, and the format is known");
+            checks_.push_back(
+                {"restore", Verdict::ok, picture_.master, "RESTORE works", "allowed, and the format is known"});
             return;
         }
         const Error& said = *target_.restore_said;
         const bool version = said.cause.find("payload version") != std::string::npos;
         if (version)
-            add("restore", Verdict::block,
-                fmt::format("{} does not know format {}{}", target_.version, file_.facts.version,
-                            file_.first_of_new_type.empty() ? "" : ", which key " + file_.first_of_new_type + " needs"),
-                "a server that knows the format",
-                fmt::format("restore to a server that is not older than the one that saved the file{}", saved_by()));
+            checks_.push_back(
+                {"restore", Verdict::block, picture_.master,
+                 fmt::format(
+                     "{} does not know format {}{}", target_.version, file_.facts.version,
+                     file_.first_of_new_type.empty() ? "" : ", which key " + file_.first_of_new_type + " needs"),
+                 "a server that knows the format",
+                 fmt::format("restore to a server that is not older than the one that saved the file{}", saved_by())});
         else
-            add("restore", Verdict::block, said.message + (said.cause.empty() ? "" : ": " + said.cause),
-                "allowed, and the format is known", said.hint);
+            checks_.push_back({"restore", Verdict::block, picture_.master,
+                               said.message + (said.cause.empty() ? "" : ": " + said.cause),
+                               "allowed, and the format is known", said.hint});
     }
 
     std::string saved_by() const {
@@ -130,12 +130,12 @@ class RestoreJudge {
         const std::string limit =
             target_.databases ? fmt::format("{} databases, SELECT allowed", *target_.databases) : "SELECT allowed";
         if (!target_.select_said)
-            add("databases", Verdict::ok, fmt::format("up to db{}", highest), limit);
+            checks_.push_back({"databases", Verdict::ok, picture_.master, fmt::format("up to db{}", highest), limit});
         else
-            add("databases", Verdict::block,
-                fmt::format("SELECT {}: {}{}", highest, target_.select_said->message,
-                            target_.select_said->cause.empty() ? "" : ": " + target_.select_said->cause),
-                limit, target_.select_said->hint);
+            checks_.push_back({"databases", Verdict::block, picture_.master,
+                               fmt::format("SELECT {}: {}{}", highest, target_.select_said->message,
+                                           target_.select_said->cause.empty() ? "" : ": " + target_.select_said->cause),
+                               limit, target_.select_said->hint});
     }
 
     // Above either limit the server hangs up (redis src/networking.c processMultibulkBuffer, readQueryFromClient).
@@ -148,20 +148,24 @@ class RestoreJudge {
         const auto limit = static_cast<uint64_t>(std::max<int64_t>(0, std::min(bulk, query)));
         const char* name = query < bulk ? "client-query-buffer-limit" : "proto-max-bulk-len";
         const bool fits = file_.largest <= limit;
-        add("largest-value", fits ? Verdict::ok : Verdict::block,
-            fmt::format("{}: {}", human_bytes(file_.largest), file_.largest_key),
-            fmt::format("at most {} ({})", human_bytes(limit), name),
-            fits ? "" : fmt::format("redisctl config set {} {}", name, file_.largest + file_.largest / 4 + 2 * around));
+        checks_.push_back(
+            {"largest-value", fits ? Verdict::ok : Verdict::block, picture_.master,
+             fmt::format("{}: {}", human_bytes(file_.largest), file_.largest_key),
+             fmt::format("at most {} ({})", human_bytes(limit), name),
+             fits ? ""
+                  : fmt::format("redisctl config set {} {}", name, file_.largest + file_.largest / 4 + 2 * around)});
     }
 
     // The server that saved it says what the data took in its memory; without that the file's size is the least.
     void memory() {
         if (!target_.maxmemory || !target_.used_memory) {
-            add("memory", Verdict::unknown, "unknown", "enough for the data", "redisctl memory").overridable = true;
+            checks_.push_back(
+                {"memory", Verdict::unknown, picture_.master, "unknown", "enough for the data", "redisctl memory"});
+            checks_.back().overridable = true;
             return;
         }
         if (*target_.maxmemory == 0) {
-            add("memory", Verdict::ok, "no maxmemory", "enough for the data");
+            checks_.push_back({"memory", Verdict::ok, picture_.master, "no maxmemory", "enough for the data"});
             return;
         }
         const auto note = file_.facts.notes.find("used-mem");
@@ -176,11 +180,11 @@ class RestoreJudge {
         const std::string limit =
             fmt::format("at most {} (maxmemory, {})", human_bytes(static_cast<uint64_t>(*target_.maxmemory)),
                         target_.policy.empty() ? "unknown policy" : target_.policy);
-        add("memory", fits ? Verdict::ok : Verdict::block, value, limit,
-            fits     ? ""
-            : evicts ? "raise maxmemory: otherwise keys are evicted during the restore"
-                     : "raise maxmemory: otherwise the server refuses the rest")
-            .overridable = true;
+        checks_.push_back({"memory", fits ? Verdict::ok : Verdict::block, picture_.master, value, limit,
+                           fits     ? ""
+                           : evicts ? "raise maxmemory: otherwise keys are evicted during the restore"
+                                    : "raise maxmemory: otherwise the server refuses the rest"});
+        checks_.back().overridable = true;
     }
 
     bool empties() const { return mode_ == RestoreMode::replace_all && !going_on_; }
@@ -199,14 +203,16 @@ class RestoreJudge {
         if (file_.facts.functions == 0) return;
         const std::string value = fmt::format("{} function libraries in the file", file_.facts.functions);
         if (!target_.has_functions) {
-            add("functions", Verdict::block, value + ", but the server does not know FUNCTION", "FUNCTION",
-                "restore to Redis 7.0 or later");
+            checks_.push_back({"functions", Verdict::block, picture_.master,
+                               value + ", but the server does not know FUNCTION", "FUNCTION",
+                               "restore to Redis 7.0 or later"});
             return;
         }
         const bool some = target_.functions && !target_.functions->empty();
-        add("functions", some && !empties() && !going_on_ ? Verdict::warn : Verdict::ok,
-            some ? fmt::format("{}; on the server: {}", value, fmt::join(*target_.functions, ", ")) : value,
-            "libraries with the same name are replaced");
+        checks_.push_back(
+            {"functions", some && !empties() && !going_on_ ? Verdict::warn : Verdict::ok, picture_.master,
+             some ? fmt::format("{}; on the server: {}", value, fmt::join(*target_.functions, ", ")) : value,
+             "libraries with the same name are replaced"});
     }
 
     void modules() {
@@ -214,15 +220,16 @@ class RestoreJudge {
         const std::string value =
             fmt::format("{} module values, the first is {}", file_.of_modules, file_.first_of_module);
         const bool none = target_.modules == size_t{0};
-        add("modules", none ? Verdict::block : Verdict::warn, value + (none ? "; no module is loaded" : ""),
-            "the same modules are loaded", "redisctl exec -- MODULE LIST");
+        checks_.push_back({"modules", none ? Verdict::block : Verdict::warn, picture_.master,
+                           value + (none ? "; no module is loaded" : ""), "the same modules are loaded",
+                           "redisctl exec -- MODULE LIST"});
     }
 
     void flush() {
         if (!empties()) return;
-        add("flush", target_.has_flush ? Verdict::ok : Verdict::block,
-            target_.has_flush ? "FLUSHALL is known" : "FLUSHALL is renamed or disabled", "known",
-            target_.has_flush ? "" : "use --merge, which deletes nothing");
+        checks_.push_back({"flush", target_.has_flush ? Verdict::ok : Verdict::block, picture_.master,
+                           target_.has_flush ? "FLUSHALL is known" : "FLUSHALL is renamed or disabled", "known",
+                           target_.has_flush ? "" : "use --merge, which deletes nothing"});
     }
 
     void replicas() {
@@ -237,20 +244,20 @@ class RestoreJudge {
             else
                 bad.push_back(node.name);
         }
-        add("replicas", bad.empty() ? Verdict::ok : Verdict::warn,
-            bad.empty() ? fmt::format("{} linked", good)
-                        : fmt::format("{} linked, not: {}", good, fmt::join(bad, ", ")),
-            "all linked, so that they receive the restored data", bad.empty() ? "" : "redisctl status");
+        checks_.push_back({"replicas", bad.empty() ? Verdict::ok : Verdict::warn, picture_.master,
+                           bad.empty() ? fmt::format("{} linked", good)
+                                       : fmt::format("{} linked, not: {}", good, fmt::join(bad, ", ")),
+                           "all linked, so that they receive the restored data", bad.empty() ? "" : "redisctl status"});
     }
 
     void durability() {
         if (!target_.aof) return;
         const bool kept = *target_.aof || target_.saves;
-        add("on-disk", kept ? Verdict::ok : Verdict::warn,
-            *target_.aof    ? "AOF is on: restored data is appended to it"
-            : target_.saves ? "no AOF, but the server saves an RDB by itself"
-                            : "neither AOF nor save: nothing is written to disk",
-            "AOF, or save", kept ? "" : "redisctl exec -- BGSAVE afterwards");
+        checks_.push_back({"on-disk", kept ? Verdict::ok : Verdict::warn, picture_.master,
+                           *target_.aof    ? "AOF is on: restored data is appended to it"
+                           : target_.saves ? "no AOF, but the server saves an RDB by itself"
+                                           : "neither AOF nor save: nothing is written to disk",
+                           "AOF, or save", kept ? "" : "redisctl exec -- BGSAVE afterwards"});
     }
 
     const RestoreFile& file_;

@@ -1,15 +1,18 @@
 #include "restore/flush.h"
 
 #include "base/interrupt.h"
-#include "changes/exclusive.h"
+#include "base/text.h"
+#include "changes/task_run.h"
 #include "redis/command_facts.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 #include "session/info_fields.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 namespace redisctl {
@@ -20,7 +23,7 @@ using Holds = FlushedNode::Holds;
 
 // Of all keys of a large database; the server answers when they are gone.
 constexpr Millis flush_in{300'000};
-constexpr Millis replicas_follow_in{30'000}, flush_looks_again{100};
+constexpr Millis replicas_follow_in{30'000};
 
 std::vector<redis::Request> flush_questions() {
     return info_requests({"keyspace", "clients"});
@@ -106,25 +109,19 @@ Result<std::optional<Error>> send_flush(Context& context, const FlushPlan& plan,
 
 // A replica is through when it has applied all that the master had written behind the flush: keys that are there
 // then were written since.
-void verify(Context& context, FlushPlan& plan, std::optional<int64_t> flushed_at) {
-    const Deadline end = Deadline::after(replicas_follow_in);
-    for (bool first = true;; first = false) {
-        const std::vector<fleet::Outcome> outcomes = ask_all(context, plan);
-        bool all = true;
-        for (size_t i = 0; i < plan.nodes.size(); i++) {
-            FlushedNode& node = plan.nodes[i];
-            node.after = read_holds(outcomes[i].replies);
-            if (i == 0) {
-                if (first && node.after && node.after->offset) flushed_at = node.after->offset;
-                continue;
-            }
-            node.followed.reset();
-            if (node.after && node.after->offset && flushed_at)
-                node.followed = node.after->link_up.value_or(false) && *node.after->offset >= *flushed_at;
-            all = all && (!node.after || node.followed.value_or(false));
-        }
-        if (all || end.passed() || !context.loop().pause(Deadline::after(flush_looks_again))) return;
+std::string replica_behind(Context& context, FlushPlan& plan, std::optional<int64_t> flushed_at) {
+    const std::vector<fleet::Outcome> outcomes = ask_all(context, plan);
+    std::string behind;
+    for (size_t i = 0; i < plan.nodes.size(); i++) {
+        FlushedNode& node = plan.nodes[i];
+        node.after = read_holds(outcomes[i].replies);
+        if (i == 0) continue;
+        node.followed.reset();
+        if (node.after && node.after->offset && flushed_at)
+            node.followed = node.after->link_up.value_or(false) && *node.after->offset >= *flushed_at;
+        if (node.after && !node.followed.value_or(false)) behind = node.node->name + " has not flushed yet";
     }
+    return behind;
 }
 
 }  // namespace
@@ -141,9 +138,14 @@ Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, 
     plan.database = database;
     plan.command = {database ? "FLUSHDB" : "FLUSHALL"};
     if (in_background) plan.command.emplace_back("ASYNC");
-    context.begin_operation("flush");
     TRY_ASSIGN(plan.seen, look_at_one(context, "flush works on one at a time"));
     TRY(find_nodes(plan));
+    for (const std::string& node : context.globals().nodes)
+        if (node != plan.picture().master)
+            return fail(
+                Error{ErrorCode::refused, fmt::format("{} is not the master", printable(node)),
+                      fmt::format("a flush deletes the keys on {} and on all its replicas", plan.picture().master),
+                      "omit --node", "NOT_MASTER"});
     const std::vector<fleet::Outcome> outcomes = ask_all(context, plan);
     for (size_t i = 0; i < plan.nodes.size(); i++) plan.nodes[i].before = read_holds(outcomes[i].replies);
     TRY(plan.nodes.front().before);
@@ -151,18 +153,29 @@ Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, 
     return plan;
 }
 
-Result<std::optional<Error>> flush(Context& context, FlushPlan& plan) {
-    // What was sent is waited for, in spite of Ctrl-C.
-    const interrupt::Patience until_flushed(2);
-    std::optional<int64_t> flushed_at;  // the master's offset after the flush
-    std::optional<Error> unknown;
-    {
-        // The lock is a key of the master: it is gone before the keys are counted.
-        TRY_ASSIGN(const Exclusive alone, Exclusive::take(context, plan.seen, "flush"));
-        TRY_ASSIGN(unknown, send_flush(context, plan, flushed_at));
-    }
-    if (!unknown) verify(context, plan, flushed_at);
-    return unknown;
+std::vector<Task> flush_tasks(Context& context, FlushPlan& plan, std::optional<Error>& unknown) {
+    const auto flushed_at = std::make_shared<std::optional<int64_t>>();  // the master's offset after the flush
+    const auto flush = [&, flushed_at](TaskRun& run) -> Result<void> {
+        const interrupt::Patience until_answered(2);
+        TRY_ASSIGN(unknown, send_flush(context, plan, *flushed_at));
+        run.mark_changed();
+        plan.is_flushed = !unknown;
+        return unknown ? fail(*unknown) : Result<void>{};
+    };
+    const auto verify = [&, flushed_at](TaskRun& run) -> Result<void> {
+        if (!plan.is_flushed) return {};
+        return run.wait_until("the replicas have not flushed", replicas_follow_in, [&] {
+            const interrupt::Patience until_answered(2);
+            return replica_behind(context, plan, *flushed_at);
+        });
+    };
+    return {{.id = "flush",
+             .why = "Delete the keys.",
+             .lines = {fmt::format("{}", fmt::join(plan.command, " "))},
+             .node = plan.picture().master,
+             .no_return = true,
+             .run = flush},
+            {.id = "verify", .why = "Wait for the replicas.", .kind = Task::Kind::finishes, .run = verify}};
 }
 
 }  // namespace redisctl

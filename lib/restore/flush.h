@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/task.h"
 #include "fleet/node.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
@@ -35,18 +36,19 @@ struct FlushPlan {
     std::vector<FlushedNode> nodes;   // the master first
     std::optional<int64_t> database;  // nullopt: all
     redis::Request command;
+    bool is_flushed = false;
 
     const topology::Picture& picture() const { return seen.pictures.front(); }
     // The keys that it deletes, by database.
     std::map<std::string, int64_t> hit() const;
 };
 
-// Errors: refused, where there is no master (NO_MASTER) or it does not know the command (COMMAND_DISABLED); those of
-// the look and of the master.
+// Errors: refused, where there is no master (NO_MASTER), --node names another node (NOT_MASTER), or the master does
+// not know the command (COMMAND_DISABLED); those of the look and of the master.
 Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, bool in_background);
 
-// Under the instance's lock, until the replicas have followed. nullopt: it is done. The error: the connection broke,
-// and nobody knows whether it was done. Errors: those of the lock and of the server; nothing was deleted then.
-Result<std::optional<Error>> flush(Context& context, FlushPlan& plan);
+// `unknown` is set if the connection broke, so that nobody knows whether the keys were deleted. All arguments must
+// outlive the tasks.
+std::vector<Task> flush_tasks(Context& context, FlushPlan& plan, std::optional<Error>& unknown);
 
 }  // namespace redisctl

@@ -1,7 +1,9 @@
 #include "restore/journal.h"
 
 #include "base/json_values.h"
+#include "base/reasons.h"
 #include "base/text.h"
+#include "session/journal_directory.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -75,9 +77,7 @@ void read(const Json& record, StoppedRestore& stopped) {
 Result<StoppedRestore> read_stopped(const failover::Recorded& recorded) {
     TRY_ASSIGN(const std::vector<Json> records, failover::read_records(recorded.path));
     StoppedRestore stopped;
-    stopped.operation = recorded.operation;
-    stopped.journal = recorded.path;
-    stopped.holders = recorded.holders;
+    stopped.recorded = recorded;
     for (const Json& record : records) read(record, stopped);
     return stopped;
 }
@@ -102,31 +102,32 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
                                     const topology::Picture& picture, const RestoreFile& file,
                                     const RestoreTarget& target) {
     const std::string none = fmt::format("no interrupted restore of this file found for {}", picture.full_name());
-    std::vector<Error> unreadable;
     std::optional<StoppedRestore> other;
-    for (const failover::Recorded& recorded : failover::read_journals(environment, unreadable)) {
+    const auto is_wanted = [](const failover::JournalSummary& one) { return failover::restores_keys(one.command); };
+    for (const failover::Recorded& recorded : failover::read_journals(environment, failover::all_journals, is_wanted)) {
         // One that was refused has changed nothing.
-        if (recorded.goes_on_by.empty() || (recorded.ended && recorded.outcome == "refused")) continue;
+        if (recorded.unreadable || recorded.goes_on_by.empty() || (recorded.ended && recorded.outcome == "refused"))
+            continue;
         TRY_ASSIGN(StoppedRestore stopped, read_stopped(recorded));
         if (stopped.sha256.empty() || !is_of(recorded, stopped, kube_context, picture, target)) continue;
         if (recorded.running)
             return fail(Error{ErrorCode::refused, fmt::format("another restore of {} is running", picture.name),
                               fmt::format("operation {} is running", recorded.operation), "redisctl history",
-                              "LOCKED"});
+                              reasons::locked});
         if (stopped.sha256 != file.sha256) {
             if (!other) other = std::move(stopped);
             continue;
         }
         if (other)
-            return fail(nothing(none, fmt::format("operation {} restored another file later: {}", other->operation,
-                                                  printable(other->file))));
+            return fail(nothing(none, fmt::format("operation {} restored another file later: {}",
+                                                  other->recorded.operation, printable(other->file))));
         if (!failover::is_left(recorded))
             return fail(nothing(none, fmt::format("operation {} has ended: {}", recorded.operation, recorded.outcome)));
         return stopped;
     }
     if (!other) return fail(nothing(none, "this machine has no journal of one"));
     return fail(nothing(none, fmt::format("the last one, operation {}, was for another file: {} with SHA-256 {}",
-                                          other->operation, printable(other->file), other->sha256)));
+                                          other->recorded.operation, printable(other->file), other->sha256)));
 }
 
 Result<void> note_begin(failover::Journal& journal, const RestoreFile& file, const RestoreTarget& target,

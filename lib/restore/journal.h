@@ -11,14 +11,12 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 
 namespace redisctl {
 
 struct StoppedRestore {
-    std::string operation, journal;  // journal: its path
-    std::set<std::string> holders;   // as of failover::Recorded
+    failover::Recorded recorded;
     std::string file, sha256;        // file: its path then; what it holds tells whether it is the same
     RestoreMode mode = RestoreMode::into_empty;
     std::string master, run_id, replid;                  // the process that took the keys, and its history

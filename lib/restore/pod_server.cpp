@@ -2,6 +2,7 @@
 
 #include "base/interrupt.h"
 #include "base/new_password.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/own_objects.h"
 #include "kube/recorded_event.h"
@@ -97,7 +98,7 @@ Result<void> TemporaryServer::wait_for_pod(Deadline deadline) {
         TRY_ASSIGN(const kube::TemporaryState state, look());
         if (state.uid != pod_uid_)
             return fail(Error{ErrorCode::conflict, fmt::format("pod {} was replaced", wanted_.name),
-                              "the first one was deleted", "run the command again", "GONE"});
+                              "the first one was deleted", "run the command again", reasons::gone});
         if (state.exit_code || state.phase == "Failed" || state.phase == "Succeeded") return fail(ended(state));
         if (state.running && !state.ip.empty()) {
             node_.name = node_.pod = wanted_.name;

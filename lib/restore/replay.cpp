@@ -3,6 +3,7 @@
 #include "backup/chunk_reader.h"
 #include "backup/transfer_progress.h"
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "redis/rdb_reader.h"
 #include "restore/replay_sender.h"
@@ -82,7 +83,7 @@ Result<void> replay(Context& context, const ReplayTask& task, Replayed& replayed
         Result<void> sent = send_once(context, task, replayed);
         if (sent) return {};
         Error error = std::move(sent).error();
-        if (error.reason == "READONLY") {
+        if (error.reason == reasons::readonly) {
             TRY(same_master(context, task));
             return fail(std::move(error));
         }

@@ -35,7 +35,7 @@ struct ReplayTask {
     std::string run_id;          // the process that is to take them
     int64_t clock_ahead_ms = 0;  // the master's, before this machine's
     const RestoreFile* file = nullptr;
-    // Now and then, between two keys. An error ends it.
+    // Now and then, between two keys. An error ends it: the lock is lost.
     std::function<Result<void>()> keep_going;
     // Whenever something was acknowledged, often: `replayed` says how far it came by now.
     std::function<void()> acknowledged;

@@ -4,8 +4,9 @@
 
 #include "backup/find.h"
 #include "base/result.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
+#include "restore/run.h"
 #include "session/look.h"
 
 #include <functional>
@@ -18,9 +19,8 @@ struct RestoreOptions {
     std::string command;  // as plan, result and history name it: "restore rdb"
     std::vector<std::string> overrides;
     // dir: for the safety backup; empty: the folder of the file, which a caller whose file is not to stay has to fill.
-    std::string dir, confirm, wait;
-    bool merge = false, replace_all = false, resume = false, no_safety_backup = false, dry_run = false;
-    bool shown = false;  // who is to agree has seen the plan: it is not shown once more
+    std::string dir, wait;
+    bool merge = false, replace_all = false, resume = false, no_safety_backup = false;
     // Where the file is made anew each time, with its keys in another order: the words that make it once more, "snapshot
     // restore NAME". What was stopped is begun again then, for it has no place to go on from. Empty: the file stays.
     std::vector<std::string> words = {};
@@ -40,12 +40,48 @@ struct RestorePlace {
 using FetchBackup = std::function<Result<backup::Named>(const RestorePlace& place)>;
 
 // What is wrong with the flags themselves, for a caller who wants to know before it does anything else. Errors: usage.
-Result<void> check_restore_options(const Context& context, const RestoreOptions& options);
+Result<void> check_restore_options(const RestoreOptions& options);
 
 // One run of a backup may have saved several instances under one id. Errors: not_found, with the files.
 Result<backup::Named> backup_of(const topology::Picture& picture, const std::vector<backup::Named>& named);
 
-// Installs the handler of Ctrl-C. Errors, of what was not even planned: usage; those of the look; those of `fetch`; those
+// One restore of keys. A caller whose file is fetched by tasks of its own uses it instead of restore_backup().
+class Restore {
+  public:
+    // The options have passed check_restore_options(). All must outlive it.
+    Restore(Context& context, const RestoreOptions& options, ChangeObserver& observer);
+
+    Change& change() { return change_; }
+    // Errors: refused, without one master.
+    Result<RestorePlace> find_master(const Look& seen);
+    // Reads the file, and asks the master what it can take. Errors: those of the file and of the master.
+    Result<void> load(const backup::Named& source);
+    // After load(). Errors: usage, for an override.
+    Result<std::vector<failover::Check>> checks() const;
+
+    failover::Plan plan() const;
+    Proposal proposal();
+    // `has_keys`: the master's, which the safety backup saves to `folder` unless --dir names another one.
+    std::vector<Task> tasks(bool has_keys, const std::string& folder);
+
+    // With --resume, after load(). Errors: refused, if there is nothing to continue.
+    Result<void> find_stopped_one();
+    const RestoreJob& job() const { return job_; }
+
+  private:
+    void set_lines();
+    std::string line(std::vector<std::string> words, const std::string& mode) const;
+    std::string going_on_text() const;
+    void describe(OperationResult& operation);
+
+    Context& context_;
+    const RestoreOptions& options_;
+    Change change_;
+    RestoreJob job_;
+    RestoreResult result_;
+};
+
+// Errors, of what was not even planned: usage; those of the look; those of `fetch`; those
 // of the file; those of the connection to the master.
 Result<Ended> restore_backup(Context& context, const RestoreOptions& options, ChangeObserver& observer,
                              const FetchBackup& fetch);

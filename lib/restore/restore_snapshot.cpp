@@ -9,17 +9,16 @@
 #include "kube/request.h"
 #include "kube/volume_claim.h"
 #include "kube/volume_snapshot.h"
-#include "operations/journal.h"
 #include "operations/plan.h"
 #include "restore/snapshot_fetch.h"
 #include "restore/target.h"
 #include "session/node_container.h"
-#include "topology/system.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <optional>
 
@@ -27,27 +26,31 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 constexpr Millis loaded_round{10'000}, loaded_in{600'000};
+
+RestoreOptions completed(const SnapshotRestoreOptions& options) {
+    RestoreOptions restore = options.restore;
+    restore.command = "snapshot restore";
+    restore.words = {"snapshot", "restore", options.snapshot};
+    if (!options.storage_class.empty())
+        restore.words.insert(restore.words.end(), {"--storage-class", options.storage_class});
+    if (options.load_wait != loaded_in)
+        restore.words.insert(restore.words.end(), {"--load-wait", fmt::format("{}ms", options.load_wait.count())});
+    if (restore.dir.empty()) restore.dir = ".";
+    return restore;
+}
 
 class SnapshotRestore {
   public:
     SnapshotRestore(Context& context, const SnapshotRestoreOptions& options, ChangeObserver& observer)
-        : context_(context), options_(options), restore_(options.restore), observer_(observer) {}
+        : context_(context),
+          options_(options),
+          restore_options_(completed(options)),
+          restore_(context, restore_options_, observer) {}
 
     // All that can be known is asked before anything is made.
     Result<Ended> run() {
-        TRY(check_restore_options(context_, restore_));
-        restore_.command = "snapshot restore";
-        restore_.words = {"snapshot", "restore", options_.snapshot};
-        if (!options_.storage_class.empty())
-            restore_.words.insert(restore_.words.end(), {"--storage-class", options_.storage_class});
-        if (options_.load_wait != loaded_in)
-            restore_.words.insert(restore_.words.end(),
-                                  {"--load-wait", fmt::format("{}ms", options_.load_wait.count())});
-        if (restore_.dir.empty()) restore_.dir = ".";
-        context_.begin_operation(id_);
+        TRY(check_restore_options(restore_options_));
         TRY_ASSIGN(seen_, look_at_one(context_, "snapshot restore works on one at a time"));
         if (!context_.in_kubernetes())
             return fail({ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
@@ -56,11 +59,15 @@ class SnapshotRestore {
         TRY(look_at_master());
         TRY(find_model());
         TRY(find_size());
-        TRY(show());
-        if (restore_.dry_run) return Ended();
-        TRY(observer_.agree(picture().name, consequence()));
-        PartObserver of_keys(observer_);
-        return restore_backup(context_, restore_, of_keys, [this](const RestorePlace&) { return fetch(); });
+        Proposal proposal = restore_.proposal();
+        proposal.about = fmt::format("{} -> {}", snapshot_.meta.name, master_->name);
+        proposal.baseline = {{"snapshot", snapshot_.meta.name}, {"keysNow", keys_now_}};
+        if (const auto keys = count_keys(copy_.note)) proposal.baseline["keysInSnapshot"] = *keys;
+        TRY_ASSIGN(Ended ended, restore_.change().run(plan(), proposal, tasks()));
+        // A copy that could not be fetched has the exit code of its cause.
+        if (ended && server_ && !restore_.job().target && ended->report.errors.front().code != ErrorCode::refused)
+            return fail(ended->report.errors.front());
+        return ended;
     }
 
   private:
@@ -90,21 +97,12 @@ class SnapshotRestore {
     }
 
     Result<void> look_at_master() {
-        if (picture().traits().is_cluster())
-            return fail({ErrorCode::refused, fmt::format("{} is a Redis Cluster", picture().full_name()),
-                         "each master accepts only its own part of the keys", "redis-cli --cluster import",
-                         "CLUSTER_MODE"});
-        const auto node = std::ranges::find(instance().nodes, picture().master, &fleet::Node::name);
-        if (picture().master.empty() || node == instance().nodes.end())
-            return fail({ErrorCode::refused,
-                         fmt::format("cannot tell which node of {} is the master", picture().full_name()),
-                         "data is restored to the master, which sends it to its replicas",
-                         topology::way_to_one_master(picture().system), "NO_MASTER"});
-        master_ = &*node;
+        TRY_ASSIGN(const RestorePlace place, restore_.find_master(seen_));
+        master_ = &place.master;
         Result<Holding> holding = std::move(ask_holdings(context_, {master_}).front());
         TRY(holding);
         keys_now_ = sum_of(holding->keys);
-        if (keys_now_ == 0 || restore_.merge || restore_.replace_all) return {};
+        if (keys_now_ == 0 || restore_options_.merge || restore_options_.replace_all) return {};
         return fail({ErrorCode::refused, fmt::format("{} is not empty", master_->name),
                      fmt::format("it has {} keys", keys_now_), "--merge or --replace-all", "NOT_EMPTY"});
     }
@@ -177,44 +175,42 @@ class SnapshotRestore {
                      "NO_SIZE"});
     }
 
-    std::vector<ListedStep> steps() const {
-        const std::string name = "redisctl-restore-" + lower(id_);
-        std::vector<ListedStep> steps;
-        steps.push_back(
-            {"temporary-server",
-             fmt::format("start a temporary {} that only redisctl can reach; it loads the {} of the snapshot",
-                         program_of(copy_.note), copy_.note.aof.value_or(false) ? "AOF" : "RDB"),
-             {fmt::format("Pod {}, like {}{}", name, copy_.pod,
-                          copy_.note.image.empty() ? "" : ", image " + copy_.note.image),
-              fmt::format("PersistentVolumeClaim {}, {} of {}, from VolumeSnapshot {}", name, copy_.size,
-                          copy_.storage_class.empty() ? "the default storage class" : copy_.storage_class,
-                          snapshot_.meta.name),
-              fmt::format("Secret {}, its settings", name)}});
-        steps.push_back({"fetch", "copy its data to this machine as an RDB, and check it", {"PSYNC ? -1"}});
-        steps.push_back({"remove",
-                         "delete the temporary Pod, PersistentVolumeClaim and Secret",
-                         {"delete Pod, PersistentVolumeClaim and Secret " + name}});
-        if (!restore_.no_safety_backup && keys_now_ > 0)
-            steps.push_back({"safety-backup", "save the current keys", {"PSYNC ? -1, into " + restore_.dir}});
-        if (restore_.replace_all) steps.push_back({"empty", "delete all current keys", {"FLUSHALL ASYNC"}, true});
-        steps.push_back({"replay",
-                         "write each key to the master, which sends it to its replicas",
-                         {"RESTORE key ttl value REPLACE ABSTTL, of each key"},
-                         !restore_.replace_all});
-        steps.push_back({"compare", "count the keys of the master and its replicas", {"INFO keyspace, of each node"}});
-        for (ListedStep& step : steps)
-            if (step.id == "replay" || step.id == "empty" || step.id == "compare") step.node = picture().master;
-        return steps;
+    std::vector<Task> tasks() {
+        const std::string name = "redisctl-restore-" + restore_.change().id();
+        std::vector<Task> all{
+            {.id = "temporary-server",
+             .why = fmt::format("start a temporary {} that only redisctl can reach; it loads the {} of the snapshot",
+                                program_of(copy_.note), copy_.note.aof.value_or(false) ? "AOF" : "RDB"),
+             .lines = {fmt::format("Pod {}, like {}{}", name, copy_.pod,
+                                   copy_.note.image.empty() ? "" : ", image " + copy_.note.image),
+                       fmt::format("PersistentVolumeClaim {}, {} of {}, from VolumeSnapshot {}", name, copy_.size,
+                                   copy_.storage_class.empty() ? "the default storage class" : copy_.storage_class,
+                                   snapshot_.meta.name),
+                       fmt::format("Secret {}, its settings", name)},
+             .run =
+                 [this](TaskRun& run) {
+                     server_ = server_for_snapshot(context_, instance(), copy_, run.operation());
+                     return server_->start(Deadline::after(options_.load_wait));
+                 }},
+            {.id = "fetch",
+             .why = "copy its data to this machine as an RDB, and check it",
+             .lines = {"PSYNC ? -1"},
+             .kind = Task::Kind::reads,
+             .run = [this](TaskRun&) { return fetch(); }},
+            {.id = "remove",
+             .why = "delete the temporary Pod, PersistentVolumeClaim and Secret",
+             .lines = {"delete Pod, PersistentVolumeClaim and Secret " + name},
+             .kind = Task::Kind::finishes,
+             .run = [this](TaskRun&) {
+                 if (server_) server_->remove();
+                 return Result<void>{};
+             }}};
+        std::ranges::move(restore_.tasks(keys_now_ > 0, restore_options_.dir), std::back_inserter(all));
+        return all;
     }
 
-    Result<void> show() {
-        failover::Plan plan;
-        plan.command = restore_.command;
-        plan.instance = picture().name;
-        plan.ns = picture().ns;
-        plan.system = picture().system;
-        plan.context = context_.kube_context();
-        plan.to = picture().master;
+    failover::Plan plan() const {
+        failover::Plan plan = restore_.plan();
         const auto keys = count_keys(copy_.note);
         plan.notes = {
             fmt::format("the snapshot has {} of {}, {}", keys ? counted(*keys, "key") : std::string("the data"),
@@ -228,30 +224,28 @@ class SnapshotRestore {
                 "the snapshot was not made by redisctl: the current settings of {} are used to load it", copy_.pod));
         plan.notes.emplace_back("the data is checked after it was copied, before the master is changed");
         plan.notes.emplace_back("the volumes of the instance are not changed");
-        Json baseline{{"snapshot", snapshot_.meta.name}, {"keysNow", keys_now_}};
-        if (keys) baseline["keysInSnapshot"] = *keys;
-        const ShownPlan shown{plan, steps(), fmt::format("{} -> {}", snapshot_.meta.name, plan.to), baseline};
-        return observer_.planned(shown, restore_.dry_run);
+        return plan;
     }
 
-    std::string consequence() const {
-        return restore_.replace_all ? "All current keys will be DELETED. "
-               : restore_.merge     ? "Keys that are also in the snapshot are replaced. "
-                                    : "Keys are written to it. ";
-    }
-
-    Result<backup::Named> fetch() {
+    Result<void> fetch() {
         const std::string above = context_.environment()("TMPDIR").value_or("/tmp");
         TRY_ASSIGN(backup::PrivateFolder folder, backup::PrivateFolder::create(above, "redisctl-restore"));
         folder_.emplace(std::move(folder));
-        return fetch_snapshot(context_, instance(), copy_, id_, folder_->path(), Deadline::after(options_.load_wait));
+        TRY_ASSIGN(const backup::Named file, fetch_snapshot(context_, instance(), copy_, *server_, folder_->path()));
+        TRY(restore_.load(file));
+        TRY_ASSIGN(const std::vector<failover::Check> checks, restore_.checks());
+        if (std::ranges::any_of(checks, failover::refuses)) return fail(refused_by(context_, "the restore", checks));
+        for (const failover::Check& check : checks)
+            if (check.verdict == failover::Verdict::warn)
+                context_.messages().note(fmt::format("warning: {}: {}", check.name, printable(check.value)));
+        return {};
     }
 
     Context& context_;
     const SnapshotRestoreOptions& options_;
-    RestoreOptions restore_;
-    ChangeObserver& observer_;
-    const std::string id_ = failover::new_operation();
+    const RestoreOptions restore_options_;
+    Restore restore_;
+    std::unique_ptr<TemporaryServer> server_;
     Look seen_;
     kube::VolumeSnapshot snapshot_;
     const fleet::Node* master_ = nullptr;

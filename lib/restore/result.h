@@ -14,7 +14,6 @@
 namespace redisctl {
 
 struct RestoreResult {
-    OperationResult operation;
     const RestoreFile* file = nullptr;
     const RestoreTarget* target = nullptr;
     Replayed replayed;
@@ -32,7 +31,7 @@ struct RestoreResult {
 // By database: the keys that there are, and those of the file.
 nlohmann::ordered_json keys_before(const RestoreFile& file, const RestoreTarget& target);
 
-// With its proof and sentences.
-OperationResult operation_result(RestoreResult result);
+// Adds the proof and the sentences.
+void describe_restore(const RestoreResult& result, OperationResult& operation);
 
 }  // namespace redisctl

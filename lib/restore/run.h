@@ -1,7 +1,7 @@
-// A restore from the consent to its proof: lock, safety backup, emptying, keys, comparison.
+// The steps of a restore: safety backup, deleting the keys, writing those of the backup, and comparing.
 #pragma once
 
-#include "changes/observer.h"
+#include "changes/task.h"
 #include "restore/checks.h"
 #include "restore/journal.h"
 #include "restore/result.h"
@@ -10,30 +10,27 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace redisctl {
 
 struct RestoreJob {
-    std::string id;  // of the operation
-    // Lines to paste: what goes on with it when it is stopped, and what sends all of the file once more.
+    // Lines to paste: what continues it when it is stopped, and what sends the whole file again.
     std::string goes_on_by, again;
-    std::function<std::string(const std::string& path)> undone_by;  // the same, of the safety backup at this path
-    const StoppedRestore* stopped = nullptr;                        // the one that this one goes on with
+    std::function<std::string(const std::string& path)> undone_by;  // the same, for the safety backup at this path
+    std::optional<StoppedRestore> stopped;                          // the one that this one continues
     std::optional<GoingOn> going_on;                                // nullopt: it begins at its first step
-    const fleet::Instance* instance = nullptr;
-    const topology::Picture* picture = nullptr;
-    const fleet::Node* master = nullptr;
     const Look* seen = nullptr;
-    const RestoreFile* file = nullptr;
-    const RestoreTarget* target = nullptr;
+    const fleet::Node* master = nullptr;
+    // Those of a snapshot are known only after the tasks that fetch it have run.
+    std::optional<RestoreFile> file;
+    std::optional<RestoreTarget> target;
     RestoreMode mode = RestoreMode::into_empty;
-    bool safety_backup = true;
-    std::string safety_dir;
+    std::string safety_dir;   // empty: no safety backup is made
     Millis patience{60'000};  // for replicas, at the end
 };
 
-// The consent was given. What goes wrong is in the result.
-void run_restore(Context& context, const RestoreJob& job, const failover::Plan& plan, ChangeObserver& observer,
-                 RestoreResult& result);
+// All arguments must outlive the tasks.
+std::vector<Task> restore_tasks(Context& context, const RestoreJob& job, RestoreResult& result);
 
 }  // namespace redisctl

@@ -17,14 +17,13 @@ constexpr Millis fetch_round{10'000}, next_byte_in{60'000};
 
 class Fetching {
   public:
-    Fetching(Context& context, const fleet::Instance& instance, const SnapshotCopy& copy, const std::string& operation,
-             const std::string& folder)
-        : context_(context), instance_(instance), copy_(copy), operation_(operation), folder_(folder) {}
+    Fetching(Context& context, const fleet::Instance& instance, const SnapshotCopy& copy)
+        : context_(context), instance_(instance), copy_(copy) {}
 
-    Result<backup::Named> run(Deadline deadline) {
+    std::unique_ptr<TemporaryServer> make_server(const std::string& operation) {
         kube::TemporaryServer wanted;
         wanted.ns = instance_.ns;
-        wanted.operation = operation_;
+        wanted.operation = operation;
         wanted.snapshot = copy_.snapshot;
         wanted.size = copy_.size;
         wanted.storage_class = copy_.storage_class;
@@ -33,12 +32,9 @@ class Fetching {
         wanted.mount_path = copy_.note.mount_path;
         wanted.sub_path = copy_.note.sub_path;
         wanted.settings = settings();
-        TemporaryServer server(context_, std::move(wanted), copy_.pod, program_of(copy_.note));
-        TRY(server.start(deadline));
-        return receive(server);
+        return std::make_unique<TemporaryServer>(context_, std::move(wanted), copy_.pod, program_of(copy_.note));
     }
 
-  private:
     Secret settings() const {
         std::string text = fmt::format("dir {}\nsave \"\"\nappendonly {}\nrepl-diskless-sync yes\n"
                                        "repl-diskless-sync-delay 0\n",
@@ -54,7 +50,7 @@ class Fetching {
         return Secret(std::move(text));
     }
 
-    Result<backup::Named> receive(TemporaryServer& server) {
+    Result<backup::Named> receive(TemporaryServer& server, const std::string& folder) {
         const fleet::Call call{&server.node(), redis::node_view_requests()};
         const fleet::Outcome outcome = std::move(server.fleet().exec({&call, 1}, Deadline::after(fetch_round)).front());
         TRY(outcome.replies);
@@ -64,7 +60,7 @@ class Fetching {
         const BackupSource source{&server.node(), &shown, "the temporary server"};
         backup::Manifest manifest = begin_manifest(context_, instance_, backup::new_id());
         manifest.file = backup::file_stem(manifest) + ".rdb";
-        TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder_, manifest.file));
+        TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder, manifest.file));
         fleet::Snapshot stream = server.fleet().snapshot(server.node(), {Deadline::never(), next_byte_in});
         TRY(receive_rdb(context_, source, stream, fleet::SnapshotOf::rdb, file, manifest));
         TRY(file.keep());
@@ -72,6 +68,7 @@ class Fetching {
         return backup::Named{file.path(), manifest};
     }
 
+  private:
     // A server that finds no file where it looks for one starts empty, and says nothing.
     Result<void> see_that_it_has_them(const backup::Manifest& manifest) {
         const auto then = count_keys(copy_.note);
@@ -92,7 +89,6 @@ class Fetching {
     Context& context_;
     const fleet::Instance& instance_;
     const SnapshotCopy& copy_;
-    const std::string &operation_, &folder_;
 };
 
 }  // namespace
@@ -101,9 +97,14 @@ std::string program_of(const SnapshotNote& note) {
     return note.server == "valkey" ? "valkey-server" : "redis-server";
 }
 
+std::unique_ptr<TemporaryServer> server_for_snapshot(Context& context, const fleet::Instance& instance,
+                                                     const SnapshotCopy& copy, const std::string& operation) {
+    return Fetching(context, instance, copy).make_server(operation);
+}
+
 Result<backup::Named> fetch_snapshot(Context& context, const fleet::Instance& instance, const SnapshotCopy& copy,
-                                     const std::string& operation, const std::string& folder, Deadline deadline) {
-    return Fetching(context, instance, copy, operation, folder).run(deadline);
+                                     TemporaryServer& server, const std::string& folder) {
+    return Fetching(context, instance, copy).receive(server, folder);
 }
 
 }  // namespace redisctl

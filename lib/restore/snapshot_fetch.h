@@ -6,8 +6,10 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "fleet/node.h"
+#include "restore/pod_server.h"
 #include "session/context.h"
 
+#include <memory>
 #include <string>
 
 namespace redisctl {
@@ -22,9 +24,13 @@ struct SnapshotCopy {
 // The program that loads it: "redis-server" or "valkey-server".
 std::string program_of(const SnapshotNote& note);
 
-// The file and its manifest are written to `folder`. Errors: those of TemporaryServer; of receive_rdb; refused
-// (EMPTY_COPY): it holds no key, and some were there. Nothing that was made in the cluster is left, whatever it returns.
+// A server that will load the copy when it is started.
+std::unique_ptr<TemporaryServer> server_for_snapshot(Context& context, const fleet::Instance& instance,
+                                                     const SnapshotCopy& copy, const std::string& operation);
+
+// Writes the running server's data and a manifest to `folder`. Errors: those of receive_rdb; refused (EMPTY_COPY), if
+// it holds no key although some were there.
 Result<backup::Named> fetch_snapshot(Context& context, const fleet::Instance& instance, const SnapshotCopy& copy,
-                                     const std::string& operation, const std::string& folder, Deadline deadline);
+                                     TemporaryServer& server, const std::string& folder);
 
 }  // namespace redisctl

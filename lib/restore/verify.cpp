@@ -1,5 +1,7 @@
 #include "restore/verify.h"
 
+#include "base/reasons.h"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -38,7 +40,7 @@ std::optional<Error> judge(const fleet::Node& master, const Compared& compared) 
         cause += "; clients may have deleted them";
     if (compared.expired.value_or(0) > 0) cause += fmt::format("; {} expired", *compared.expired);
     return Error{ErrorCode::conflict, fmt::format("{} does not have all restored keys", master.name), std::move(cause),
-                 compared.evicted.value_or(0) > 0 ? "raise maxmemory" : "", "KEYS_MISSING"};
+                 compared.evicted.value_or(0) > 0 ? "raise maxmemory" : "", reasons::keys_missing};
 }
 
 bool has_applied(const Holding& replica, const redis::NodeView& master) {

@@ -48,6 +48,7 @@ struct Spec {
     bool rest_is_argv = false;  // what stands behind -- belongs to the command, byte by byte
     bool rest_is_optional = false;
     std::vector<std::string>* rest = nullptr;
+    bool obeys_node = false;  // a changing command that does not is refused with --node
 };
 
 enum class Group { look, judge, inspect, change, tool };

@@ -78,7 +78,7 @@ class Context {
 
     // Before find(), by a command that looks again and again until then: no look goes on for longer, and none takes
     // more than a single one may.
-    void look_until(Deadline end) { end_ = end; }
+    void look_until(std::optional<Deadline> end) { end_ = end; }
 
     // Asks over the fleet; after find(). The deadline is --timeout from the start of the command. Whoever is asked
     // later has 2 s at least, or all of a shorter --timeout: the time that silent ones used up is not taken from them.

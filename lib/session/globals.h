@@ -22,7 +22,15 @@ struct PasswordFlags {
     bool given() const { return !file.empty() || from_stdin || !secret.empty(); }
 };
 
+// The flags that every changing command has.
+struct ChangeFlags {
+    bool dry_run = false, yes = false, step = false;
+    std::string confirm;  // the instance's name
+};
+
 struct Globals {
+    ChangeFlags change;
+
     // Kubernetes, spelt as kubectl does.
     std::string ns, context, kubeconfig, as, selector, tls_server_name;
     std::vector<std::string> as_groups;

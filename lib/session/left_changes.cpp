@@ -1,6 +1,6 @@
 #include "session/left_changes.h"
 
-#include "operations/journal.h"
+#include "session/journal_directory.h"
 #include "session/leftovers.h"
 #include "topology/findings.h"
 
@@ -23,11 +23,37 @@ std::string dead_master(const topology::Picture& picture) {
     return {};
 }
 
+// It has deleted or written keys, and has not sent the last one.
+bool is_partial_restore(const failover::Recorded& one) {
+    return failover::restores_keys(one.plan.command) &&
+           (one.intended.contains("empty") || one.intended.contains("replay")) &&
+           (!one.place || one.place->done < one.place->of);
+}
+
+bool was_restored_since(const Context& context, const failover::Recorded& partial, const failover::SystemId& system) {
+    const auto is_wanted = [](const failover::JournalSummary& one) { return failover::restores_keys(one.command); };
+    return std::ranges::any_of(failover::read_journals(context.environment(), failover::all_journals, is_wanted),
+                               [&](const failover::Recorded& one) {
+                                   return one.written > partial.written && one.intended.contains("replay") &&
+                                          failover::concerns(one, system);
+                               });
+}
+
+Finding partial_restore_finding(const failover::Recorded& one, const topology::Picture& picture) {
+    return {"RESTORE_UNFINISHED",
+            Severity::critical,
+            picture.full_name(),
+            "",
+            fmt::format("{} {} was interrupted{}: the instance has only a part of the backup", one.plan.command,
+                        one.operation,
+                        one.place ? fmt::format(" after {} of {} keys", one.place->done, one.place->of) : ""),
+            fmt::format("{}\nto keep the data as it is: redisctl abort {} --forget", one.goes_on_by, one.operation)};
+}
+
 }  // namespace
 
 void add_left_changes(Context& context, Look& seen) {
-    std::vector<failover::Recorded> left = failover::read_open_journals(context.environment());
-    std::erase_if(left, [](const failover::Recorded& one) { return !one.running && !one.goes_on_by.empty(); });
+    const std::vector<failover::Recorded> left = failover::read_unfinished_journals(context.environment());
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
         failover::SystemId system = failover::system_of(seen.found.inventory.instances[i], picture);
@@ -35,6 +61,12 @@ void add_left_changes(Context& context, Look& seen) {
         std::vector<Finding> findings;
         for (const failover::Recorded& one : left) {
             if (!failover::concerns(one, system)) continue;
+            if (!one.running && !one.goes_on_by.empty()) {
+                if (!is_partial_restore(one) || was_restored_since(context, one, system)) continue;
+                picture.findings.insert(picture.findings.begin(), partial_restore_finding(one, picture));
+                topology::judge(picture);
+                continue;
+            }
             if (one.running) {
                 findings.push_back(
                     {"CHANGE_UNDER_WAY", Severity::warning, picture.full_name(), "",

@@ -1,9 +1,9 @@
 #include "session/remembered_nodes.h"
 
-#include "operations/journal.h"
 #include "redis/node_view.h"
 #include "redis/sentinel_memory.h"
 #include "redis/sentinel_view.h"
+#include "session/journal_directory.h"
 #include "session/reported_nodes.h"
 
 #include <algorithm>
@@ -68,7 +68,7 @@ void RememberedNodes::add_returned_master(fleet::Instance& instance, const Views
     if (std::exchange(journals_read_, true)) return;
     std::set<std::string> seen_later;
     for (const failover::Recorded& recorded :
-         failover::read_recent_journals(context_.environment(), journals_searched)) {
+         failover::read_journals(context_.environment(), journals_searched, &failover::JournalSummary::names_master)) {
         const failover::Plan& plan = recorded.plan;
         const auto to = net::parse_host_port(plan.to, 6379), from = net::parse_host_port(plan.from, 6379);
         if (!plan.ns.empty() || plan.to.empty() || !to) continue;
@@ -148,9 +148,10 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
 void RememberedNodes::read_journals(fleet::Instance& instance, const Views& views) {
     if (journals_read_) return;
     journals_read_ = true;
-    std::vector<Error> unreadable;
-    for (const failover::Recorded& recorded : failover::read_journals(context_.environment(), unreadable)) {
-        if (!recorded.plan.ns.empty()) continue;
+    for (const failover::Recorded& recorded : failover::read_journals(
+             context_.environment(), failover::journals_always_kept, &failover::JournalSummary::names_master)) {
+        // Only a change of roles has checked that each address is a node of its own, and no tunnel.
+        if (recorded.plan.steps.empty() || !recorded.plan.ns.empty()) continue;
         std::vector<std::string> names{recorded.plan.from, recorded.plan.to};
         names.insert(names.end(), recorded.plan.others.begin(), recorded.plan.others.end());
         std::vector<net::HostPort> addresses;

@@ -1,5 +1,6 @@
 #include "session/views.h"
 
+#include "base/reasons.h"
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
 #include "redis/sentinel_view.h"
@@ -66,7 +67,7 @@ std::vector<fleet::Outcome> ask_patiently(Context& context, const std::vector<fl
     std::vector<size_t> cut_off;
     std::vector<fleet::Call> again;
     for (size_t i = 0; i < calls.size(); i++) {
-        if (outcomes[i].replies || outcomes[i].replies.error().reason != "CLOSED") continue;
+        if (outcomes[i].replies || outcomes[i].replies.error().reason != reasons::closed) continue;
         cut_off.push_back(i);
         again.push_back(calls[i]);
     }

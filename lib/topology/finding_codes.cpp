@@ -178,6 +178,14 @@ std::vector<FindingCode> instance_finding_codes() {
          "find out which node does not answer, and why; `failover` replaces a master that is down, `heal` helps if all "
          "nodes answer",
          {"redisctl role", "redisctl heal", "redisctl failover --dry-run"}},
+        {"RESTORE_UNFINISHED",
+         who,
+         critical,
+         "",
+         "a restore from this machine was interrupted, so the instance has only a part of the backup",
+         "continue it with the command that `history` shows, restore another backup, or keep the data with `abort "
+         "--forget`",
+         {"redisctl history"}},
         {"CHANGE_UNFINISHED",
          who,
          critical,

@@ -1,6 +1,7 @@
 #include "upgrade/checks.h"
 
 #include "base/text.h"
+#include "failover/pre_checks_parts.h"
 #include "redis/rdb_version.h"
 #include "topology/home.h"
 #include "topology/system.h"
@@ -15,7 +16,6 @@ namespace redisctl {
 namespace {
 
 using failover::Check;
-using failover::Verdict;
 
 // What is known to have run with the image that the set is to have.
 std::optional<redis::Release> release_of(const UpgradedSet& set, const std::optional<UpgradeRecord>& record) {
@@ -40,37 +40,34 @@ class UpgradeJudge {
     explicit UpgradeJudge(const UpgradeQuestion& question) : q_(question) {}
 
     std::vector<Check> all() {
-        for (const Gate& gate : q_.gates)
-            add(gate.name, "", gate.ok, gate.value, gate.limit, gate.ok ? "" : gate.hint).overridable =
-                gate.name == "findings";
+        checks_ = q_.gates;
+        for (Check& check : checks_) {
+            check.overridable = check.name == findings_check;
+            if (check.is_ok()) check.hint.clear();
+        }
         if (q_.gates.empty())
-            add("master", "", !q_.facts.picture.master.empty(),
-                q_.facts.picture.master.empty() ? "unknown" : q_.facts.picture.master,
-                "known, and agreed on by nodes, Sentinels and Services",
-                topology::way_to_one_master(q_.facts.picture.system));
+            checks_.push_back({"master", failover::verdict_if(!q_.facts.picture.master.empty()), "",
+                               q_.facts.picture.master.empty() ? "unknown" : q_.facts.picture.master,
+                               "known, and agreed on by nodes, Sentinels and Services",
+                               topology::way_to_one_master(q_.facts.picture.system)});
         home();
         rollout();
         rdb_version();
-        lock();
+        failover::check_lock(q_.facts, checks_);
         permissions();
         return std::move(checks_);
     }
 
   private:
-    Check& add(std::string name, std::string node, bool ok, std::string value, std::string limit, std::string hint) {
-        checks_.push_back({std::move(name), ok ? Verdict::ok : Verdict::block, std::move(node), std::move(value),
-                           std::move(limit), std::move(hint), false, false});
-        return checks_.back();
-    }
-
     // A replica that restarts follows the pod that its chart makes the master, whoever is the master now.
     void home() {
         const std::string home = topology::home_pod(q_.facts.instance, q_.facts.picture.system);
         if (home.empty() || q_.gates.empty()) return;
         const bool at_home = q_.facts.picture.master == home;
-        add("home", q_.facts.picture.master, at_home, at_home ? "on the chart's default pod" : "not on " + home,
-            "on the chart's default pod, because pods that restart follow that pod",
-            at_home ? "" : "redisctl return-home");
+        checks_.push_back({"home", failover::verdict_if(at_home), q_.facts.picture.master,
+                           at_home ? "on the chart's default pod" : "not on " + home,
+                           "on the chart's default pod, because pods that restart follow that pod",
+                           at_home ? "" : "redisctl return-home"});
     }
 
     void rollout() {
@@ -81,11 +78,12 @@ class UpgradeJudge {
             const bool waits_for_us = q_.replaces_all && set.rollout.strategy.find("OnDelete") != std::string::npos &&
                                       one.ready_replicas == one.replicas;
             const bool ok = one.settled() || waits_for_us;
-            add("rollout", one.meta.name, ok,
-                fmt::format("{} of {} pods ready, {} with the newest revision", one.ready_replicas, one.replicas,
-                            one.updated_replicas),
-                "none running",
-                ok ? "" : fmt::format("kubectl rollout status statefulset/{} -n {}", one.meta.name, one.meta.ns));
+            checks_.push_back(
+                {"rollout", failover::verdict_if(ok), one.meta.name,
+                 fmt::format("{} of {} pods ready, {} with the newest revision", one.ready_replicas, one.replicas,
+                             one.updated_replicas),
+                 "none running",
+                 ok ? "" : fmt::format("kubectl rollout status statefulset/{} -n {}", one.meta.name, one.meta.ns)});
         }
     }
 
@@ -107,28 +105,17 @@ class UpgradeJudge {
         if (!master && !set.rollout.set.has_volume_claims) return;
         const redis::Release writer{node.view->server, node.view->version};
         const std::optional<bool> can = redis::can_load(reader, writer);
-        Check& check =
-            add("rdb-version", node.name, can.value_or(false), fmt::format("{} runs {}", node.name, shown(writer)),
-                fmt::format("a version that {} can load{}", shown(reader),
-                            master ? ", because replicas sync from the master" : ", from its volume"),
-                can.value_or(false)
-                    ? ""
-                    : fmt::format(
-                          "install {} beside it, then run redisctl restore rdb with the backup from before the upgrade",
-                          set.image));
-        if (!can) check.verdict = Verdict::unknown;
+        checks_.push_back(
+            {"rdb-version", failover::verdict_if(can), node.name, fmt::format("{} runs {}", node.name, shown(writer)),
+             fmt::format("a version that {} can load{}", shown(reader),
+                         master ? ", because replicas sync from the master" : ", from its volume"),
+             can.value_or(false)
+                 ? ""
+                 : fmt::format(
+                       "install {} beside it, then run redisctl restore rdb with the backup from before the upgrade",
+                       set.image)});
         // A replica's volume can be emptied by hand, and what is not known may be known to somebody else.
-        check.overridable = !master || !can;
-    }
-
-    void lock() {
-        const auto& holder = q_.facts.kubernetes->lock_holder;
-        const bool is_free = holder && holder->empty();
-        add("lock", "", is_free,
-            is_free  ? "free"
-            : holder ? fmt::format("held by {}", printable(*holder))
-                     : holder.error().message,
-            "free", is_free ? "" : "another change is running, or was killed less than 30 s ago: redisctl history");
+        checks_.back().overridable = !master || !can;
     }
 
     void permissions() {
@@ -139,9 +126,10 @@ class UpgradeJudge {
                 denied.push_back(fmt::format("{} {} {}", review.access.verb, review.access.resource, review.access.name));
                 rules.push_back(kube::rbac_rule(review.access));
             }
-        add("permissions", "", denied.empty(),
-            denied.empty() ? "all allowed" : fmt::format("denied: {}", fmt::join(denied, ", ")), "all allowed",
-            denied.empty() ? "" : "add to the Role: " + fmt::format("{}", fmt::join(rules, " ")));
+        checks_.push_back({"permissions", failover::verdict_if(denied.empty()), "",
+                           denied.empty() ? "all allowed" : fmt::format("denied: {}", fmt::join(denied, ", ")),
+                           "all allowed",
+                           denied.empty() ? "" : "add to the Role: " + fmt::format("{}", fmt::join(rules, " "))});
     }
 
     const UpgradeQuestion& q_;
@@ -151,7 +139,7 @@ class UpgradeJudge {
 }  // namespace
 
 const std::vector<std::string_view>& overridable_upgrade_checks() {
-    static const std::vector<std::string_view> names{"findings", "rdb-version"};
+    static const std::vector<std::string_view> names{findings_check, "rdb-version"};
     return names;
 }
 

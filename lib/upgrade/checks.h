@@ -20,7 +20,7 @@ const std::vector<std::string_view>& overridable_upgrade_checks();
 struct UpgradeQuestion {
     const failover::Facts& facts;
     const std::vector<UpgradedSet>& sets;
-    const std::vector<Gate>& gates;              // empty where an upgrade that is not over goes on
+    const std::vector<failover::Check>& gates;   // empty where an upgrade that is not over goes on
     const std::optional<UpgradeRecord>& record;  // of the upgrade before
     const std::vector<kube::Review>& reviews;
     bool replaces_all = false;  // whatever their revision is: a restart of every pod

@@ -22,15 +22,19 @@ std::string of(const topology::Picture& picture) {
     return picture.ns.empty() ? std::string() : fmt::format(" -n {} --instance {}", picture.ns, picture.name);
 }
 
-Gate findings_gate(const topology::Picture& picture) {
+failover::Check findings_gate(const topology::Picture& picture) {
     std::set<std::string> critical;
     for (const Finding& finding : picture.findings)
         if (finding.severity == Severity::critical) critical.insert(finding.code);
-    return {"findings", critical.empty() ? "none" : fmt::format("{}", fmt::join(critical, ", ")), "no critical finding",
-            critical.empty(), "redisctl doctor" + of(picture)};
+    return {findings_check,
+            failover::verdict_if(critical.empty()),
+            "",
+            critical.empty() ? "none" : fmt::format("{}", fmt::join(critical, ", ")),
+            "no critical finding",
+            "redisctl doctor" + of(picture)};
 }
 
-Gate replicas_gate(const topology::Picture& picture) {
+failover::Check replicas_gate(const topology::Picture& picture) {
     size_t replicas = 0, linked = 0;
     for (const topology::NodePicture& node : picture.nodes) {
         if (node.name == picture.master) continue;
@@ -39,26 +43,37 @@ Gate replicas_gate(const topology::Picture& picture) {
             !node.view->sync_in_progress.value_or(false))
             linked++;
     }
-    return {"replicas", fmt::format("{} of {} linked", linked, replicas), "all, and at least one",
-            replicas > 0 && linked == replicas, "redisctl replication-info" + of(picture)};
+    return {"replicas",
+            failover::verdict_if(replicas > 0 && linked == replicas),
+            "",
+            fmt::format("{} of {} linked", linked, replicas),
+            "all, and at least one",
+            "redisctl replication-info" + of(picture)};
 }
 
 // Ready is not caught up.
-Gate lag_gate(const topology::Picture& picture, int64_t max_lag_bytes) {
+failover::Check lag_gate(const topology::Picture& picture, int64_t max_lag_bytes) {
     std::optional<int64_t> most = 0;
     for (const topology::NodePicture& node : picture.nodes)
         if (node.name != picture.master)
             most = most && node.lag_bytes ? std::optional(std::max(*most, *node.lag_bytes)) : std::nullopt;
-    return {"lag", most ? human_bytes(static_cast<uint64_t>(*most)) : "unknown",
+    return {"lag",
+            failover::verdict_if(most && *most <= max_lag_bytes),
+            "",
+            most ? human_bytes(static_cast<uint64_t>(*most)) : "unknown",
             fmt::format("at most {}", human_bytes(static_cast<uint64_t>(max_lag_bytes))),
-            most && *most <= max_lag_bytes, "redisctl replica-lag" + of(picture)};
+            "redisctl replica-lag" + of(picture)};
 }
 
-Gate versions_gate(const topology::Picture& picture, const UpgradeState& now) {
+failover::Check versions_gate(const topology::Picture& picture, const UpgradeState& now) {
     std::set<std::string> versions;
     for (const auto& [node, version] : now.versions) versions.insert(version.empty() ? "unknown" : version);
-    return {"versions", fmt::format("{}", fmt::join(versions, ", ")), "the same on all nodes",
-            versions.size() == 1 && !versions.contains("unknown"), "redisctl version" + of(picture)};
+    return {"versions",
+            failover::verdict_if(versions.size() == 1 && !versions.contains("unknown")),
+            "",
+            fmt::format("{}", fmt::join(versions, ", ")),
+            "the same on all nodes",
+            "redisctl version" + of(picture)};
 }
 
 std::string gate_keys_text(const KeysByDatabase& keys) {
@@ -73,8 +88,8 @@ KeysByDatabase keys_of_master(const UpgradeState& state) {
     return found == state.keys.end() ? std::nullopt : found->second;
 }
 
-Gate keys_gate(const topology::Picture& picture, const UpgradeState& before, const UpgradeState& now,
-               int64_t fewer_percent) {
+failover::Check keys_gate(const topology::Picture& picture, const UpgradeState& before, const UpgradeState& now,
+                          int64_t fewer_percent) {
     const KeysByDatabase were = keys_of_master(before), are = keys_of_master(now);
     bool ok = were && are;
     if (ok)
@@ -83,27 +98,36 @@ Gate keys_gate(const topology::Picture& picture, const UpgradeState& before, con
             const int64_t left = found == are->end() ? 0 : found->second;
             if (left * 100 < count * (100 - fewer_percent)) ok = false;
         }
-    return {"keys", fmt::format("{} -> {}", gate_keys_text(were), gate_keys_text(are)),
-            fmt::format("no database with over {}% fewer keys", fewer_percent), ok, "redisctl dbsize" + of(picture)};
+    return {"keys",
+            failover::verdict_if(ok),
+            "",
+            fmt::format("{} -> {}", gate_keys_text(were), gate_keys_text(are)),
+            fmt::format("no database with over {}% fewer keys", fewer_percent),
+            "redisctl dbsize" + of(picture)};
 }
 
 }  // namespace
 
-std::vector<Gate> gates_of_any_time(const topology::Picture& picture, const UpgradeState& now, int64_t max_lag_bytes) {
+std::vector<failover::Check> gates_of_any_time(const topology::Picture& picture, const UpgradeState& now,
+                                               int64_t max_lag_bytes) {
     return {findings_gate(picture),
-            {"master", picture.master.empty() ? "unknown" : picture.master,
-             "known, and agreed on by nodes, Sentinels and Services", !picture.master.empty(),
-             "redisctl master-info" + of(picture)},
+            {"master", failover::verdict_if(!picture.master.empty()), "",
+             picture.master.empty() ? "unknown" : picture.master,
+             "known, and agreed on by nodes, Sentinels and Services", "redisctl master-info" + of(picture)},
             replicas_gate(picture),
             lag_gate(picture, max_lag_bytes),
             versions_gate(picture, now)};
 }
 
-Gate backup_gate(const topology::Picture& picture, const std::string& folder, const backup::CatalogEntry* newest,
-                 int64_t now_seconds, Millis max_age) {
+failover::Check backup_gate(const topology::Picture& picture, const std::string& folder,
+                            const backup::CatalogEntry* newest, int64_t now_seconds, Millis max_age) {
     const auto hours = std::chrono::duration_cast<std::chrono::hours>(max_age).count();
-    Gate gate{"backup", "none in " + folder, fmt::format("complete, and at most {} h old", hours), false,
-              fmt::format("redisctl backup rdb{} --dir {}", of(picture), shell_word(folder))};
+    failover::Check gate{"backup",
+                         failover::Verdict::block,
+                         "",
+                         "none in " + folder,
+                         fmt::format("complete, and at most {} h old", hours),
+                         fmt::format("redisctl backup rdb{} --dir {}", of(picture), shell_word(folder))};
     if (newest == nullptr) return gate;
     const auto made = parse_rfc3339(newest->manifest.time);
     const bool whole = newest->bytes == newest->manifest.bytes;
@@ -113,18 +137,21 @@ Gate backup_gate(const topology::Picture& picture, const std::string& folder, co
     }
     const int64_t age = std::max<int64_t>(0, now_seconds - *made);
     gate.value = fmt::format("{}, {} h {} min old", newest->manifest.id, age / 3600, age % 3600 / 60);
-    gate.ok = Millis(std::chrono::seconds(age)) <= max_age;
+    gate.verdict = failover::verdict_if(Millis(std::chrono::seconds(age)) <= max_age);
     return gate;
 }
 
-std::vector<Gate> gates_since(const topology::Picture& picture, const UpgradeState& before, const UpgradeState& now,
-                              int64_t fewer_percent) {
+std::vector<failover::Check> gates_since(const topology::Picture& picture, const UpgradeState& before,
+                                         const UpgradeState& now, int64_t fewer_percent) {
     std::vector<std::string> missing;
     for (const auto& [node, version] : before.versions)
         if (!now.versions.contains(node)) missing.push_back(node);
-    const Gate nodes{"nodes", missing.empty() ? "all" : fmt::format("missing: {}", fmt::join(missing, ", ")),
-                     fmt::format("all {} nodes from before the upgrade", before.versions.size()), missing.empty(),
-                     "redisctl pods" + of(picture)};
+    const failover::Check nodes{"nodes",
+                                failover::verdict_if(missing.empty()),
+                                "",
+                                missing.empty() ? "all" : fmt::format("missing: {}", fmt::join(missing, ", ")),
+                                fmt::format("all {} nodes from before the upgrade", before.versions.size()),
+                                "redisctl pods" + of(picture)};
     return {nodes, keys_gate(picture, before, now, fewer_percent)};
 }
 

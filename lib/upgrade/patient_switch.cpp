@@ -10,26 +10,24 @@ namespace redisctl {
 namespace {
 
 constexpr Millis sentinels_hear_in{10'000};  // they ask INFO so often
-constexpr Millis kept_behind{10'000};
 constexpr int switch_tries = 3;
 
 }  // namespace
 
 Result<OperationResult> switch_patiently(Context& context, const failover::SwitchOptions& options, bool watched,
-                                         const std::string& operation, Exclusive& lock, ChangeObserver& observer) {
+                                         TaskRun& parent, ChangeObserver& observer) {
     using enum failover::Outcome;
     PartObserver of_switch(observer);
     for (int tries = 1;; tries++) {
-        TRY_ASSIGN(const Ended ended,
-                   switch_master(context, "switchover", options, of_switch, {operation, lock.lock()}));
+        TRY_ASSIGN(const Ended ended, switch_master(context, "switchover", options, of_switch, &parent));
         if (!ended) return fail(ErrorCode::internal, "the switch was only planned");
         TRY(observer.part_ended(*ended));
+        if (ended->report.committed) parent.mark_changed();
         const bool too_early = watched && (ended->report.outcome == rolled_back || ended->report.outcome == refused);
         if (!too_early || tries == switch_tries || interrupt::count() > 0) return *ended;
         context.messages().note(
             fmt::format("the Sentinels may not know the restarted node yet; the switch is tried again in {} s",
                         sentinels_hear_in.count() / 1000));
-        TRY(lock.keep(sentinels_hear_in + kept_behind));
         TRY(context.loop().pause(Deadline::after(sentinels_hear_in)));
     }
 }

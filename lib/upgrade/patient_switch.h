@@ -2,13 +2,10 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/exclusive.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "failover/switch_options.h"
 #include "session/context.h"
-
-#include <string>
 
 namespace redisctl {
 
@@ -16,6 +13,6 @@ namespace redisctl {
 // they are told to: then it is tried again. How it ended is in the result. Errors: those of switch_master; conflict,
 // when the lock was lost; interrupted.
 Result<OperationResult> switch_patiently(Context& context, const failover::SwitchOptions& options, bool watched,
-                                         const std::string& operation, Exclusive& lock, ChangeObserver& observer);
+                                         TaskRun& parent, ChangeObserver& observer);
 
 }  // namespace redisctl

@@ -64,8 +64,9 @@ Json proof_json(const RollResult& result) {
                                         {"imageBefore", set.previous.image},
                                         {"strategy", Json::parse(set.previous.strategy, nullptr, false)},
                                         {"givenBack", !result.held}});
-    for (const Gate& gate : result.gates)
-        json["gates"].push_back({{"gate", gate.name}, {"value", gate.value}, {"limit", gate.limit}, {"ok", gate.ok}});
+    for (const failover::Check& gate : result.gates)
+        json["gates"].push_back(
+            {{"gate", gate.name}, {"value", gate.value}, {"limit", gate.limit}, {"ok", gate.is_ok()}});
     json["before"] = text_or_null(result.record);
     return json;
 }
@@ -73,9 +74,9 @@ Json proof_json(const RollResult& result) {
 std::vector<std::string> sentences_of(const RollResult& result, const WaysOn& ways) {
     std::vector<std::string> sentences;
     for (const PodState& pod : pods_of(result)) sentences.push_back(sentence_of(pod));
-    for (const Gate& gate : result.gates)
+    for (const failover::Check& gate : result.gates)
         sentences.push_back(
-            fmt::format("{}: {} ({})", gate.name, gate.value, gate.ok ? "ok" : "required: " + gate.limit));
+            fmt::format("{}: {} ({})", gate.name, gate.value, gate.is_ok() ? "ok" : "required: " + gate.limit));
     if (result.held) {
         for (const UpgradedSet& set : result.sets)
             sentences.push_back(fmt::format(
@@ -91,19 +92,15 @@ std::vector<std::string> sentences_of(const RollResult& result, const WaysOn& wa
 
 }  // namespace
 
-OperationResult operation_result(RollResult result, const WaysOn& ways) {
-    OperationResult& operation = result.operation;
-    if (operation.report.outcome == Outcome::refused) {
-        operation.lost_bytes = 0;
-        return std::move(operation);
-    }
+void describe_roll(const RollResult& result, const WaysOn& ways, OperationResult& operation) {
+    if (operation.report.outcome == Outcome::refused) return;
+    // Each switch has reported its own loss.
+    operation.lost_bytes.reset();
     operation.achieved = sentences_of(result, ways);
     operation.own_proof = proof_json(result);
     if (result.held && !operation.report.errors.empty() && operation.report.errors.front().hint.empty())
         operation.report.errors.front().hint = ways.on + "\n" + ways.back;
-    if (operation.report.outcome == Outcome::done && result.seen)
-        operation.to = result.seen->pictures.front().master;
-    return std::move(operation);
+    if (operation.report.outcome == Outcome::done && result.seen) operation.to = result.seen->pictures.front().master;
 }
 
 }  // namespace redisctl

@@ -14,6 +14,6 @@ struct WaysOn {
 };
 
 // The proof, the sentences and, where it stopped, the lines that go on.
-OperationResult operation_result(RollResult result, const WaysOn& ways);
+void describe_roll(const RollResult& result, const WaysOn& ways, OperationResult& operation);
 
 }  // namespace redisctl

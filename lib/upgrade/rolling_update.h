@@ -3,9 +3,9 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/documents.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "operations/plan.h"
+#include "health/facts.h"
 #include "session/context.h"
 #include "session/look.h"
 #include "upgrade/record.h"
@@ -20,7 +20,7 @@
 namespace redisctl {
 
 struct RollJob {
-    std::string id, command;  // "upgrade run" | "upgrade rollback" | "restart"
+    std::vector<std::string> nodes;  // in the order in which their pods are replaced
     std::vector<UpgradedSet> sets;
     std::vector<std::string> overrides;  // of the switch's checks
     Millis patience{300'000};            // for one pod
@@ -33,16 +33,16 @@ struct RollJob {
 };
 
 struct RollResult {
-    OperationResult operation;
     std::vector<UpgradedSet> sets;  // as they were left
     std::optional<Look> seen;       // the last look that worked
-    std::vector<Gate> gates;        // at the end; empty when it did not come to it
+    std::vector<failover::Check> gates;  // at the end; empty when it did not come to it
     std::string record;             // path
     bool held = false;              // the StatefulSets are left at OnDelete
 };
 
-// The consent was given. What goes wrong is in the result: where it stopped, everything stays as it is, so that it can
-// go on or back from there.
-void run_roll(Context& context, const failover::Plan& head, RollJob job, ChangeObserver& observer, RollResult& result);
+// Where a task fails, everything stays as it is, so that the roll can go on or back from there. All arguments must
+// outlive the tasks.
+std::vector<Task> roll_tasks(Context& context, const failover::Facts& facts, RollJob& job, ChangeObserver& observer,
+                             RollResult& result);
 
 }  // namespace redisctl

@@ -1,13 +1,11 @@
 #include "upgrade/scale.h"
 
-#include "base/interrupt.h"
 #include "base/text.h"
-#include "changes/exclusive.h"
 #include "failover/access_needed.h"
 #include "failover/pre_checks.h"
 #include "health/one_instance.h"
 #include "kube/changes.h"
-#include "operations/journal.h"
+#include "kube/request.h"
 #include "repair/change_sentinels.h"
 #include "upgrade/patient_switch.h"
 #include "upgrade/scale_target.h"
@@ -28,7 +26,7 @@ using failover::Facts;
 using failover::Outcome;
 using topology::Picture;
 
-constexpr Millis scale_request{10'000}, scale_lock_kept{10'000}, scale_looks_in{500}, sentinels_hear{10'000};
+constexpr Millis scale_request{10'000}, sentinels_hear{10'000};
 
 class Scale {
   public:
@@ -36,67 +34,43 @@ class Scale {
         : context_(context),
           options_(std::move(options)),
           observer_(observer),
-          id_(failover::new_operation()),
-          steps_(observer, id_, result_.report.steps) {
-        result_.command = options_.what == Scaled::replicas ? "scale replicas" : "scale sentinels";
-    }
+          change_(context, options_.what == Scaled::replicas ? "scale replicas" : "scale sentinels", observer) {}
 
     Result<Ended> run() {
         if (context_.globals().without_kubernetes())
-            return fail(ErrorCode::not_found, fmt::format("{} works only in Kubernetes", result_.command),
+            return fail(ErrorCode::not_found, fmt::format("{} works only in Kubernetes", change_.command()),
                         "you used --host or --sentinel", "on plain hosts start the server with replicaof HOST PORT");
         for (const std::string& name : options_.overrides)
             if (name != operator_check) of_switch_.push_back(name);
         // A slip of the pen is not to be found out in the middle.
         std::vector<Check> none;
         TRY(failover::apply_overrides(none, of_switch_));
-        context_.begin_operation(id_);
         TRY_ASSIGN(OneInstance one, one_instance(context_));
         failover::SwitchOptions of_switch;
         of_switch.overrides = of_switch_;
-        TRY(survey(context_, one, "redisctl:" + id_, failover::access_for(of_switch)));
-        result_.instance = one.facts.picture.name;
-        result_.ns = one.facts.picture.ns;
+        TRY(survey(context_, one, failover::access_for(of_switch)));
+        change_.examined(one.facts.instance, one.facts.picture);
         const Result<ScaleTarget> target = find_scale_target(*context_.client(), one.facts, options_.what);
         if (!target && target.error().code != ErrorCode::refused) return fail(target.error());
-        if (!target) return end_early(result_, target.error());
+        if (!target) return change_.refuse(target.error());
         target_ = *target;
         has_sentinels_ = !one.facts.picture.sentinels.empty();
-        if (target_.count == options_.count && settled(one.facts.picture).empty())
-            return end_early(result_, std::nullopt);
-        const failover::Plan plan = plan_for(one.facts);
-        Proposal proposal{result_.command};
-        proposal.only_plan = options_.only_plan;
-        const std::string about = fmt::format("{} -> {} pods", target_.count, options_.count);
-        TRY_ASSIGN(const Agreement agreed, agree_on(context_, {plan, listed(plan), about}, proposal, observer_));
-        if (agreed.refused) return end_early(result_, agreed.refused);
-        if (!agreed.given) return Ended();
-        result_.operation = id_;
-        result_.lost_bytes = 0;
-        const interrupt::Patience patience(2);
-        if (const Result<void> done = all_steps(one.facts, plan); !done) result_.report.errors.push_back(done.error());
-        result_.report.outcome = result_.report.errors.empty() ? Outcome::done
-                                 : result_.report.changed      ? Outcome::incomplete
-                                                               : Outcome::refused;
-        result_.report.committed = result_.report.changed;
-        if (!result_.report.errors.empty() && result_.report.errors.front().hint.empty())
-            result_.report.errors.front().hint = context_.line_with({});
-        if (auto journal = failover::Journal::create(context_.environment(), id_, plan)) {
-            (void)journal->end({{"outcome", failover::outcome_name(result_.report.outcome)}});
-            result_.journal = journal->path();
-        }
-        return result_;
+        if (target_.count == options_.count && settled(one.facts.picture).empty()) return change_.nothing_to_do();
+        failover::Plan plan = change_.empty_plan();
+        plan.checks = scale_checks(one.facts, target_, options_);
+        plan.notes = target_.notes;
+        Proposal proposal{.about = fmt::format("{} -> {} pods", target_.count, options_.count)};
+        // A switch away from a pod that goes announces it.
+        proposal.expected_findings = {"HOME_DRIFT"};
+        proposal.describe = [this](OperationResult& result) {
+            result.achieved = achieved_;
+            if (!result.report.errors.empty() && result.report.errors.front().hint.empty())
+                result.report.errors.front().hint = context_.line_with({});
+        };
+        return change_.run(std::move(plan), proposal, tasks(one.facts));
     }
 
   private:
-    failover::Plan plan_for(const Facts& facts) const {
-        failover::Plan plan = head_of(context_, facts.picture, result_.command);
-        plan.master = facts.picture.master;
-        plan.checks = scale_checks(facts, target_, options_);
-        plan.notes = target_.notes;
-        return plan;
-    }
-
     // Pods of the highest ordinals go first.
     bool leaves(const std::string& node) const {
         const std::string prefix = target_.pods + "-";
@@ -105,66 +79,61 @@ class Scale {
         return ordinal && *ordinal >= options_.count;
     }
 
-    std::vector<ListedStep> listed(const failover::Plan& plan) const {
-        std::vector<ListedStep> steps;
-        if (leaves(plan.master))
-            steps.push_back({"switch",
-                             fmt::format("Switch from {}, whose pod goes, to a replica that stays.", plan.master),
-                             {"redisctl switchover, under the same lock"},
-                             false,
-                             plan.master});
-        steps.push_back(
-            {"scale",
-             fmt::format("Set {} of {} to {}.", target_.field, target_.name(), options_.count),
-             {fmt::format("kubectl patch {} --type=json -p '[{{\"op\":\"replace\",\"path\":\"{}\",\"value\":{}}}]'",
-                          target_.name(), target_.path, options_.count)}});
-        steps.push_back({"settle", "Wait until all pods are there and in sync.", {}});
+    std::vector<Task> tasks(const Facts& facts) {
+        const std::string& master = facts.picture.master;
+        std::vector<Task> all;
+        if (leaves(master))
+            all.push_back({.id = "switch",
+                           .why = fmt::format("Switch from {}, whose pod goes, to a replica that stays.", master),
+                           .lines = {"redisctl switchover, under the same lock"},
+                           .node = master,
+                           .run = [this, &facts](TaskRun& run) { return switch_away(run, facts); }});
+        all.push_back(
+            {.id = "scale",
+             .why = fmt::format("Set {} of {} to {}.", target_.field, target_.name(), options_.count),
+             .lines = {fmt::format(R"(kubectl patch {} --type=json -p '[{{"op":"replace","path":"{}","value":{}}}]')",
+                                   target_.name(), target_.path, options_.count)},
+             .run = [this, &facts](TaskRun& run) { return patch(run, facts.instance.ns); }});
+        all.push_back({.id = "settle",
+                       .why = "Wait until all pods are there and in sync.",
+                       .kind = Task::Kind::reads,
+                       .run = [this](TaskRun& run) {
+                           return wait_until(run, "the pods are not in sync", options_.patience,
+                                             [this](const Picture& picture) { return settled(picture); });
+                       }});
         if (has_sentinels_)
-            steps.push_back({"sentinels",
-                             "Wait until every Sentinel counts right; those that remember a pod that is gone are "
-                             "reset, one at a time.",
-                             {"redisctl sentinel reset"}});
-        return steps;
+            all.push_back({.id = "sentinels",
+                           .why = "Wait until every Sentinel counts right; those that remember a pod that is gone are "
+                                  "reset, one at a time.",
+                           .lines = {"redisctl sentinel reset"},
+                           .run = [this](TaskRun& run) { return wait_for_sentinels(run); }});
+        return all;
     }
 
-    Result<void> all_steps(const Facts& facts, const failover::Plan& plan) {
-        {
-            TRY_ASSIGN(Exclusive lock, Exclusive::take(context_, facts.instance, plan, id_));
-            if (leaves(plan.master)) TRY(switch_away(facts, plan.master, lock));
-            TRY(steps_.run("scale", "", [&] { return patch(); }));
-            TRY(steps_.run("settle", "", [&] {
-                return wait_until(
-                    "the pods are not in sync", [&](const Picture& picture) { return settled(picture); }, &lock);
-            }));
-        }
-        if (!has_sentinels_) return {};
-        return steps_.run("sentinels", "", [&] { return wait_for_sentinels(); });
-    }
-
-    Result<void> switch_away(const Facts& facts, const std::string& master, Exclusive& lock) {
+    Result<void> switch_away(TaskRun& run, const Facts& facts) {
+        const std::string& master = facts.picture.master;
         failover::SwitchOptions options;
         options.from = master;
         options.planned_only = true;
         options.overrides = of_switch_;
         for (const std::string& node : facts.names())
             if (leaves(node) && node != master) options.avoid.push_back(node);
-        TRY_ASSIGN(const OperationResult made,
-                   switch_patiently(context_, options, has_sentinels_, id_, lock, observer_));
+        TRY_ASSIGN(const OperationResult made, switch_patiently(context_, options, has_sentinels_, run, observer_));
         if (made.report.outcome == Outcome::done || made.report.outcome == Outcome::noop) return {};
         return fail(Error{ErrorCode::conflict, fmt::format("the switch away from {} failed", master),
                           made.report.errors.empty() ? std::string() : made.report.errors.front().message, "",
                           "SWITCH"});
     }
 
-    Result<void> patch() {
+    Result<void> patch(TaskRun& run, const std::string& ns) {
         if (target_.count == options_.count) return {};
-        const auto patched = kube::guarded_patch(*context_.client(), target_.resource, result_.ns, target_.object,
+        const auto patched = kube::guarded_patch(*context_.client(), target_.resource, ns, target_.object,
                                                  {{"test", target_.path, std::to_string(target_.count)},
                                                   {"replace", target_.path, std::to_string(options_.count)}},
                                                  Deadline::after(scale_request));
-        if (!patched) return fail(patched.error());
-        result_.report.changed = true;
-        result_.achieved.push_back(
+        if (patched || patched.error().reason == kube::unknown_outcome) run.mark_changed();
+        TRY(patched);
+        achieved_.push_back(
             fmt::format("{} has {} {} (previously {})", target_.name(), options_.count, target_.field, target_.count));
         return {};
     }
@@ -199,30 +168,23 @@ class Scale {
         return {};
     }
 
-    // `missing` is told what is seen; a sentence `what` is true until it says nothing any more.
-    Result<void> wait_until(const std::string& what, const std::function<std::string(const Picture&)>& missing,
-                            Exclusive* lock, Millis patience = Millis(0)) {
-        const Deadline end = Deadline::after(patience > Millis(0) ? patience : options_.patience);
-        for (;;) {
-            if (interrupt::wanted()) return fail(ErrorCode::interrupted, "interrupted: " + what);
-            if (lock != nullptr) TRY(lock->keep(scale_lock_kept));
+    Result<void> wait_until(TaskRun& run, const std::string& what, Millis timeout,
+                            const std::function<std::string(const Picture&)>& missing) {
+        return run.wait_until(what, timeout, [&] {
             const Result<Look> seen = look_at_one(context_, "a change needs exactly one");
-            const std::string lack = seen ? missing(seen->pictures.front()) : seen.error().message;
-            if (lack.empty()) return {};
-            if (end.passed()) return fail(Error{ErrorCode::timeout, what, lack, "", "NOT_SETTLED"});
-            context_.messages().progress(lack);
-            TRY(context_.loop().pause(Deadline::after(scale_looks_in)));
-        }
+            return seen ? missing(seen->pictures.front()) : seen.error().message;
+        });
     }
 
     // They find what is new by themselves, and forget nothing: what is gone counts as gone after a while.
-    Result<void> wait_for_sentinels() {
+    Result<void> wait_for_sentinels(TaskRun& run) {
         const Deadline end = Deadline::after(options_.patience);
         for (;;) {
-            Result<void> right = wait_until("the Sentinels do not count right", counts_wrong, nullptr, sentinels_hear);
+            Result<void> right = wait_until(run, "the Sentinels do not count right", sentinels_hear, counts_wrong);
             if (right || right.error().code == ErrorCode::interrupted || end.passed()) return right;
             SentinelChangeOptions reset;
             reset.is_gone = [this](const std::string& host) { return leaves(host.substr(0, host.find('.'))); };
+            reset.parent = &run;
             PartObserver of_reset(observer_);
             TRY_ASSIGN(const Ended ended, reset_sentinels(context_, reset, of_reset));
             if (ended->report.changed) TRY(observer_.part_ended(*ended));
@@ -232,9 +194,8 @@ class Scale {
     Context& context_;
     const ScaleOptions options_;
     ChangeObserver& observer_;
-    const std::string id_;
-    OperationResult result_;
-    ToldSteps steps_;
+    Change change_;
+    std::vector<std::string> achieved_;
     ScaleTarget target_;
     std::vector<std::string> of_switch_;  // checks of the switch that are overridden
     bool has_sentinels_ = false;

@@ -4,8 +4,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "session/context.h"
 
 #include <cstdint>
@@ -21,7 +21,6 @@ struct ScaleOptions {
     int64_t count = 0;                   // pods of the owner
     std::vector<std::string> overrides;  // names of checks: "operator", and those of the switch
     Millis patience{300'000};            // until all pods are there, in sync and known
-    bool only_plan = false;
 };
 
 // What refuses it, or stops it, is in the result; the same again goes on from there. Errors: usage; those of the look

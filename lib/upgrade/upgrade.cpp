@@ -1,7 +1,6 @@
 #include "upgrade/upgrade.h"
 
 #include "base/text.h"
-#include "changes/exclusive.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
@@ -10,9 +9,7 @@
 #include "health/one_instance.h"
 #include "kube/managed_by.h"
 #include "kube/resource.h"
-#include "operations/journal.h"
 #include "session/node_names.h"
-#include "topology/home.h"
 #include "upgrade/baseline.h"
 #include "upgrade/checks.h"
 #include "upgrade/result.h"
@@ -38,65 +35,62 @@ constexpr Millis upgrade_review_in{5'000};
 class ImageChange {
   public:
     ImageChange(Context& context, RollOptions options, ChangeObserver& observer)
-        : context_(context), options_(std::move(options)), observer_(observer) {
-        job_.id = failover::new_operation();
-        job_.command = result_.operation.command = options_.way == UpgradeWay::forward ? "upgrade run"
-                                                   : options_.way == UpgradeWay::back  ? "upgrade rollback"
-                                                                                       : "restart";
+        : context_(context),
+          options_(std::move(options)),
+          observer_(observer),
+          change_(context,
+                  options_.way == UpgradeWay::forward ? "upgrade run"
+                  : options_.way == UpgradeWay::back  ? "upgrade rollback"
+                                                      : "restart",
+                  observer) {
         job_.patience = options_.patience;
         job_.max_lag = options_.max_lag;
     }
 
     Result<Ended> run() {
         TRY(check_options());
-        context_.begin_operation(job_.id);
         TRY_ASSIGN(OneInstance one, one_instance(context_));
         const Facts& facts = one.facts;
-        OperationResult& operation = result_.operation;
-        operation.instance = facts.picture.name;
-        operation.ns = facts.picture.ns;
+        change_.examined(facts.instance, facts.picture);
         failover::SwitchOptions of_switch;
         of_switch.overrides = job_.overrides;
-        const auto look = [&] { return survey(context_, one, "redisctl:" + job_.id, failover::access_for(of_switch)); };
+        const auto look = [&] { return survey(context_, one, failover::access_for(of_switch)); };
         TRY(look());
         if (const Result<void> found = find_work(facts); !found) {
             if (found.error().code != ErrorCode::refused) return fail(found.error());
-            return end_early(operation, found.error());
+            return change_.refuse(found.error());
         }
-        if (work_.empty() && !begun_) return end_early(operation, std::nullopt);
+        if (job_.nodes.empty() && !begun_) return change_.nothing_to_do();
         TRY_ASSIGN(failover::Plan plan, plan_for(facts, of_switch));
-        for (Settling settling; !options_.only_plan;) {
+        for (Settling settling; !change_.is_dry_run();) {
             TRY_ASSIGN(const bool again, settling.look_again(context_, plan.checks));
             if (!again) break;
             TRY(look());
             TRY_ASSIGN(plan, plan_for(facts, of_switch));
         }
-        Proposal proposal{restarts() ? "the restart" : "the upgrade"};
-        proposal.only_plan = options_.only_plan;
-        const ShownPlan shown{plan, steps(facts), printable(job_.sets.front().image),
-                              {{"image", job_.sets.front().image}}};
-        TRY_ASSIGN(const Agreement agreed, agree_on(context_, shown, proposal, observer_));
-        if (agreed.refused) return end_early(operation, agreed.refused);
-        if (!agreed.given) return Ended();
-        operation.operation = job_.id;
-        const WaysOn ways = ways_on(facts.picture);
-        const std::map<std::string, std::string> restarted = job_.restarted;
-        run_roll(context_, plan, std::move(job_), observer_, result_);
-        if (restarts()) name_those_left(restarted, ways.on);
-        return operation_result(std::move(result_), ways);
+        Proposal proposal{.what = restarts() ? "the restart" : "the upgrade",
+                          .about = printable(job_.sets.front().image),
+                          .baseline = {{"image", job_.sets.front().image}}};
+        proposal.describe = [&](OperationResult& operation) {
+            const WaysOn ways = ways_on(facts.picture);
+            if (restarts()) name_those_left(operation.report.errors, ways.on);
+            result_.sets = job_.sets;
+            describe_roll(result_, ways, operation);
+        };
+        if (job_.record) result_.record = job_.record->path;
+        return change_.run(std::move(plan), proposal, roll_tasks(context_, facts, job_, observer_, result_));
     }
 
   private:
     bool restarts() const { return options_.way == UpgradeWay::restart; }
 
     // The line that goes on where a restart stopped.
-    void name_those_left(const std::map<std::string, std::string>& restarted, const std::string& line) {
-        std::vector<Error>& errors = result_.operation.report.errors;
+    void name_those_left(std::vector<Error>& errors, const std::string& line) {
         if (errors.empty() || !errors.front().hint.empty() || !result_.seen) return;
         std::string left;
-        for (const std::string& node : work_) {
+        for (const std::string& node : job_.nodes) {
             const kube::Pod* pod = pod_of(result_.seen->found.inventory.instances.front(), node);
-            if (pod != nullptr && pod->meta.uid == restarted.at(node)) left += ' ' + node;
+            if (pod != nullptr && pod->meta.uid == job_.restarted.at(node)) left += ' ' + node;
         }
         constexpr std::string_view command = "redisctl restart";
         if (!left.empty()) errors.front().hint = std::string(command) + left + line.substr(command.size());
@@ -109,9 +103,8 @@ class ImageChange {
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "an upgrade works only in Kubernetes", "you used --host or --sentinel",
                         "redisctl upgrade run -n NAMESPACE");
-        if (!context_.globals().nodes.empty() && !restarts())
-            return fail(ErrorCode::usage, "--node cannot be used for an upgrade", "all nodes get the same image");
-        if (options_.way == UpgradeWay::forward && (options_.image.empty() || options_.image.find_first_of(" \t\n") != std::string::npos))
+        if (options_.way == UpgradeWay::forward &&
+            (options_.image.empty() || options_.image.find_first_of(" \t\n") != std::string::npos))
             return fail(ErrorCode::usage, "--image is missing or not a valid image name",
                         "it needs the name of the new image", "redisctl upgrade run --image REGISTRY/REPOSITORY:TAG");
         const auto& ours = overridable_upgrade_checks();
@@ -139,7 +132,7 @@ class ImageChange {
                           fmt::format("an upgrade of StatefulSet {} is not finished", set.rollout.set.meta.name),
                           "its pods run different images", "redisctl upgrade run --image " + set.image, "UNFINISHED"});
             if (set.begun) continue;
-            set.previous.operation = job_.id;
+            set.previous.operation = change_.id();
             // Back from an upgrade that is over: where that came from is where this goes, also when it is asked again.
             if (options_.way == UpgradeWay::back) set.previous.image = set.image;
         }
@@ -149,18 +142,21 @@ class ImageChange {
             if (pod == nullptr) continue;
             if (restarts()) {
                 if (!chosen.contains(node.name)) continue;
-                work_.push_back(node.name);
+                job_.nodes.push_back(node.name);
                 job_.restarted.emplace(node.name, pod->meta.uid);
                 continue;
             }
             const bool same_template = std::all_of(job_.sets.begin(), job_.sets.end(), [](const UpgradedSet& set) {
                 return set.rollout.find(set.container)->image == set.image;
             });
-            if (!same_template || !is_upgraded(job_.sets, *pod)) work_.push_back(node.name);
+            if (!same_template || !is_upgraded(job_.sets, *pod)) job_.nodes.push_back(node.name);
         }
-        std::stable_sort(work_.begin(), work_.end(), [&](const std::string& a, const std::string& b) {
-            const std::string& master = facts.picture.master;
-            return (a == master) != (b == master) ? b == master : natural_less(b, a);
+        // Pods that are not Ready first, then the highest ordinal, the master last.
+        const auto rank = [&](const std::string& node) {
+            return node == facts.picture.master ? 2 : pod_of(facts.instance, node)->ready ? 1 : 0;
+        };
+        std::ranges::stable_sort(job_.nodes, [&](const std::string& a, const std::string& b) {
+            return rank(a) != rank(b) ? rank(a) < rank(b) : natural_less(b, a);
         });
         return {};
     }
@@ -189,36 +185,35 @@ class ImageChange {
     }
 
     Result<failover::Plan> plan_for(const Facts& facts, const failover::SwitchOptions& wish) {
-        failover::Plan head = head_of(context_, facts.picture, job_.command);
-        head.master = facts.picture.master;
+        failover::Plan head = change_.empty_plan();
         const UpgradeState now = upgrade_state(context_, facts.instance, facts.picture);
-        TRY_ASSIGN(const std::vector<Gate> gates, gates_before(facts, now));
+        TRY_ASSIGN(const std::vector<failover::Check> gates, gates_before(facts, now));
         TRY_ASSIGN(const std::vector<kube::Review> reviews,
                    kube::review_access(*context_.client(), accesses(facts), Deadline::after(upgrade_review_in)));
-        const bool replaces_all = restarts() && work_.size() == facts.instance.nodes.size();
+        const bool replaces_all = restarts() && job_.nodes.size() == facts.instance.nodes.size();
         head.checks = upgrade_checks({facts, job_.sets, gates, record_, reviews, replaces_all});
         TRY(failover::apply_overrides(head.checks, own_overrides_, overridable_upgrade_checks()));
         if (!begun_ && moves_master(facts)) TRY(look_at_switch(facts, wish, head.checks));
         if (!begun_) {
             job_.is_new = options_.way == UpgradeWay::forward;
             if (job_.is_new) {
-                job_.record = UpgradeRecord{job_.id, head.context, head.instance, head.ns, head.system, now, {}, {}};
+                job_.record =
+                    UpgradeRecord{change_.id(), head.context, head.instance, head.ns, head.system, now, {}, {}};
                 for (const UpgradedSet& set : job_.sets) job_.record->sets.push_back(set.previous);
             }
         }
         if (!job_.is_new) job_.record = record_;
         // The keys are compared at the end, and no file is kept: there is no way back to go.
         if (restarts())
-            job_.record = UpgradeRecord{job_.id, head.context, head.instance, head.ns, head.system, now, {}, {}};
+            job_.record = UpgradeRecord{change_.id(), head.context, head.instance, head.ns, head.system, now, {}, {}};
         add_notes(facts, head.notes);
         return head;
     }
 
     // Those of `upgrade check`, by all that can be found. Where an upgrade is not over they cannot hold.
-    Result<std::vector<Gate>> gates_before(const Facts& facts, const UpgradeState& now) {
-        if (begun_) return std::vector<Gate>{};
+    Result<std::vector<failover::Check>> gates_before(const Facts& facts, const UpgradeState& now) {
+        if (begun_) return std::vector<failover::Check>{};
         TRY_ASSIGN(const Look seen, examine(context_));
-        context_.begin_operation(job_.id);
         for (topology::Picture picture : seen.pictures) {
             if (picture.full_name() != facts.picture.full_name()) continue;
             // The master's pod is replaced after a replica with all data is the master.
@@ -237,9 +232,9 @@ class ImageChange {
                  restarts() ? std::vector<const char*>{"get"} : std::vector<const char*>{"get", "patch"})
                 needed.push_back(
                     kube::access_to(verb, resource::stateful_sets, facts.instance.ns, set.rollout.set.meta.name));
-        for (const std::string& node : work_)
-            needed.push_back(kube::access_to("delete", resource::pods, facts.instance.ns,
-                                             pod_of(facts.instance, node)->meta.name));
+        for (const std::string& node : job_.nodes)
+            needed.push_back(
+                kube::access_to("delete", resource::pods, facts.instance.ns, pod_of(facts.instance, node)->meta.name));
         return needed;
     }
 
@@ -254,59 +249,17 @@ class ImageChange {
         }
         TRY_ASSIGN(const std::vector<Check> of_switch, failover::pre_checks(facts, wish, *choice.node));
         for (const Check& check : of_switch) {
-            const bool known = std::any_of(checks.begin(), checks.end(),
-                                           [&](const Check& one) { return one.name == check.name; });
+            const bool known =
+                std::any_of(checks.begin(), checks.end(), [&](const Check& one) { return one.name == check.name; });
             if (!known) checks.push_back(check);
         }
         return {};
     }
 
-    std::vector<ListedStep> steps(const Facts& facts) const {
-        std::vector<ListedStep> steps;
-        if (job_.is_new)
-            steps.push_back({"save-state",
-                                  "Save the current state, for upgrade verify and upgrade rollback.",
-                                  {"a file next to the journals"}});
-        ListedStep hold{"hold", "Set the image in the pod template; Kubernetes replaces no pod by itself.", {}};
-        ListedStep give_back{"give-back", "Restore the update strategy of the StatefulSet.", {}};
-        for (const UpgradedSet& set : job_.sets) {
-            const std::string& name = set.rollout.set.meta.name;
-            hold.lines.push_back(fmt::format("patch statefulset {}: container {} {}, updateStrategy OnDelete", name,
-                                             set.container, set.image));
-            give_back.lines.push_back(fmt::format("patch statefulset {}: updateStrategy {}", name,
-                                                  set.previous.strategy));
-        }
-        if (!restarts()) steps.push_back(std::move(hold));
-        const std::string home = topology::home_pod(facts.instance, facts.picture.system);
-        for (const std::string& node : work_) {
-            if (node == facts.picture.master)
-                steps.push_back({"switch",
-                                      fmt::format("Switch from {} to a replica{}.", node, restarts() ? "" : " that has the new image"),
-                                      {"redisctl switchover, under the same lock"},
-                                      false,
-                                      node});
-            const kube::Pod* pod = pod_of(facts.instance, node);
-            steps.push_back({"replace-" + node,
-                                  fmt::format("Replace {}, and wait until it is a replica in sync{}.", node,
-                                              restarts() ? "" : " with the new image"),
-                                  {fmt::format("delete pod {} (uid {})", pod->meta.name, pod->meta.uid)},
-                                  false,
-                                  node});
-        }
-        if (moves_master(facts) && !home.empty())
-            steps.push_back({"return-home",
-                                  "Switch back to the chart's default pod.",
-                                  {fmt::format("redisctl switchover --promote {}, under the same lock", home)},
-                                  false,
-                                  home});
-        if (!restarts()) steps.push_back(std::move(give_back));
-        steps.push_back(
-            {"verify", "Check findings, links, lag, versions and the number of keys.", {"INFO, on each node"}});
-        return steps;
-    }
-
     // It goes last, behind a switch.
-    bool moves_master(const Facts& facts) const { return !work_.empty() && work_.back() == facts.picture.master; }
+    bool moves_master(const Facts& facts) const {
+        return !job_.nodes.empty() && job_.nodes.back() == facts.picture.master;
+    }
 
     void add_notes(const Facts& facts, std::vector<std::string>& notes) const {
         if (restarts()) return;
@@ -346,9 +299,10 @@ class ImageChange {
     Context& context_;
     RollOptions options_;
     ChangeObserver& observer_;
+    Change change_;
     RollJob job_;
     RollResult result_;
-    std::vector<std::string> own_overrides_, work_;  // work_: nodes, in the order in which they are replaced
+    std::vector<std::string> own_overrides_;
     std::optional<UpgradeRecord> record_;
     bool begun_ = false;
 };

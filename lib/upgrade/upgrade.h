@@ -4,8 +4,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/change.h"
 #include "changes/observer.h"
-#include "changes/operation.h"
 #include "session/context.h"
 
 #include <cstdint>
@@ -24,7 +24,6 @@ struct RollOptions {
     std::vector<std::string> overrides;  // names of checks, of the switch too
     Millis patience{300'000};            // for one pod to come back and catch up
     int64_t max_lag = 1 << 20;           // bytes; a replica that is further behind is not in sync
-    bool only_plan = false;
 };
 
 // What refuses it, or stops it, is in the result. Errors: usage; those of the look and of the survey; output's own.

@@ -115,7 +115,7 @@ class OnTheChart(Upgrading):
         before = self.set()["spec"], self.uids()
         self.upgrade("run", "--image", NEW, "--step", *ANYWAY, code=6, outcome="refused")
         self.assertEqual((self.set()["spec"], self.uids()), before)
-        self.assertEqual(self.redis.lease()["holder"], "")
+        self.assertIsNone(self.redis.lease(), "it is refused before the lock")
 
     def test_2_run_and_no_way_back(self):
         service = self.redis.service("up-redis")["spec"]["clusterIP"]
@@ -205,15 +205,16 @@ class Stopped(Upgrading):
             self.check_given_back(OLD, "plain-0")
 
     def test_3_killed_and_taken_back(self):
-        """Its pod comes back by itself and no other goes; its lock is in the way until it expires, and nothing else is."""
+        """Its pod comes back by itself and no other goes; its lock stops another machine until it expires, and nothing else does."""
         with self.redis.begin("upgrade", "run", "--image", NEW, *ANYWAY, XDG_STATE_HOME=self.state) as running:
             self.until_deleted(running, "plain-2")
             running.send(signal.SIGKILL)
             running.end()
 
-        def plan():
-            return self.redis.change("upgrade", "rollback", *ANYWAY, "--dry-run", XDG_STATE_HOME=self.state)
+        def plan(state=f"{self.state}/another-machine"):
+            return self.redis.change("upgrade", "rollback", *ANYWAY, "--dry-run", XDG_STATE_HOME=state)
 
+        self.assertEqual(plan(self.state).code, 0, "its own machine knows that it has ended")
         refused = plan()
         self.assertEqual((refused.code, "lock" in refused.result["errors"][0]["message"]), (6, True), refused)
         self.assertIn("another change is running, or was killed less than 30 s ago: redisctl history", json.dumps(refused.result["errors"]))

@@ -33,8 +33,9 @@ class Drill(Drilled):
     def test_a_planned_switch_loses_nothing_and_leaves_nothing(self):
         council, flags = self.allowed()
         before = [self.settings(node) for node in (council.master, *council.replicas)]
+        journals = self.journals()
         self.assertEqual(self.drill("switch", *flags, "--dry-run").document["kind"], "Plan")
-        self.assertEqual(([*self.state.glob("redisctl/drills/*")], self.journals(), council.master.command("ROLE")[0]), ([], {}, b"master"))
+        self.assertEqual(([*self.state.glob("redisctl/drills/*")], self.journals(), council.master.command("ROLE")[0]), ([], journals, b"master"))
         self.assert_nothing_left(council)
         report = self.report("switch", *flags, "--baseline", "2s", "--settle", "3s", "--expect", "away<5s", "--expect", "lost=0")
         self.assertEqual([client["lost"] for client in report["clients"]], [0, 0], report)

@@ -104,7 +104,8 @@ class Ends(Drilled):
             with self.subTest(step=step):
                 killed = self.start("drill hang", *flags, *BRIEFLY, env=dying.at_send(sent, "die")).finish()
                 self.assertEqual(killed.code, dying.KILLED, killed)
-                self.assert_one_master(nodes, nodes[0], seconds=3)
+                # The journal of a killed drill stays open: `history` shows it as interrupted.
+                self.assert_one_master(nodes, nodes[0], journal=False, seconds=3)
         self.assertEqual(self.report("hang", *flags, *BRIEFLY)["clients"][0]["lost"], 0, "what was killed is not in the way of the next one")
 
     def test_a_killed_switch_is_finished(self):
@@ -114,8 +115,12 @@ class Ends(Drilled):
         self.remember(*nodes)
         killed = self.start("drill switch", *flags, "--baseline", "1s", env=dying.at_intent("hand-over", "die")).finish()
         self.assertEqual(killed.code, dying.KILLED, killed)
-        eventually("its guardian has ended it", lambda: [records[-1]["record"] for records in self.journals().values()] == ["end"], 20)
-        self.assert_one_master(nodes, next(node for node in council.replicas if node.info()["role"] == "master"))
+
+        def last_records_of_switches():
+            return [records[-1]["record"] for records in self.journals().values() if records[0]["plan"]["to"]]
+
+        eventually("its watchdog has ended it", lambda: last_records_of_switches() == ["end"], 20)
+        self.assert_one_master(nodes, next(node for node in council.replicas if node.info()["role"] == "master"), journal=False)
 
     def test_commands_that_do_not_end(self):
         council, flags = self.allowed()

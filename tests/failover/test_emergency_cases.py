@@ -33,7 +33,9 @@ class WithoutAMaster(Watched):
                 self.assertIn("redisctl failover --accept-data-loss", self.hint_of_status(nodes, "LOADING"))
                 heal = self.start("heal", nodes=nodes).finish()
                 self.assertIn("redisctl failover --accept-data-loss", heal.out + heal.err, heal)
-                change = self.emergency(nodes)
+                # A loading server refuses REPLICAOF, so it remains a second master, and the result says so.
+                change = self.emergency(nodes, code=9, outcome="incomplete")
+                self.assertIn("split brain", change.answer.err)
                 new = next(node for node in replicas if is_master(node))
                 self.assertEqual((change.result["to"], new.command("EXISTS", "late")), (new.address, 1), change)
 

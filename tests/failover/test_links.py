@@ -161,20 +161,22 @@ class Sleeping(Changing):
     def test_row_2_the_tool_stands_still_for_20_s(self):
         """Row 2: SIGSTOP for 20 s in the middle of a hand-over, behind the fence, and with the old master parked: longer than every timer that we set. No master is
         made by a timer, nothing is lost, and it is finished when the tool wakes up."""
-        held = []
+        # All servers start first, and all processes continue together, so that none stops for the 30 s of its lock.
+        held, systems = [], [self.system() for _ in range(4)]
         for engine, env in (("failover-command", dying.at_send(FAILOVER_SENT)), ("fenced", dying.at_intent("park")), ("fenced", dying.at_send("$9\r\nREPLICAOF\r\n$9\r\n127.0.0.1\r\n$1\r\n1\r\n")),
                             ("fenced", dying.at_intent("promote"))):
-            nodes = self.system()
+            nodes = systems.pop()
             writer = self.writing(nodes, writers=1, rate=100, timeout=30)
             running = self.start("failover", "--promote", nodes[1].address, "--engine", engine, "--yes", nodes=nodes, env=env).until_stopped()
             held.append((engine, env, nodes, writer, running))
         time.sleep(20)
+        masters = [[node for node in nodes if is_master(node)] for _, _, nodes, _, _ in held]
+        for *_, running in held:
+            running.go_on()
         for number, (engine, env, nodes, writer, running) in enumerate(held):
             with self.subTest(engine=engine, number=number):
-                masters = [node for node in nodes if is_master(node)]
                 # The hand-over ended without us; behind the fence the old one is a master that takes nothing; a parked one is none.
-                self.assertEqual(masters, [[nodes[1]], [nodes[0]], [], []][number])
-                running.go_on()
+                self.assertEqual(masters[number], [[nodes[1]], [nodes[0]], [], []][number])
                 self.finished(running)
                 self.assert_one_master(nodes, nodes[1], journal=False)
                 self.assert_nothing_lost(writer, nodes[1])

@@ -6,6 +6,7 @@ import time
 
 import dying
 from changing import is_master
+from council import known
 from servers import eventually
 from watched import NAME, Watched
 
@@ -101,6 +102,7 @@ class TheyDoNotAct(Dead):
         lost = {"XDG_STATE_HOME": str(self.state / "lost"), **dying.at_intent("sentinel-failover", "die")}
         self.assertEqual(self.emergency(nodes, "--promote", nodes[1].address, env=lost, code=None).code, dying.KILLED)
         self.assertEqual([self.settings(node)["replica-read-only"] for node in nodes[1:]], ["yes", "yes"])
+        eventually("the Sentinel knows the priority", lambda: any(one["slave-priority"] == "0" for one in known(self.sentinels[0], "REPLICAS")), 15)
         self.sentinels[0].command("SENTINEL", "FAILOVER", NAME)
         eventually("the Sentinels have finished", lambda: all(self.said(one)["port"] == str(nodes[1].port) for one in self.sentinels), 30)
         status = self.start("status", nodes=nodes[1:]).finish()

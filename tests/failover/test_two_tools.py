@@ -1,5 +1,6 @@
 """Two at once, a disk that is full, and a lock that is lost (protocols.md 7.9, rows 3-5)."""
 import socket
+import time
 from pathlib import Path
 
 import dying
@@ -22,8 +23,9 @@ class Two(Changing):
         change = self.change("failover", "--promote", nodes[2].address, "--yes", nodes=nodes, code=6, outcome="refused")
         operation = first.events()[0]["operation"]
         self.assertRegex(change.answer.err, "other-redisctl|under way", change)
-        for command in ("resume", "abort"):
-            change = self.change(command, "--yes", nodes=nodes, code=6, outcome="refused")
+        # Both at once: each waits 15 s, and a holder that is frozen for 30 s has lost its lock.
+        for running in [self.start(command, "--yes", nodes=nodes) for command in ("resume", "abort")]:
+            change = self.finished(running, 6, "refused")
             self.assert_says(change, "LOCKED", f"operation {operation} is still running", "the process that began or resumed it is still running", "redisctl history")
         history = self.start("history").finish().document["items"][0]
         self.assertEqual((history["operation"], history["running"], history["ended"]), (operation, True, None))
@@ -71,14 +73,15 @@ class Two(Changing):
                 self.assert_nothing_lost(writer, masters[0])
 
     def test_row_4_the_lock_is_taken_over_in_the_middle(self):
-        """Row 4: somebody else's name is in the key on the master. It looks at its lock each 20 s, and a switch is over before; the other's key is left to him."""
+        """Row 4: somebody else's name is in the key on the master. The next step that changes something notices it, and leaves that key alone."""
         nodes, writer, first = self.held("--engine", "fenced")
         nodes[0].command("SET", "redisctl:lock", "somebody@elsewhere/1/another", "PX", 60000)
-        change = self.finished(first.go_on())
-        self.assertEqual(nodes[1].command("GET", "redisctl:lock"), b"somebody@elsewhere/1/another", change)
-        nodes[1].command("DEL", "redisctl:lock")
-        self.assert_one_master(nodes, nodes[1])
-        self.assert_nothing_lost(writer, nodes[1])
+        time.sleep(1.1)  # a confirmation of the lock counts for a second
+        change = self.finished(first.go_on(), 8, "rolled-back")
+        self.assert_says(change, "LOCK_LOST", "was lost", "somebody@elsewhere")
+        self.assertEqual(nodes[0].command("GET", "redisctl:lock"), b"somebody@elsewhere/1/another", change)
+        self.assert_one_master(nodes, nodes[0])
+        self.assert_nothing_lost(writer, nodes[0])
 
     def test_row_5_the_disk_is_full(self):
         """Row 5: without a journal nothing is begun; when it fills up before the switch all is undone, and behind it all is finished."""

@@ -123,7 +123,7 @@ class Login(Switching):
         self.done(self.switch())
 
     def gives_up(self, second: str, why: str) -> None:
-        change = self.left_open(self.expires(self.BEFORE, second), "incomplete")
+        change = self.left_open(self.expires(self.BEFORE, second), "unknown")
         self.assertLess(change.answer.seconds, 40, change)
         self.assertIn(why, change.answer.err, change)
         self.assertEqual(is_master(self.server(FIRST)), True, "nobody was promoted by somebody who may not even undo")

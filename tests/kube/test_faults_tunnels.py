@@ -224,7 +224,7 @@ class Fenced(Tunnels):
     def test_fenced_and_the_old_master_stays_out_of_reach(self):
         """The fence stays until it can be taken away, and that is said."""
         self.cluster.when(FIRST, FENCE, self.lose(FIRST))
-        change = self.left_open(self.fenced(), "incomplete")
+        change = self.left_open(self.fenced(), "unknown")
         self.assertIn("it is unknown whether fence was undone", change.answer.err, change)
         self.find_again()
         self.abort()

@@ -53,15 +53,15 @@ class LeaseLock(Calling):
     def held(self, *steps: str):
         """A process that holds the lock and waits at its step `pause`."""
         process = self.start("lock", "default", "redis", "me@here/1/op", "now", *steps)
-        self.assertEqual(process.stdout.readline(), 'acquired, found ""\n')
+        self.assertEqual(process.stdout.readline(), "acquired\n")
         return process
 
     def methods(self) -> list:
         return [method for method, _, _ in self.api.changes]
 
     def test_the_first_lock_makes_the_lease_and_giving_it_back_empties_the_holder(self):
-        said = self.lock("left", "note:what", "release")
-        self.assertEqual(said.lines, ['acquired, found ""', "left 30 s", "note", "release"])
+        said = self.lock("note:what", "release")
+        self.assertEqual(said.lines, ["acquired", "note", "release"])
         self.assertEqual(self.methods(), ["POST", "PUT", "PUT"])
         first = self.api.changes[0][2]
         self.assertEqual(first["metadata"], {"name": "redisctl-redis", "namespace": "default", "labels": {"app.kubernetes.io/managed-by": "redisctl"}})
@@ -74,9 +74,9 @@ class LeaseLock(Calling):
         self.lock()
         self.assertEqual(self.lease["spec"]["holderIdentity"], "")
 
-    def test_a_free_lock_is_taken_and_what_was_left_is_found(self):
+    def test_a_free_lock_is_taken_and_its_note_can_be_removed(self):
         self.stands("", essence='{"op":1}')
-        self.assertEqual(self.lock("note:").lines[0], 'acquired, found "{"op":1}"')
+        self.assertEqual(self.lock("note:").lines[0], "acquired")
         self.assertEqual((self.lease["spec"]["leaseTransitions"], self.lease["metadata"].get("annotations")), (4, None))
 
     def test_a_held_lock_is_refused_at_once_naming_the_holder(self):
@@ -91,17 +91,17 @@ class LeaseLock(Calling):
     def test_a_dead_holders_lock_is_taken_after_its_time_by_our_clock(self):
         self.stands("jane@laptop/7/op-2", seconds=2, essence="half")
         said = self.lock(wait=True)
-        self.assertEqual(said.lines[:2], ["waiting for jane@laptop/7/op-2", 'acquired, found "half"'])
+        self.assertEqual(said.lines[:2], ["waiting for jane@laptop/7/op-2", "acquired"])
         self.assertGreaterEqual(said.seconds, 2)
 
     def test_a_lock_that_looks_abandoned_is_waited_for_by_who_waits_for_no_other(self):
-        """An hour old by its own times; unless it says that something is to be finished. Of a minute from now it is somebody's whose clock is ahead."""
-        for essence, renewed, waits in ("", "2026-01-01T00:00:05.000000Z", True), ("half", "2026-01-01T00:00:05.000000Z", False), ("", self.from_now(60), False):
+        """An hour old by its own times; unless it says that something is to be finished. A time in the future comes from a clock that is ahead."""
+        for essence, renewed, waits in ("", "2026-01-01T00:00:05.000000Z", True), ("half", "2026-01-01T00:00:05.000000Z", False), ("", self.from_now(60), True):
             with self.subTest(essence=essence, renewed=renewed):
                 self.stands("jane@laptop/7/op-2", seconds=2, essence=essence)
                 self.lease["spec"]["renewTime"] = renewed
                 said = self.call("lock", "default", "redis", "me@here/1/op", "abandoned", code=0 if waits else 1)
-                self.assertEqual(said.lines[:2], ["waiting for jane@laptop/7/op-2", 'acquired, found ""'] if waits else ["error REFUSED LOCKED", said.lines[1]])
+                self.assertEqual(said.lines[:2], ["waiting for jane@laptop/7/op-2", "acquired"] if waits else ["error REFUSED LOCKED", said.lines[1]])
                 self.assertEqual(said.seconds >= 2, waits)
 
     @staticmethod
@@ -110,8 +110,8 @@ class LeaseLock(Calling):
 
     def test_the_lock_of_a_holder_that_is_known_to_be_dead_is_taken_at_once(self):
         self.stands("jane@laptop/7/op-2", essence="half")
-        said = self.call("lock", "default", "redis", "me@here/1/op", "dead:jane@laptop/7/op-2", "left")
-        self.assertEqual(said.lines, ['acquired, found "half"', "left 30 s"])
+        said = self.call("lock", "default", "redis", "me@here/1/op", "dead:jane@laptop/7/op-2")
+        self.assertEqual((said.lines, self.lease["metadata"]["annotations"]), (["acquired"], {"redisctl.io/operation": "half"}))
         self.assertLess(said.seconds, 1)
         self.stands("jane@laptop/8/op-2")
         self.assertEqual(self.call("lock", "default", "redis", "me@here/1/op", "dead:jane@laptop/7/op-2", code=1).lines[0], "error REFUSED LOCKED")
@@ -123,6 +123,7 @@ class LeaseLock(Calling):
         def get(request):
             looks.append(1)
             self.stands("jane@laptop/7/op-2", seconds=2)
+            self.lease["spec"]["renewTime"] = self.from_now(len(looks))
             self.get(request)
 
         self.api.on(ONE, get)
@@ -155,42 +156,39 @@ class LeaseLock(Calling):
 
         # On a connection that was kept since the look: libcurl alone would send it a second time.
         self.api.on(f"POST {LEASES}", made)
-        self.assertEqual(self.lock().lines, ['acquired, found ""'])
+        self.assertEqual(self.lock().lines, ["acquired"])
         self.assertEqual(self.methods(), ["POST", "PUT"])
 
-    def test_keeping_is_cheap_until_it_is_time(self):
-        self.lock("keep", "keep", "keep:20000")
+    def test_a_check_right_after_a_renewal_asks_nothing(self):
+        self.lock("check", "check")
         self.assertEqual(self.methods(), ["POST", "PUT"])
 
-    def test_keeping_for_longer_than_is_left_renews(self):
-        process = self.held("pause", "keep:29700", "left")
-        time.sleep(0.5)
-        out, _ = process.communicate("\n", timeout=10)
-        self.assertEqual(out, "pause\nkeep\nleft 30 s\n")
-        self.assertEqual(self.methods(), ["POST", "PUT", "PUT"])
+    def test_it_renews_itself_while_the_program_waits(self):
+        self.lock("wait:6000")
+        self.assertEqual([lease["spec"]["holderIdentity"] for _, _, lease in self.api.changes], ["me@here/1/op", "me@here/1/op", ""])
 
-    def after_half_a_second(self, process) -> list:
-        time.sleep(0.5)
+    def after_a_second(self, process) -> list:
+        time.sleep(1.1)
         out, _ = process.communicate("\n", timeout=10)
         return out.splitlines()
 
     def test_a_lock_that_somebody_took_is_lost_and_left_alone(self):
-        process = self.held("pause", "keep:29700")
+        process = self.held("pause", "check")
         self.stands("jane@laptop/7/op-2")
-        self.assertEqual(self.after_half_a_second(process), ["pause", "error CONFLICT LOCK_LOST", "the lock of redis was lost", "jane@laptop/7/op-2 holds it", "redisctl history"])
+        self.assertEqual(self.after_a_second(process), ["pause", "error CONFLICT LOCK_LOST", "the lock of redis was lost", "jane@laptop/7/op-2 holds it", "redisctl history"])
         self.assertEqual(self.lease["spec"]["holderIdentity"], "jane@laptop/7/op-2")
         self.assertEqual(self.methods(), ["POST", "PUT"])
 
     def test_a_lock_whose_lease_was_deleted_is_lost(self):
-        process = self.held("pause", "keep:29700")
+        process = self.held("pause", "check")
         self.lease = None
-        self.assertEqual(self.after_half_a_second(process)[1:4], ["error CONFLICT LOCK_LOST", "the lock of redis was lost", "its Lease was deleted"])
+        self.assertEqual(self.after_a_second(process)[1:4], ["error CONFLICT LOCK_LOST", "the lock of redis was lost", "its Lease was deleted"])
 
     def test_a_lease_that_was_only_touched_is_still_ours(self):
-        process = self.held("pause", "keep:29700")
+        process = self.held("pause", "check")
         self.lease["metadata"]["labels"]["touched"] = "yes"
         self.store(self.lease)
-        self.assertEqual(self.after_half_a_second(process), ["pause", "keep"])
+        self.assertEqual(self.after_a_second(process), ["pause", "check"])
         self.assertEqual((self.lease["metadata"]["labels"].get("touched"), self.lease["spec"]["holderIdentity"]), ("yes", ""))
 
     def fails(self, request, sent) -> bool:
@@ -198,16 +196,15 @@ class LeaseLock(Calling):
         return True
 
     def test_a_renewal_that_fails_is_an_error_when_too_little_is_left(self):
-        process = self.held("pause", "keep:29700")
+        process = self.held("pause", "check")
         self.before_put = self.fails
-        self.assertEqual(self.after_half_a_second(process)[:3], ["pause", "error SERVER_ERROR UNKNOWN_OUTCOME", "unknown whether the API server applied: update leases redisctl-redis"])
+        time.sleep(19)
+        self.assertEqual(self.after_a_second(process)[:3], ["pause", "error SERVER_ERROR UNKNOWN_OUTCOME", "unknown whether the API server applied: update leases redisctl-redis"])
 
-    def test_a_renewal_that_is_due_and_fails_is_none_while_enough_is_left(self):
-        process = self.held("pause", "keep:20000", "left")
+    def test_a_renewal_that_fails_is_no_error_while_enough_is_left(self):
+        process = self.held("pause", "check")
         self.before_put = self.fails
-        time.sleep(5.1)  # it is due after five seconds
-        out, _ = process.communicate("\n", timeout=10)
-        self.assertEqual(out, "pause\nkeep\nleft 25 s\n")
+        self.assertEqual(self.after_a_second(process), ["pause", "check"])
         self.assertEqual(self.methods()[:3], ["POST", "PUT", "PUT"])
 
     def test_a_lock_is_given_back_after_ctrl_c_too(self):

@@ -77,7 +77,8 @@ class ConfigSet(Asking):
         self.assertIn("(hidden) -> (hidden)", self.set("masterauth", "--value-stdin", "--dry-run", input=SECRET).out)
 
     def test_the_password_itself(self):
-        answer = self.set("requirepass", "--value-stdin", "--yes", input=SECRET)
+        self.set("requirepass", "--value-stdin", "--yes", input=SECRET, code=6)
+        answer = self.set("requirepass", "--value-stdin", "--confirm", self.master.address, input=SECRET)
         self.assertIn("every login needs it from then on", answer.out)
         for server in (self.master, self.replica):
             server.password = SECRET

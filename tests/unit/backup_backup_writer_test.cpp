@@ -51,7 +51,7 @@ TEST_CASE("parts are there with their manifest, and not before") {
     CHECK(shelved.path == shelved.manifest_path);
     CHECK(shelved.manifest.contents() == "config+k8s");
     CHECK(shelved.manifest.parts[0].file == "redis-20261122T033000Z-00000001.db1_6379.conf");
-    CHECK(check_parts(dir.path(), shelved.manifest)->at(0).ok == true);
+    CHECK(check_parts(dir.path(), shelved.manifest)->at(0).is_ok());
     REQUIRE(remove(shelved));
     CHECK(files_in(dir.path()) == 0);
 }
@@ -90,15 +90,15 @@ TEST_CASE("what is missing, changed or of another size is seen") {
     CHECK(manifest.missing[0].why == "redis-1 does not answer: refused");
     const auto checks = check_parts(dir.path(), manifest);
     REQUIRE(checks->size() == 2);
-    CHECK(checks->at(1).ok == false);
+    CHECK(checks->at(1).has_failed());
     const std::string path = dir.path() + "/" + manifest.parts[0].file;
     std::ofstream(path) << "two";
-    CHECK(check_parts(dir.path(), manifest)->at(0).ok == false);
+    CHECK(check_parts(dir.path(), manifest)->at(0).has_failed());
     std::ofstream(path) << "three";
     CHECK(state() == "size");
     std::filesystem::remove(path);
     CHECK(state() == "missing");
-    CHECK(check_parts(dir.path(), manifest)->at(0).ok == false);
+    CHECK(check_parts(dir.path(), manifest)->at(0).has_failed());
 }
 
 TEST_CASE("a manifest whose part lies elsewhere is none") {

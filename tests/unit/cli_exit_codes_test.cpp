@@ -28,5 +28,5 @@ TEST_CASE("every error has its exit code") {
 TEST_CASE("the codes that are explained are those of the contract, in order") {
     std::vector<int> codes;
     for (const ExitMeaning& meaning : exit_meanings()) codes.push_back(static_cast<int>(meaning.code));
-    CHECK(codes == std::vector<int>{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 70, 74, 130, 143});
+    CHECK(codes == std::vector<int>{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 70, 74, 129, 130, 143});
 }

@@ -44,7 +44,7 @@ void bind_group(Spec& spec) {
 
 void bind_reset(Spec& spec) {
     seen = std::make_shared<Seen>();
-    spec.options = {{"--wait", "DURATION", "How long", &seen->max}, {"--dry-run", "", "Change nothing", &seen->dry}};
+    spec.options = {{"--wait", "DURATION", "How long", &seen->max}};
     spec.positionals = {{"NODE", "Nodes", &seen->nodes, false, true, "node"}};
 }
 

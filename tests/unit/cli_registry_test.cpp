@@ -59,7 +59,7 @@ TEST_CASE("every command says what it does, begins with a capital and ends witho
         CHECK((summary[0] >= 'A' && summary[0] <= 'Z'));
         CHECK(summary.back() != '.');
         Spec spec;
-        command->bind(spec);
+        cli::bind_command(*command, spec);
         CHECK(spec.run);
         CHECK(!spec.examples.empty());
         for (const Option& option : spec.options) {
@@ -78,7 +78,7 @@ TEST_CASE("no flag of a command has the name of one that it shares") {
     for (const Command* command : all_commands()) {
         CAPTURE(command->name);
         Spec spec;
-        command->bind(spec);
+        cli::bind_command(*command, spec);
         TypedFlags typed;
         KnownFlags shared;
         for (const FlagGroup& group : shared_flags(typed, command->uses, command->group)) shared.add(group.options);
@@ -90,7 +90,7 @@ TEST_CASE("no flag of a command has the name of one that it shares") {
 TEST_CASE("every example can be typed as it stands") {
     for (const Command* command : all_commands()) {
         Spec spec;
-        command->bind(spec);
+        cli::bind_command(*command, spec);
         for (const std::string& example : spec.examples) {
             CAPTURE(example);
             std::vector<std::string> words = shell_words(example);

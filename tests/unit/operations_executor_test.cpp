@@ -56,7 +56,7 @@ class Services : public InstanceClient {
         if (hurried) return fail(ErrorCode::interrupted, "nobody waits any more");
         return {};
     }
-    Result<void> hold_lock(Millis) override {
+    Result<void> check_lock() override {
         if (lock_lost) return fail(*lock_lost);
         return {};
     }

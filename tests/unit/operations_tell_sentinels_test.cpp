@@ -49,7 +49,7 @@ class Council final : public InstanceClient {
     Result<void> keep_password(const KeepPassword&) override { return nobody(); }
     Result<void> copy_keys(const CopyKeys&) override { return nobody(); }
     Answer ask_as(const Ask&, const redis::Login&, Deadline) override { return nobody(); }
-    Result<void> hold_lock(Millis) override { return {}; }
+    Result<void> check_lock() override { return {}; }
     Result<kube::Service> service(const std::string&) override { return nobody(); }
     Result<kube::Pod> pod(const std::string&) override { return nobody(); }
     Result<void> patch(ObjectKind, const std::string&, const std::vector<PatchOp>&) override { return nobody(); }

@@ -118,22 +118,21 @@ Result<void> lock(kube::Client& client, const Arguments& is, Deadline) {
     takeover.any = is[3] == "wait";
     if (is[3] == "wait" || is[3] == "abandoned")
         takeover.wait = [](const std::string& other) { fmt::print("waiting for {}\n", other); };
-    if (is[3].starts_with("dead:")) takeover.dead.insert(is[3].substr(5));
-    TRY_ASSIGN(const std::unique_ptr<failover::LeaseLock> held,
+    if (is[3].starts_with("dead:"))
+        takeover.has_ended = [&](const std::string& other) { return other == is[3].substr(5); };
+    TRY_ASSIGN(std::unique_ptr<failover::LeaseLock> held,
                failover::LeaseLock::acquire(client, is[0], is[1], is[2], takeover));
-    fmt::print("acquired, found \"{}\"\n", held->found());
+    fmt::print("acquired\n");
     for (size_t i = 4; i < is.size(); i++) {
         const size_t colon = is[i].find(':');
         const std::string step = is[i].substr(0, colon);
         const std::string rest = colon == std::string::npos ? "" : is[i].substr(colon + 1);
         if (step == "pause") std::getchar();
-        if (step == "keep") TRY(held->keep(Millis(std::atoi(rest.c_str()))));
-        if (step == "note") TRY(held->annotate(rest));
-        if (step == "release") held->release();
-        if (step == "left")
-            fmt::print("left {} s\n", (held->left().count() + 500) / 1000);
-        else
-            fmt::print("{}\n", step);
+        if (step == "wait") TRY(client.loop().pause(Deadline::after(Millis(std::atoi(rest.c_str())))));
+        if (step == "check") TRY(held->check());
+        if (step == "note") held->note(rest);
+        if (step == "release") held.reset();
+        fmt::print("{}\n", step);
     }
     return {};
 }

@@ -1,0 +1,15 @@
+// Sends the writes that only a demoted master had, which `heal` or a switch has saved, to the master.
+#pragma once
+
+#include "changes/change.h"
+#include "session/context.h"
+
+#include <string>
+
+namespace redisctl {
+
+// The whole file is validated before the first command is sent. Errors: not_found or usage for the file; those of the
+// observation; those of the output.
+Result<Ended> replay_saved_writes(Context& context, const std::string& path, ChangeObserver& observer);
+
+}  // namespace redisctl

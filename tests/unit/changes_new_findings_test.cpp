@@ -1,0 +1,48 @@
+#include "changes/new_findings.h"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+using namespace redisctl;
+
+namespace {
+
+topology::Picture state(std::string master, std::vector<Finding> findings) {
+    topology::Picture picture;
+    picture.master = std::move(master);
+    picture.findings = std::move(findings);
+    return picture;
+}
+
+Finding finding(std::string code, std::string node, Severity severity = Severity::critical) {
+    return {std::move(code), severity, "shop", std::move(node), "", ""};
+}
+
+}  // namespace
+
+TEST_CASE("Only a critical finding that was not there before is new") {
+    const topology::Picture before = state("a", {finding("LINK", "b"), finding("LAG", "b", Severity::warning)});
+    const auto count = [&](const Finding& one) { return new_critical_findings(before, state("a", {one}), {}).size(); };
+    CHECK(count(finding("LINK", "b")) == 0);
+    CHECK(count(finding("LINK", "c")) == 1);
+    CHECK(count(finding("LAG", "b")) == 1);
+    CHECK(count(finding("LAG", "c", Severity::warning)) == 0);
+}
+
+TEST_CASE("A finding is not new if it is intended, moved with the master, or is about a node that was silent") {
+    topology::Picture before = state("a", {finding("DISK", "a")});
+    before.nodes.emplace_back().name = "c";
+    const topology::Picture after = state("b", {finding("DISK", "b"), finding("DRIFT", "b"), finding("DOWN", "c")});
+    CHECK(new_critical_findings(before, after, {"DRIFT"}).empty());
+    CHECK(new_critical_findings(before, after, {}).size() == 1);
+}
+
+TEST_CASE("A Sentinel that went silent is a new finding, except after a switch") {
+    topology::Picture after = state("a", {finding("DOWN", "s")});
+    after.sentinels.emplace_back().name = "s";
+    CHECK(new_critical_findings(state("a", {}), after, {}).size() == 1);
+    CHECK(new_critical_findings(state("b", {}), after, {}).empty());
+}
