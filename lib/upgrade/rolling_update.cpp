@@ -91,7 +91,7 @@ class Roll {
                              .run = [this](TaskRun& inner) { return return_home(inner); }}));
         if (unfinished_) run.add_error(*unfinished_);
         const failover::Check* failed = nullptr;
-        const Result<void> verified = run.wait_until("the instance is not as before", verified_in, [&] {
+        Result<void> verified = run.wait_until("the instance is not as before", verified_in, [&] {
             failed = nullptr;
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
             const UpgradeState now = upgrade_states(context_, *result_.seen).front();

@@ -7,6 +7,7 @@
 #include "kube/changes.h"
 #include "kube/request.h"
 #include "repair/change_sentinels.h"
+#include "session/look.h"
 #include "upgrade/patient_switch.h"
 #include "upgrade/scale_target.h"
 
