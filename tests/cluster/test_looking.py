@@ -23,7 +23,6 @@ class Healthy(Switching):
     @unittest.skipUnless(OWN, "pods' addresses are reachable only in the cluster's own network")
     def test_hand_written_pods_with_a_role_label(self):
         db = Switched(systems.need(systems.LABELLED), "db")
-        kubectl("delete", "service", "db-owned", "-n", db.namespace, "--ignore-not-found")  # of another module: pinned to a pod, as the chart's are
         db.fresh("db-0")
         for number in range(3):
             kubectl("label", "pod", f"db-{number}", "-n", db.namespace, "--overwrite", f"isMaster={str(number == 0).lower()}")

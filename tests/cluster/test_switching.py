@@ -251,12 +251,16 @@ class Labelled(Switching):
         self.db = Switched(systems.need(systems.LABELLED), "db")
         self.db.reset("db-0")
         self.label(**{"db-0": "true", "db-1": "false", "db-2": None})
+        eventually("db-write leads to db-0", lambda: self.db.leads_to("db-write") == ["db-0"])
+
+    def add_owned_service(self) -> None:
         owner = get("configmap", "db-owner", "-n", self.db.namespace)["metadata"]
         reference = {"apiVersion": "v1", "kind": "ConfigMap", "name": "db-owner", "uid": owner["uid"], "controller": True}
         kubectl("apply", "-f", "-", text_in=json.dumps({
             "apiVersion": "v1", "kind": "Service", "metadata": {"name": "db-owned", "namespace": self.db.namespace, "ownerReferences": [reference]},
             "spec": {"selector": {"app": "db", POD_NAME: "db-0"}, "ports": [{"name": "redis", "port": 6379}]}}))
-        eventually("db-write leads to db-0", lambda: self.db.leads_to("db-write") == ["db-0"])
+        self.addCleanup(kubectl, "delete", "service", "db-owned", "-n", self.db.namespace)
+        eventually("db-owned leads to db-0", lambda: self.db.leads_to("db-owned") == ["db-0"])
 
     def label(self, **values) -> None:
         for pod, value in values.items():
@@ -270,9 +274,16 @@ class Labelled(Switching):
             self.check_lossless(self.db.change("failover", "--promote", "db-1", XDG_STATE_HOME=self.state), "db-0", "db-1")
             self.assertEqual((self.db.roles(), self.labels(), self.db.leads_to("db-write")),
                              (self.db.settled("db-1"), {"db-0": "false", "db-1": "true", "db-2": None}, ["db-1"]))
-            self.assertEqual(self.db.selectors("db-owned")["db-owned"][POD_NAME], "db-0", "what a controller owns is left alone")
             for writer in (through_service, direct):
                 self.assertEqual(writer.stop(f"{self.db.ip('db-1')}:6379").lost, 0)
+
+    def test_a_service_that_a_controller_owns_is_left_alone_and_reported(self):
+        self.add_owned_service()
+        change = self.db.change("failover", "--promote", "db-1", XDG_STATE_HOME=self.state)
+        self.check_result(change, 9, "incomplete", True)
+        self.assertIn("Service db-owned routes to db-0, which refuses writes", change.answer.err)
+        self.assertEqual((self.db.roles(), change.result["lostBytes"]), (self.db.settled("db-1"), 0))
+        self.assertEqual(self.db.selectors("db-owned")["db-owned"][POD_NAME], "db-0")
 
     def test_a_second_pod_that_is_called_master_loses_the_label_too(self):
         self.label(**{"db-2": "true"})
