@@ -74,8 +74,9 @@ JournalSummary summary_of(const Recorded& recorded) {
     return {recorded.plan.command, !recorded.plan.to.empty()};
 }
 
+// Not is_left(): a change updates the index while it still holds its own journal open.
 bool is_unfinished(const Recorded& recorded) {
-    return !recorded.ended || is_left(recorded);
+    return !recorded.ended || (!recorded.goes_on_by.empty() && recorded.outcome == "incomplete");
 }
 
 void sort_newest_first(std::vector<Recorded>& journals) {

@@ -64,6 +64,16 @@ class Runner(Changing):
                     self.change("restore rdb", *restore, "--resume" if way_out == "resume" else "--merge", nodes=nodes)
                 self.assertNotIn("RESTORE_UNFINISHED", self.codes(nodes, 0))
 
+    def test_a_restore_that_a_signal_stopped_is_critical(self):
+        nodes = self.written("enable-debug-command yes", "repl-diskless-sync-delay 0", replicas=0)
+        nodes[0].command("DEBUG", "POPULATE", 100_000)
+        backup = self.answer("backup rdb", "--dir", self.state, nodes=nodes).document["items"][0]["id"]
+        restore = [backup, "--dir", self.state, "--no-safety-backup", "--confirm", nodes[0].address, "--replace-all"]
+        running = self.start("restore rdb", *restore, nodes=nodes, env=dying.at_intent("replay")).until_stopped()
+        running.process.terminate()
+        self.finished(running.go_on(), 9, "incomplete")
+        self.assertIn("RESTORE_UNFINISHED", self.codes(nodes, 1))
+
     def test_the_printed_line_replays_saved_writes_on_the_master(self):
         master, other = nodes = self.written("repl-diskless-sync-delay 0", replicas=1)
         other.command("REPLICAOF", "NO", "ONE")
