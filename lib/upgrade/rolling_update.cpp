@@ -84,11 +84,14 @@ class Roll {
     Result<void> verify(TaskRun& run) {
         TRY(finish_pods(run));
         // No chart is known to do so, but this pod was seen to start as the master.
-        if (!unfinished_ && !home_.empty() && picture().master != home_)
-            TRY(run.run_one({.id = "return-home",
-                             .why = "Switch back to the pod that starts as the master.",
-                             .node = home_,
-                             .run = [this](TaskRun& inner) { return return_home(inner); }}));
+        if (!unfinished_ && !home_.empty() && picture().master != home_) {
+            const Task back{.id = "return-home",
+                            .why = "Switch back to the pod that starts as the master.",
+                            .node = home_,
+                            .run = [this](TaskRun& inner) { return return_home(inner); }};
+            TRY(run.may_start(back));
+            TRY(run.run_one(back));
+        }
         if (unfinished_) run.add_error(*unfinished_);
         const failover::Check* failed = nullptr;
         Result<void> verified = run.wait_until("the instance is not as before", verified_in, [&] {

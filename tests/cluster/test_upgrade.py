@@ -236,15 +236,15 @@ class Stopped(Upgrading):
         with self.subTest("step by step, on a terminal"):
             words = [REDISCTL, "upgrade", "run", "--image", NEW, "-n", self.redis.namespace, "--instance", "plain", "--yes", "--step", *ANYWAY]
             with Keyboard(words, environment(XDG_STATE_HOME=self.state, TERM="xterm")) as keyboard:
-                keyboard.wait_for("set the image", "Continue?")
+                keyboard.wait_for("updateStrategy OnDelete", "Continue?")
                 keyboard.type("y\r")
-                keyboard.wait_for("switch away from plain-0", "Continue?")
+                keyboard.wait_for("redisctl switchover, under the same lock", "Continue?")
                 keyboard.type("n\r")
-                keyboard.wait_for("interrupted before this step: switch away from plain-0")
+                keyboard.wait_for("interrupted before this step: switch")
                 self.assertEqual(keyboard.end(), 9)
             self.assertEqual((self.images()["plain-0"], self.redis.roles()["plain-0"], self.strategy(), self.redis.lease()["holder"]), (OLD, "master", "OnDelete", ""))
             with Keyboard(words, environment(XDG_STATE_HOME=self.state, TERM="xterm")) as keyboard:
-                for question in "set the image", "switch away from plain-0", "replace plain-0", "switch back to plain-0":
+                for question in "\nhold: ", "\nswitch: ", "\nreplace-plain-0: ", "give-back: ", "verify: ", "return-home: ":
                     keyboard.wait_for(question, "Continue?")
                     keyboard.type("y\r")
                 self.assertEqual(keyboard.end(), 0)
