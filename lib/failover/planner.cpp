@@ -1,7 +1,6 @@
 #include "failover/planner.h"
 
 #include "failover/switch_steps.h"
-#include "health/facts.h"
 #include "operations/engines.h"
 #include "operations/steps.h"
 #include "redis/node_view.h"
@@ -49,8 +48,7 @@ class Planner : SwitchSteps {
 
     Plan fenced() {
         plan_.engine = engines::fenced;
-        expect_outage("writes are refused",
-                      at_least(cast_.old.version, "6.2") == false ? "about 0.1 s" : "a few milliseconds", 15,
+        expect_outage("writes are refused", "a few milliseconds", 15,
                       " (NOREPLICAS, then READONLY), then clients reconnect to the new master");
         const std::string& old = cast_.old.name;
         const std::string& target = cast_.target.name;

@@ -265,6 +265,17 @@ void SwitchSteps::tell_sentinels() {
         .already = {sentinels_name(cast_.target.name, true)};
 }
 
+// A replica that is reconnecting to the old master counts as a normal client there. Before 7.0.1 it discards its
+// replication history if it is closed while it waits for the reply to PSYNC (redis src/replication.c
+// slaveTryPartialResynchronization).
+Send SwitchSteps::repoint_before_close() const {
+    Send send;
+    for (const SwitchNode& other : cast_.others)
+        if (at_least(other.version, "7.0.1") == false)
+            send.to.push_back({other.name, {replicaof(cast_.target.host, cast_.target.port)}});
+    return send;
+}
+
 void SwitchSteps::redirect_clients() {
     tell_sentinels();
     const bool routed = sentinel_failover_of(plan_) == nullptr;
@@ -276,6 +287,15 @@ void SwitchSteps::redirect_clients() {
             move_label(label, "-check");
     }
     if (!routed) await_endpoints(options_.settle.count());
+    if (Send early = repoint_before_close(); !early.to.empty()) {
+        Step& step = add_step(plan_, "repoint-early",
+                              "Make replicas before Redis 7.0.1 follow the new master now, or they could need a full "
+                              "resync.",
+                              "", early);
+        for (const Send::To& to : early.to)
+            step.already.push_back(FollowsAddress{to.node, cast_.target.host, cast_.target.port});
+        step.essential = false;
+    }
     const bool paused = plan_.engine == engines::fenced
                             ? fenced_engine_pauses()
                             : cast_.old.can_pause || options_.hold || plan_.engine != engines::sentinel;
@@ -445,11 +465,10 @@ void SwitchSteps::detach_old_master() {
              CatchUp{old, target, options_.timeout.count(), true})
         .already = {detached};
     // Before 7.0 a demotion closes the replicas' connections, and drops what a PUBLISH or a script has just queued for
-    // them. From 6.2 on the fence's pause prevents that. Before, a short pause of all clients lets the server send it,
-    // and then the oldest connection continues first, which is ours when the others are closed. A command that arrives
-    // just after the pause has expired runs before ours, so the pause lasts until the clients have reconnected.
+    // them. From 6.2 on the fence's pause prevents that. Before, the clients are closed, and WAIT lets the server send
+    // what is queued: a replica acknowledges it sooner than a client can reconnect and write.
     std::vector<Words> commands;
-    if (at_least(cast_.old.version, "6.2") == false) commands = {close_clients().front(), {"CLIENT", "PAUSE", "50"}};
+    if (at_least(cast_.old.version, "6.2") == false) commands = {close_clients().front(), {"WAIT", "1", "100"}};
     commands.push_back(replicaof(redis::parking_host, redis::parking_port));
     Step& park = add_step(
         plan_, "park",
@@ -488,6 +507,7 @@ Step& SwitchSteps::hand_over() {
     over.pause_ms = longest_pause().count();
     over.drain_ms = cast_.watch || cast_.proxy_interval_ms > 0 ? drain_ms : 0;
     if (cast_.proxy_interval_ms > 0) over.proxy_ms = std::min(proxy_notices_ms, over.pause_ms / 2);
+    over.behind = repoint_before_close();
     if (cast_.watch) {
         const TellSentinels tell = sentinel_notice(*cast_.watch, target);
         // The channel on the new master also reaches Sentinels that redisctl cannot. Each ignores its own hellos, so

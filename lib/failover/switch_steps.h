@@ -90,6 +90,7 @@ class SwitchSteps {
     Plan plan_;
 
   private:
+    Send repoint_before_close() const;
     std::vector<std::string> names_of_services() const;   // whose selectors move
     std::vector<std::string> services_that_lead() const;  // and those that follow a label that moves
 };

@@ -43,7 +43,8 @@ bool may_write_soon(const ConnectedClient& one) {
     return one.is_application() && one.type == "normal" && !one.blocked && one.idle_seconds.value_or(0) <= 1;
 }
 
-bool notify_sentinels(InstanceClient& client, const HandOver& over) {
+// False if most Sentinels have not accepted the hello.
+bool announce_promotion(InstanceClient& client, const HandOver& over) {
     std::vector<Ask> asks;
     asks.reserve(over.behind.to.size());
     for (const Send::To& to : over.behind.to) asks.push_back({to.node, to.commands});
@@ -51,12 +52,12 @@ bool notify_sentinels(InstanceClient& client, const HandOver& over) {
     const std::vector<Answer> answers = client.ask(asks, Deadline::after(hello_timeout));
     size_t sentinels = 0, accepted = 0;
     for (size_t i = 0; i < asks.size(); i++) {
-        if (asks[i].node == over.to) continue;
+        if (asks[i].node == over.to || asks[i].requests.front().front() != "PUBLISH") continue;
         if (answers[i] && answers[i]->front().is_error()) return false;
         sentinels++;
         accepted += answers[i] ? 1 : 0;
     }
-    return 2 * accepted > sentinels;
+    return sentinels == 0 || 2 * accepted > sentinels;
 }
 
 // A proxy would send a client that is closed now back to the old master, until its next health check.
@@ -119,7 +120,7 @@ Result<std::vector<Words>> hold_clients(InstanceClient& client, const HandOver& 
 }
 
 bool redirect_clients(InstanceClient& client, const HandOver& over) {
-    if (!notify_sentinels(client, over) || over.pause_ms == 0) return false;
+    if (!announce_promotion(client, over) || over.pause_ms == 0) return false;
     wait_for_proxy(client, over);
     return client.ask_one({over.from, release_clients()}, client_command_timeout).has_value();
 }

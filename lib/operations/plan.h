@@ -172,7 +172,7 @@ struct HandOver {
     std::string from, to, host;  // host, port: the replica as the master lists it
     int64_t port = 0, timeout_ms = 3'000;
     std::string probe_key;  // written on the new master as soon as it takes writes; empty: none
-    Send behind = {};       // the hellos for the Sentinels, sent right after the promotion
+    Send behind = {};       // sent right after the promotion: hellos for the Sentinels, REPLICAOF for old replicas
     int64_t pause_ms = 0;   // 0: FAILOVER alone, and later steps close the clients
     int64_t drain_ms = 0;   // longest wait, before FAILOVER, until the pause holds every active client
     int64_t proxy_ms = 0;   // longest wait, after FAILOVER, until a proxy has closed its sessions to the old master

@@ -1,5 +1,6 @@
 """A switch between servers of every version that tests/support/versions.py provides. Redis 5.0, 7.2 and Valkey 7.2 are not tested."""
 from changing import Changing
+from program import redisctl
 from servers import Server
 from versions import INSTALLED, VERSIONS
 
@@ -27,6 +28,14 @@ class Versions(Changing):
                     self.assert_one_master(nodes, nodes[1], seconds=5)
                     self.assert_nothing_lost(writer, nodes[1])
                     nodes = [nodes[1], nodes[0], *nodes[2:]]
+
+    def test_old_replicas_leave_before_the_clients_are_closed(self):
+        """Redis 6 discards its history if CLIENT KILL hits it while it reconnects to the old master."""
+        nodes = self.written(version="6.2")
+        for engine in ("failover-command", "fenced"):
+            with self.subTest(engine=engine):
+                plan = redisctl("failover", *self.hosts(nodes), "--promote", nodes[1].address, "--engine", engine, "--override", "latency", "--dry-run").out
+                self.assertLess(plan.index(f"{nodes[2].address}> REPLICAOF 127.0.0.1 {nodes[1].port}"), plan.index(f"{nodes[0].address}> CLIENT KILL TYPE normal"), plan)
 
     def test_row_34_failover_where_there_is_none(self):
         """Row 34: asked for by name it is refused."""
