@@ -2,7 +2,7 @@
 
 #include "base/shell_words.h"
 #include "base/text.h"
-#include "cli/aim.h"
+#include "cli/hints.h"
 #include "cli/systems_file.h"
 #include "cli/words.h"
 #include "redis/sensitive.h"

@@ -3,12 +3,12 @@
 #include "base/interrupt.h"
 #include "base/shell_words.h"
 #include "base/version.h"
-#include "changes/read_only.h"
-#include "cli/aim.h"
+#include "changes/runner/read_only.h"
 #include "cli/called_as.h"
 #include "cli/complete.h"
 #include "cli/exit_codes.h"
 #include "cli/help.h"
+#include "cli/hints.h"
 #include "cli/make_words.h"
 #include "cli/parser.h"
 #include "output/document.h"
@@ -85,8 +85,8 @@ bool lacks_apply(const Spec& spec) {
 Environment with_read_only(const Environment& environment, bool read_only) {
     if (!read_only) return environment;
     return [&environment](const char* name) {
-        return std::string_view(name) == kReadOnlyVariable ? std::optional<std::string>(kReadOnlyFlag)
-                                                           : environment(name);
+        return std::string_view(name) == changes::kReadOnlyVariable ? std::optional<std::string>(changes::kReadOnlyFlag)
+                                                                    : environment(name);
     };
 }
 
@@ -97,17 +97,15 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     globals.change.dry_run = globals.change.dry_run || lacks_apply(invocation.spec);
     // Here, so that no command can forget it. Those that change something only at times ask for themselves.
     if (command.group == Group::change && !globals.change.dry_run)
-        if (const Result<void> allowed = changes_allowed(environment); !allowed)
+        if (const Result<void> allowed = changes::changes_allowed(environment); !allowed)
             return failed(allowed.error(), command, {}, output);
     // The tools wait for nothing, so Ctrl-C may end them as it ends any program.
     if (command.uses == Uses::target) interrupt::install();
     Context context(command.name, std::move(globals), output, environment);
     if (command.group == Group::change) context.track_changes();
     // An operation that is taken up again knows its target only when its journal is read.
-    output.complete_hints_by([&](std::string_view hint) {
-        return aimed(whole_line(hint, command, context.globals().own_typed), aim_flags(context.globals()),
-                     all_commands(), name_in(environment));
-    });
+    const Hint::Renderer renderer(
+        [&](const Hint& hint) { return render_hint(hint, command, context.globals(), name_in(environment)); });
     Result<ExitCode> result = invocation.spec.run(context);
     if (!result) return failed(result.error(), command, context.kube_context(), output);
     // Nodes that were not asked any more did not fail to answer. A change knows by itself what an interrupt means.

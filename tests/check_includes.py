@@ -40,7 +40,8 @@ def read_arrows(markdown: str) -> dict:
         if texts[folder].startswith("all"):
             arrows[folder] = known - {folder} - {word.strip() for word in texts[folder].removeprefix("all").removeprefix(" but ").split(",")}
         else:
-            arrows[folder] = {word.strip() for word in texts[folder].split(",")} - {"–"}
+            words = {word.strip() for word in texts[folder].split(",")} - {"–"}
+            arrows[folder] = words | {part for part in known if part.split("/")[0] in words and part != folder}
     return arrows
 
 
@@ -82,7 +83,7 @@ def violations(root: Path, arrows: dict, libraries: dict):
                 if not (found := INCLUDE.match(line)):
                     continue
                 quoted, header = found[1] == '"', found[2]
-                target = header.split("/")[0]
+                target = max((each for each in arrows if header.startswith(each + "/")), key=len, default=None)
                 if quoted and target in arrows and target != folder and target not in allowed and header not in allowed:
                     yield f"{here}:{number}: {folder}/ may not include {header}"
                 # The tests check with whatever library they like.
@@ -104,7 +105,7 @@ def main(root: Path) -> int:
         print(f"{page}: the table of libraries has no row for {library}", file=sys.stderr)
         return 1
     code = {path.relative_to(root).parts[0] for path in root.glob("[!.b]*/**/*.cpp")} - {"lib", "packaging"}
-    if missing := code.union(path.name for path in (root / "lib").iterdir()) - arrows.keys():
+    if missing := code.union(path.name for path in (root / "lib").iterdir()) - {folder.split("/")[0] for folder in arrows}:
         print(f"{page}: the table of folders has no row for {', '.join(sorted(missing))}", file=sys.stderr)
         return 1
     found = [*violations(root, arrows, libraries), *circles(arrows), *too_large(root, arrows.keys() - {"tests"})]

@@ -52,8 +52,8 @@ Json item_of(const Named& target, const std::vector<backup::Check>& checks, bool
     for (const backup::Check& check : checks)
         item["checks"].push_back(
             {{"check", check.name},
-             {"ok", check.verdict == failover::Verdict::unknown ? nlohmann::ordered_json()
-                                                                : nlohmann::ordered_json(check.is_ok())},
+             {"ok", check.verdict == changes::Verdict::unknown ? nlohmann::ordered_json()
+                                                               : nlohmann::ordered_json(check.is_ok())},
              {"says", check.value}});
     return item;
 }
@@ -62,9 +62,9 @@ output::Table table_of(const Named& target, const std::vector<backup::Check>& ch
     output::Table table{target.path, {{"CHECK"}, {"OK"}, {"SAYS"}}, {}};
     for (const backup::Check& check : checks)
         table.rows.push_back({check.name,
-                              check.verdict == failover::Verdict::unknown ? output::Cell("unknown", output::Tone::warn)
-                              : check.is_ok()                             ? output::Cell("yes", output::Tone::good)
-                                                                          : output::Cell("no", output::Tone::bad),
+                              check.verdict == changes::Verdict::unknown ? output::Cell("unknown", output::Tone::warn)
+                              : check.is_ok()                            ? output::Cell("yes", output::Tone::good)
+                                                                         : output::Cell("no", output::Tone::bad),
                               check.value});
     return table;
 }

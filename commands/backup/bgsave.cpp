@@ -56,14 +56,14 @@ class BackgroundSave {
   private:
     Result<void> save(const fleet::Instance& instance, const topology::Picture& picture) {
         std::vector<size_t> nodes;
-        Task start{.id = "start", .why = fmt::format("Start {}.", kind_.what)};
+        changes::Task start{.id = "start", .why = fmt::format("Start {}.", kind_.what)};
         for (size_t i = 0; i < savings_.size(); i++) {
             if (asked_.nodes[i].instance != &instance || savings_[i].error) continue;
             nodes.push_back(i);
             start.lines.push_back(fmt::format("{}> {}", asked_.nodes[i].node->name, fmt::join(kind_.command, " ")));
         }
         if (nodes.empty()) return {};
-        start.run = [&](TaskRun& run) {
+        start.run = [&](changes::TaskRun& run) {
             std::vector<fleet::Call> calls;
             for (const size_t i : nodes) calls.push_back({asked_.nodes[i].node, requests_to_begin(kind_)});
             const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
@@ -71,22 +71,23 @@ class BackgroundSave {
             run.mark_changed();
             return Result<void>{};
         };
-        std::vector<Task> tasks{start};
+        std::vector<changes::Task> tasks{start};
         if (options_.wait)
             tasks.push_back({.id = "wait",
                              .why = "Wait until it has finished.",
-                             .kind = Task::Kind::finishes,
-                             .run = [this](TaskRun& run) { return wait(run); }});
+                             .kind = changes::Task::Kind::finishes,
+                             .run = [this](changes::TaskRun& run) { return wait(run); }});
         DocumentConsole console(context_, {});
         console.shows_plan = has_shown_plan_ = console.is_dry_run();
-        Change change(context_, &kind_ == &snapshot_saving ? "bgsave" : "aof-rewrite", console);
+        changes::Change change(context_, &kind_ == &snapshot_saving ? "bgsave" : "aof-rewrite", console);
         change.examined(instance, picture);
         // It changes nothing that a finding is about, and reports a failed save itself.
-        const Proposal proposal{.consent = {.is_implied = true},
-                                .lock_is_optional = true,
-                                .writes_lock_key = false,
-                                .checks_findings = false};
-        return console.unless_refused(change.run(change.empty_plan(), proposal, tasks)).map([](const Ended&) {});
+        const changes::Proposal proposal{.consent = {.is_implied = true},
+                                         .lock_is_optional = true,
+                                         .writes_lock_key = false,
+                                         .checks_findings = false};
+        return console.unless_refused(change.run(change.empty_plan(), proposal, tasks)).map([](const changes::Ended&) {
+        });
     }
 
     void look_before(size_t i) {
@@ -103,7 +104,7 @@ class BackgroundSave {
     }
 
     // After a signal the servers go on.
-    Result<void> wait(TaskRun& run) {
+    Result<void> wait(changes::TaskRun& run) {
         const Millis timeout = context_.globals().timeout.value_or(longest_wait);
         const Result<void> waited = run.wait_until(fmt::format("{} is still running", kind_.what), timeout, [&] {
             std::vector<fleet::Call> calls;

@@ -72,7 +72,7 @@ class RestoreConfig {
             context_, [this] { return plan_text(); }, "Set them?");
         console.flags = options_.flags;
         console.shows_plan = !options_.shown;
-        Change change(context_, "restore config", console);
+        changes::Change change(context_, "restore config", console);
         TRY_ASSIGN(seen_, look_at_one(context_, "restore config works on one at a time"));
         TRY(read_backup());
         TRY(compare());

@@ -107,20 +107,20 @@ Result<ExitCode> run(Context& context, const SnapshotCreateOptions& options) {
     TRY(read_duration(options.wait, patience));
     SnapshotPlan plan;
     DocumentConsole console(context, [&] { return plan_text(context, plan); });
-    Change change(context, "snapshot create", console);
+    changes::Change change(context, "snapshot create", console);
     TRY_ASSIGN(plan, plan_snapshot(context, options.node, options.snapshot_class));
     change.examined(plan.instance(), plan.picture());
     SnapshotMade made;
-    const Task task{.id = "snapshot",
-                    .why = fmt::format("Save the data to disk, and create VolumeSnapshot {}.", plan.name()),
-                    .node = plan.source.node->name,
-                    .run = [&](TaskRun& run) -> Result<void> {
-                        TRY_ASSIGN(made, make_snapshot(context, plan, patience));
-                        run.mark_changed();
-                        return made.error ? fail(*made.error) : Result<void>{};
-                    }};
-    const Proposal proposal{.consent = {.is_implied = true}, .lock_is_optional = true};
-    TRY_ASSIGN(const Ended ended, console.unless_refused(change.run(change.empty_plan(), proposal, {task})));
+    const changes::Task task{.id = "snapshot",
+                             .why = fmt::format("Save the data to disk, and create VolumeSnapshot {}.", plan.name()),
+                             .node = plan.source.node->name,
+                             .run = [&](changes::TaskRun& run) -> Result<void> {
+                                 TRY_ASSIGN(made, make_snapshot(context, plan, patience));
+                                 run.mark_changed();
+                                 return made.error ? fail(*made.error) : Result<void>{};
+                             }};
+    const changes::Proposal proposal{.consent = {.is_implied = true}, .lock_is_optional = true};
+    TRY_ASSIGN(const changes::Ended ended, console.unless_refused(change.run(change.empty_plan(), proposal, {task})));
     if (!ended) return print(context, plan, {}, "planned").map([] { return ExitCode::ok; });
     if (!ended->new_findings.empty()) made.error = ended->new_findings.front();
     const bool json = output::is_document(context.output().settings().format);

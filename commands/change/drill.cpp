@@ -227,7 +227,7 @@ void bind_allow(Spec& spec) {
         TRY_ASSIGN(const Millis time, parse_duration(*duration));
         DocumentConsole console(context, {});
         console.shows_plan = console.is_dry_run();
-        TRY_ASSIGN(const Ended ended, console.unless_refused(drill::allow(context, time, console)));
+        TRY_ASSIGN(const changes::Ended ended, console.unless_refused(drill::allow(context, time, console)));
         if (!ended) return ExitCode::ok;
         const std::string instance = ended->ns.empty() ? ended->instance : ended->ns + "/" + ended->instance;
         output::Document document("DrillReport", context.kube_context());

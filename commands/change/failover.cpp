@@ -1,7 +1,7 @@
 #include "base/text.h"
+#include "changes/plan/engines.h"
 #include "commands/flags.h"
 #include "failover/switching.h"
-#include "operations/engines.h"
 #include "report/console.h"
 #include "session/command.h"
 
@@ -40,8 +40,8 @@ std::vector<Option> switch_options(SwitchFlags& flags) {
          "ENGINE",
          "How to switch (default: FAILOVER where the servers have it)",
          &flags.options.engine,
-         {failover::engines::failover_command, failover::engines::fenced, failover::engines::sentinel,
-          failover::engines::sentinel_coordinated, failover::engines::sentinel_ahead}},
+         {changes::engines::failover_command, changes::engines::fenced, changes::engines::sentinel,
+          changes::engines::sentinel_coordinated, changes::engines::sentinel_ahead}},
         {"--hold", "",
          "With engine sentinel: writes wait (CLIENT PAUSE, at most --handover-timeout) instead of being refused",
          &flags.options.hold},

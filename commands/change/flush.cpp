@@ -131,18 +131,19 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     FlushPlan plan;
     DocumentConsole console(context, [&] { return plan_text(context, plan); });
-    Change change(context, "flush", console);
+    changes::Change change(context, "flush", console);
     TRY_ASSIGN(plan, plan_flush(context, database, options.async));
     change.examined(plan.seen.found.inventory.instances.front(), plan.picture());
-    const Proposal proposal{.consent = {"The keys will be DELETED. "},
-                            .lock_is_optional = true,
-                            .writes_lock_key = false,
-                            .describe = [&](OperationResult& result) {
-                                if (plan.is_flushed) result.achieved = {"deleted " + flushed_keys_text(plan.hit())};
-                            }};
+    const changes::Proposal proposal{.consent = {"The keys will be DELETED. "},
+                                     .lock_is_optional = true,
+                                     .writes_lock_key = false,
+                                     .describe = [&](changes::OperationResult& result) {
+                                         if (plan.is_flushed)
+                                             result.achieved = {"deleted " + flushed_keys_text(plan.hit())};
+                                     }};
     std::optional<Error> unknown;
-    const std::vector<Task> tasks = flush_tasks(context, plan, unknown);
-    TRY_ASSIGN(const Ended ended, console.unless_refused(change.run(change.empty_plan(), proposal, tasks)));
+    const std::vector<changes::Task> tasks = flush_tasks(context, plan, unknown);
+    TRY_ASSIGN(const changes::Ended ended, console.unless_refused(change.run(change.empty_plan(), proposal, tasks)));
     if (!ended) return print(context, plan, {false, &plan.nodes.front()});
     return print(context, plan, {true, &plan.nodes.front(), unknown, ended->new_findings});
 }

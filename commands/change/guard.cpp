@@ -1,6 +1,6 @@
 #include "base/text.h"
 #include "commands/flags.h"
-#include "repair/keep_guard.h"
+#include "guard/loop.h"
 #include "report/console.h"
 #include "report/result_view.h"
 #include "session/command.h"
@@ -23,7 +23,7 @@ class GuardConsole final : public Console {
   public:
     GuardConsole(Context& context, const GuardFlags& guard) : Console(context), failover_after_(guard.failover_after) {}
 
-    Result<void> agree(const std::string& instance, const Consent& consent) override {
+    Result<void> agree(const std::string& instance, const changes::Consent& consent) override {
         if (!failover_after_.empty())
             output_.note(
                 fmt::format("if the master of {} is down for {}, its pod is deleted and a replica becomes the "
@@ -34,7 +34,7 @@ class GuardConsole final : public Console {
                                failover_after_.empty() ? "" : ", replace a dead master,"));
     }
 
-    void step(const std::string& operation, int seq, const failover::StepReport& report,
+    void step(const std::string& operation, int seq, const changes::StepReport& report,
               const std::string& sentence) override {
         if (output::is_document(output_.settings().format)) return print_event(output_, operation, seq, report);
         if (report.error)
@@ -49,14 +49,14 @@ class GuardConsole final : public Console {
 };
 
 Result<ExitCode> run(Context& context, const GuardFlags& flags) {
-    GuardOptions options;
+    guard::GuardOptions options;
     TRY(read_duration(flags.interval, options.interval));
     TRY(read_duration(flags.failover_after, options.failover_after));
     if (context.globals().change.step)
         return fail(ErrorCode::usage, "--step cannot be used with guard", "it repairs without a user at the terminal",
                     "redisctl guard --dry-run");
     GuardConsole console(context, flags);
-    TRY_ASSIGN(const Ended result, keep_guard(context, options, console));
+    TRY_ASSIGN(const changes::Ended result, guard::keep_guard(context, options, console));
     const bool all_told =
         result && result->report.errors.empty() && !output::is_document(context.output().settings().format);
     return all_told ? Result<ExitCode>(ExitCode::ok) : console.ended(result);

@@ -1,4 +1,4 @@
-#include "repair/heal.h"
+#include "heal/heal.h"
 
 #include "base/text.h"
 #include "commands/flags.h"
@@ -15,7 +15,7 @@ namespace redisctl {
 namespace {
 
 struct HealFlags {
-    HealRequest request;
+    heal::HealRequest request;
     bool apply = false, no_probe = false;
     std::string max_saved, read_timeout, wait;
 };
@@ -23,7 +23,7 @@ struct HealFlags {
 Result<ExitCode> run(Context& context, const HealFlags& flags) {
     if (flags.apply && context.globals().change.dry_run)
         return fail(ErrorCode::usage, "--apply and --dry-run cannot be used together");
-    HealRequest request = flags.request;
+    heal::HealRequest request = flags.request;
     request.options.probe = !flags.no_probe;
     if (!flags.max_saved.empty()) {
         TRY_ASSIGN(request.options.limits.bytes, parse_bytes(flags.max_saved));
@@ -32,11 +32,11 @@ Result<ExitCode> run(Context& context, const HealFlags& flags) {
     TRY(read_duration(flags.wait, request.options.patience));
     output::Output& output = context.output();
     Console console(context);
-    TRY_ASSIGN(const Healed healed, heal(context, request, console));
+    TRY_ASSIGN(const heal::Healed healed, heal::heal(context, request, console));
     if (healed.change) return console.ended(healed.change);
     const output::Format format = output.settings().format;
     if (!output::is_document(format) && format != output::Format::name)
-        TRY(output.write(fmt::format("nothing was changed\n  hint: {}\n", output.hint(healed.way_on))));
+        TRY(output.write(fmt::format("nothing was changed\n  hint: {}\n", healed.way_on)));
     return ExitCode::bad_answer;
 }
 

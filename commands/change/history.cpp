@@ -1,7 +1,7 @@
 // `history` lists the changes of this machine, `report` tells of one.
 #include "base/json_values.h"
 #include "base/text.h"
-#include "operations/plan.h"
+#include "changes/plan/plan.h"
 #include "output/document.h"
 #include "report/result_view.h"
 #include "session/command.h"
@@ -20,11 +20,11 @@ namespace redisctl {
 
 namespace {
 
-using failover::Recorded;
+using changes::Recorded;
 using Json = nlohmann::ordered_json;
 
 Json recorded_json(const Recorded& recorded) {
-    const failover::Plan& plan = recorded.plan;
+    const changes::Plan& plan = recorded.plan;
     return {
         {"operation", recorded.operation},
         {"started", text_or_null(recorded.started)},
@@ -32,14 +32,14 @@ Json recorded_json(const Recorded& recorded) {
         {"command", plan.command},
         {"instance", plan.instance},
         {"namespace", text_or_null(plan.ns)},
-        {"mode", plan.mode == failover::Mode::planned ? "planned" : "emergency"},
+        {"mode", plan.mode == changes::Mode::planned ? "planned" : "emergency"},
         {"engine", text_or_null(plan.engine)},
         {"from", text_or_null(plan.from)},
         {"to", text_or_null(plan.to)},
         {"outcome", recorded.ended ? text_or_null(recorded.outcome) : Json(nullptr)},
         {"lastStep", text_or_null(recorded.last_step)},
         {"place", recorded.place ? Json{{"done", recorded.place->done}, {"of", recorded.place->of}} : Json(nullptr)},
-        {"goesOnBy", failover::is_left(recorded) ? text_or_null(recorded.goes_on_by) : Json(nullptr)},
+        {"goesOnBy", changes::is_left(recorded) ? text_or_null(recorded.goes_on_by) : Json(nullptr)},
         {"running", recorded.running},
         {"journal", recorded.path}};
 }
@@ -49,15 +49,15 @@ Result<ExitCode> run_history(Context& context) {
     const std::string& instance = context.globals().instance;
     output::Document document("History", "");
     output::Table table{"", {{"OPERATION"}, {"STARTED"}, {"COMMAND"}, {"INSTANCE"}, {"FROM"}, {"TO"}, {"OUTCOME"}}, {}};
-    for (const Recorded& recorded : failover::read_journals(context.environment(), failover::all_journals)) {
+    for (const Recorded& recorded : changes::read_journals(context.environment(), changes::all_journals)) {
         if (recorded.unreadable && !recorded.ended) unreadable.push_back(*recorded.unreadable);
         if (recorded.unreadable) continue;
-        const failover::Plan& plan = recorded.plan;
+        const changes::Plan& plan = recorded.plan;
         if (!instance.empty() && plan.instance != instance) continue;
         document.add_item(recorded_json(recorded));
         document.add_name(recorded.operation);
         std::string outcome = recorded.ended ? recorded.outcome : recorded.running ? "running" : "unfinished";
-        const bool over = recorded.ended && !failover::is_left(recorded);
+        const bool over = recorded.ended && !changes::is_left(recorded);
         if (!over && !recorded.last_step.empty()) outcome += ", at " + recorded.last_step;
         if (!over && recorded.place) outcome += fmt::format(" ({} of {})", recorded.place->done, recorded.place->of);
         table.rows.push_back({recorded.operation,
@@ -78,9 +78,9 @@ Result<ExitCode> run_history(Context& context) {
 
 // The newest, or the one of this name.
 Result<Recorded> recorded_one(const Context& context, const std::vector<std::string>& operation) {
-    if (!operation.empty()) return failover::read_journal(failover::journal_path(context.environment(), operation[0]));
+    if (!operation.empty()) return changes::read_journal(changes::journal_path(context.environment(), operation[0]));
     const std::string& instance = context.globals().instance;
-    for (Recorded& recorded : failover::read_journals(context.environment(), failover::all_journals))
+    for (Recorded& recorded : changes::read_journals(context.environment(), changes::all_journals))
         if (!recorded.unreadable && (instance.empty() || recorded.plan.instance == instance))
             return std::move(recorded);
     return fail(ErrorCode::not_found, "no change was made from this machine");
@@ -102,7 +102,7 @@ std::string outcome_text(const Recorded& recorded, const Json& result) {
 }
 
 // When each step ended, why it was taken, and the commands that it sent.
-std::string timeline(const failover::Plan& plan, const std::vector<Json>& records) {
+std::string timeline(const changes::Plan& plan, const std::vector<Json>& records) {
     std::string text;
     for (const Json& record : records) {
         const std::string kind = text_at(record, "record"), at = text_at(record, "at");
@@ -110,12 +110,12 @@ std::string timeline(const failover::Plan& plan, const std::vector<Json>& record
         if (kind == "resumed") text += fmt::format("{}  resumed\n", time);
         if (kind != "step") continue;
         const std::string id = text_at(record, "step");
-        const auto step = std::ranges::find(plan.steps, id, &failover::Step::id);
+        const auto step = std::ranges::find(plan.steps, id, &changes::Step::id);
         text += fmt::format("{}  {}, {} in {:.1f} ms{}\n", time, id, text_at(record, "status"),
                             static_cast<double>(integer_at(record, "tookUs")) / 1000,
                             step == plan.steps.end() ? "" : ": " + step->why);
         if (step != plan.steps.end())
-            for (const std::string& line : failover::lines_of(step->action))
+            for (const std::string& line : changes::lines_of(step->action))
                 text += fmt::format("            {}\n", line);
     }
     return text;
@@ -123,12 +123,12 @@ std::string timeline(const failover::Plan& plan, const std::vector<Json>& record
 
 Result<ExitCode> run_report(Context& context, const std::vector<std::string>& operation) {
     TRY_ASSIGN(const Recorded recorded, recorded_one(context, operation));
-    TRY_ASSIGN(const std::vector<Json> records, failover::read_records(recorded.path));
+    TRY_ASSIGN(const std::vector<Json> records, changes::read_records(recorded.path));
     Json result = Json::object();
     for (const Json& record : records)
         if (text_at(record, "record") == "end" && record.contains("result") && record["result"].is_object())
             result = record["result"];
-    const failover::Plan& plan = recorded.plan;
+    const changes::Plan& plan = recorded.plan;
     const std::string way = plan.to.empty()     ? ""
                             : plan.from.empty() ? ": " + plan.to
                                                 : fmt::format(": {} -> {}", plan.from, plan.to);

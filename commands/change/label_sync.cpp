@@ -1,4 +1,4 @@
-#include "repair/sync_labels.h"
+#include "heal/sync_labels.h"
 #include "report/console.h"
 #include "session/command.h"
 
@@ -21,7 +21,7 @@ void bind_label_sync(Spec& spec) {
     spec.examples = {"redisctl label sync --dry-run", "redisctl label sync --instance redis --yes"};
     spec.run = [flags](Context& context) {
         Console console(context);
-        return console.ended(sync_labels(context, flags->overrides, console));
+        return console.ended(heal::sync_labels(context, flags->overrides, console));
     };
 }
 

@@ -1,9 +1,9 @@
 #include "migrate/migrate.h"
 
 #include "base/json_values.h"
+#include "changes/plan/engines.h"
 #include "commands/flags.h"
 #include "migrate/progress.h"
-#include "operations/engines.h"
 #include "report/answer.h"
 #include "report/console.h"
 #include "session/command.h"
@@ -79,7 +79,7 @@ Result<ExitCode> show_progress(Context& context, const MigrateFlags& flags) {
     document.add_name(progress.sides.stage == migrate::Stage::moved ? progress.sides.target : progress.sides.source);
     document.add_table(side_table(progress));
     output::Table next{"", {{"NEXT"}, {"WHY"}}, {}};
-    for (const migrate::NextLine& one : progress.next) next.rows.push_back({context.output().hint(one.line), one.why});
+    for (const migrate::NextLine& one : progress.next) next.rows.push_back({one.line, one.why});
     if (!next.rows.empty()) document.add_table(std::move(next));
     for (const Finding& finding : progress.findings) document.add_finding(finding);
     TRY(context.output().print(document));
@@ -142,7 +142,7 @@ void bind_move(Spec& spec) {
                             "ENGINE",
                             "How to switch (default: chosen for the versions)",
                             &flags->options.of_switch.engine,
-                            {failover::engines::failover_command, failover::engines::fenced}});
+                            {changes::engines::failover_command, changes::engines::fenced}});
     add_override(*flags, spec);
     spec.options.push_back(
         {"--handover-timeout", "DURATION", "Longest time that writes may wait (default 3s)", &flags->handover_timeout});

@@ -27,10 +27,11 @@ class Relaying {
         sides_ = first.progress.sides;
         const failover::Facts facts = migrate::facts_of(first.look);
         Console console(context_);
-        const Task task{"relay", fmt::format("Carry the replication between {} and {} until redisctl is stopped.",
-                                             sides_.source, sides_.target)};
+        const changes::Task task{
+            "relay", fmt::format("Carry the replication between {} and {} until redisctl is stopped.", sides_.source,
+                                 sides_.target)};
         if (console.is_dry_run()) {
-            Change change(context_, "migrate relay", console);
+            changes::Change change(context_, "migrate relay", console);
             change.examined(facts.instance, facts.picture);
             return console.ended(change.run(change.empty_plan(), {}, {task}));
         }

@@ -1,6 +1,5 @@
-#include "repair/password.h"
-
 #include "commands/flags.h"
+#include "password/change.h"
 #include "report/console.h"
 #include "session/command.h"
 
@@ -12,7 +11,7 @@ namespace redisctl {
 namespace {
 
 struct PasswordChangeFlags {
-    PasswordOptions options;
+    password::PasswordOptions options;
     bool finish = false;
 };
 
@@ -39,7 +38,7 @@ void bind_password_rotate(Spec& spec) {
                      "redisctl password rotate --host db1:6379 --password-file FILE --new-password-file NEW-FILE",
                      "redisctl password rotate --finish"};
     spec.run = [flags](Context& context) {
-        return run_password(context, *flags, flags->finish ? finish_rotation : rotate_password);
+        return run_password(context, *flags, flags->finish ? password::finish_rotation : password::rotate_password);
     };
 }
 
@@ -47,7 +46,7 @@ void bind_password_sync(Spec& spec) {
     auto flags = std::make_shared<PasswordChangeFlags>();
     spec.examples = {"redisctl password sync --to-password-file FILE --dry-run",
                      "redisctl password sync --host db1:6379 --host db2:6379 --to-password-file FILE"};
-    spec.run = [flags](Context& context) { return run_password(context, *flags, sync_passwords); };
+    spec.run = [flags](Context& context) { return run_password(context, *flags, password::sync_passwords); };
 }
 
 }  // namespace

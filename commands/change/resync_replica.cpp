@@ -1,6 +1,6 @@
 #include "base/text.h"
 #include "commands/flags.h"
-#include "repair/resync.h"
+#include "heal/resync.h"
 #include "report/console.h"
 #include "session/command.h"
 
@@ -19,12 +19,12 @@ struct ResyncReplicaFlags {
 };
 
 Result<ExitCode> run(Context& context, const ResyncReplicaFlags& flags) {
-    failover::ResyncOptions options;
+    heal::ResyncOptions options;
     options.node = flags.node.front();
     options.full = flags.full;
     TRY(read_duration(flags.wait, options.patience));
     Console console(context);
-    return console.ended(resync_replica(context, std::move(options), console));
+    return console.ended(heal::resync_replica(context, std::move(options), console));
 }
 
 void bind_resync_replica(Spec& spec) {

@@ -1,8 +1,8 @@
 #include "base/text.h"
 #include "commands/flags.h"
-#include "repair/change_sentinels.h"
-#include "repair/sentinel_set.h"
 #include "report/console.h"
+#include "sentinels/change.h"
+#include "sentinels/set.h"
 #include "session/command.h"
 
 #include <memory>
@@ -14,7 +14,7 @@ namespace redisctl {
 namespace {
 
 struct SentinelChangeFlags {
-    SentinelChangeOptions options;
+    sentinels::SentinelChangeOptions options;
     std::string wait;
 };
 
@@ -28,7 +28,7 @@ std::vector<Option> options_of(SentinelChangeFlags& flags) {
 
 template <class Change>
 Result<ExitCode> run(Context& context, const SentinelChangeFlags& flags, const Change& change) {
-    SentinelChangeOptions options = flags.options;
+    sentinels::SentinelChangeOptions options = flags.options;
     TRY(read_duration(flags.wait, options.patience));
     Console console(context);
     return console.ended(change(context, options, console));
@@ -41,7 +41,7 @@ void bind_reset(Spec& spec) {
                          &flags->options.sentinels, false, true, "node"}};
     spec.examples = {"redisctl sentinel reset --dry-run", "redisctl sentinel reset --instance redis --yes",
                      "redisctl sentinel reset --sentinel db1:26379 --master-name mymaster"};
-    spec.run = [flags](Context& context) { return run(context, *flags, reset_sentinels); };
+    spec.run = [flags](Context& context) { return run(context, *flags, sentinels::reset_sentinels); };
 }
 
 void bind_sync(Spec& spec) {
@@ -55,7 +55,7 @@ void bind_sync(Spec& spec) {
                                                "node"});
     spec.examples = {"redisctl sentinel sync --dry-run", "redisctl sentinel sync --instance redis --yes",
                      "redisctl sentinel sync --sentinel db1:26379 --sentinel db2:26379 --sentinel db3:26379"};
-    spec.run = [flags](Context& context) { return run(context, *flags, sync_sentinels); };
+    spec.run = [flags](Context& context) { return run(context, *flags, sentinels::sync_sentinels); };
 }
 
 void bind_set(Spec& spec) {
@@ -63,15 +63,17 @@ void bind_set(Spec& spec) {
         std::vector<std::string> name, value;
     };
     auto options = std::make_shared<SetOptions>();
-    spec.positionals = {{"NAME", "The setting", &options->name, true, false, "", failover::sentinel_setting_names()},
+    spec.positionals = {{"NAME", "The setting", &options->name, true, false, "", sentinels::sentinel_setting_names()},
                         {"VALUE", "Its new value; for a time milliseconds, or a duration such as 5s", &options->value,
                          true, false, ""}};
     spec.examples = {"redisctl sentinel set down-after-milliseconds 5s --dry-run",
                      "redisctl sentinel set quorum 2 --instance redis --yes"};
     spec.run = [options](Context& context) {
-        return run(context, *options, [&](Context&, const SentinelChangeOptions& how, ChangeObserver& observer) {
-            return set_on_sentinels(context, how, options->name.front(), options->value.front(), observer);
-        });
+        return run(context, *options,
+                   [&](Context&, const sentinels::SentinelChangeOptions& how, changes::ChangeObserver& observer) {
+                       return sentinels::set_on_sentinels(context, how, options->name.front(), options->value.front(),
+                                                          observer);
+                   });
     };
 }
 

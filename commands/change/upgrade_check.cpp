@@ -40,11 +40,11 @@ Result<int64_t> max_lag_of(const UpgradeOptions& options) {
 
 // Adds the instance; true when every gate is open.
 bool add(output::Document& document, const topology::Picture& picture, const UpgradeState& state,
-         const std::vector<failover::Check>& gates) {
+         const std::vector<changes::Check>& gates) {
     Json list = Json::array();
     output::Table table{heading(picture), {{"GATE"}, {"OK"}, {"VALUE"}, {"MUST BE"}, {"HINT"}}, {}};
     bool all = true;
-    for (const failover::Check& gate : gates) {
+    for (const changes::Check& gate : gates) {
         all = all && gate.is_ok();
         list.push_back({{"gate", gate.name},
                         {"value", gate.value},
@@ -70,7 +70,7 @@ bool add(output::Document& document, const topology::Picture& picture, const Upg
 // The gates of any time, and those that `more` has for an instance of the look.
 Result<ExitCode> judge(
     Context& context, const UpgradeOptions& options, std::string_view kind,
-    const std::function<std::vector<failover::Check>(const Look&, size_t, const UpgradeState&)>& more) {
+    const std::function<std::vector<changes::Check>(const Look&, size_t, const UpgradeState&)>& more) {
     TRY_ASSIGN(const int64_t max_lag, max_lag_of(options));
     TRY_ASSIGN(const Look seen, examine(context));
     const std::vector<UpgradeState> states = upgrade_states(context, seen);
@@ -78,8 +78,8 @@ Result<ExitCode> judge(
     bool all = true;
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         const topology::Picture& picture = seen.pictures[i];
-        std::vector<failover::Check> gates = gates_of_any_time(picture, states[i], max_lag);
-        for (failover::Check& gate : more(seen, i, states[i])) gates.push_back(std::move(gate));
+        std::vector<changes::Check> gates = gates_of_any_time(picture, states[i], max_lag);
+        for (changes::Check& gate : more(seen, i, states[i])) gates.push_back(std::move(gate));
         all = add(document, picture, states[i], gates) && all;
     }
     TRY(context.output().print(document));
@@ -107,10 +107,10 @@ Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
     }
     if (options.dir.empty()) context.output().note("backups were not checked; to check them: --dir FOLDER");
     return judge(context, options, "UpgradeCheck", [&](const Look& seen, size_t i, const UpgradeState&) {
-        if (options.dir.empty()) return std::vector<failover::Check>{};
+        if (options.dir.empty()) return std::vector<changes::Check>{};
         const topology::Picture& picture = seen.pictures[i];
-        return std::vector<failover::Check>{backup_gate(picture, options.dir, newest_of(shelf, context, picture),
-                                                        static_cast<int64_t>(std::time(nullptr)), max_age)};
+        return std::vector<changes::Check>{backup_gate(picture, options.dir, newest_of(shelf, context, picture),
+                                                       static_cast<int64_t>(std::time(nullptr)), max_age)};
     });
 }
 
@@ -124,9 +124,9 @@ Result<ExitCode> verify(Context& context, const UpgradeOptions& options) {
         if (found == before.end() && picture.ns.empty() && before.size() == 1 && seen.pictures.size() == 1)
             found = before.begin();
         if (found != before.end()) return gates_since(picture, found->second, now, fewer);
-        return std::vector<failover::Check>{{"before", failover::Verdict::block, "", "unknown",
-                                             fmt::format("{} in {}", picture.full_name(), options.before),
-                                             "redisctl upgrade check --json > before.json"}};
+        return std::vector<changes::Check>{{"before", changes::Verdict::block, "", "unknown",
+                                            fmt::format("{} in {}", picture.full_name(), options.before),
+                                            "redisctl upgrade check --json > before.json"}};
     });
 }
 

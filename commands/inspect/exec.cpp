@@ -1,9 +1,9 @@
 #include "base/json_values.h"
 #include "base/text.h"
-#include "changes/read_only.h"
+#include "changes/runner/read_only.h"
+#include "commands/flags.h"
 #include "commands/inspect/reply_text.h"
 #include "commands/inspect/sentinel_command.h"
-#include "commands/flags.h"
 #include "redis/command_facts.h"
 #include "redis/reply_error.h"
 #include "redis/sensitive.h"
@@ -104,7 +104,7 @@ Result<std::vector<Target>> targets_of(const Look& seen, const ExecOptions& opti
 Result<void> refuse_writes(Context& context, const std::vector<Target>& targets, const redis::Request& command) {
     for (const Target& target : targets)
         if (target.is_sentinel()) TRY(allowed_on_sentinel(command));
-    const Result<void> allowed = changes_allowed(context.environment());
+    const Result<void> allowed = changes::changes_allowed(context.environment());
     if (!allowed && redis::danger_of(command) != Danger::none) return allowed;
     std::vector<fleet::Call> calls;
     for (const Target& target : targets)

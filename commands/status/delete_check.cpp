@@ -36,7 +36,7 @@ const backup::CatalogEntry* newest_of(const backup::Catalog& shelf, const std::s
     return newest;
 }
 
-void add_findings(output::Document& document, const Deletion& deletion, const std::vector<failover::Check>& backups,
+void add_findings(output::Document& document, const Deletion& deletion, const std::vector<changes::Check>& backups,
                   int64_t clients, const std::string& what) {
     const std::string& first = deletion.systems.front();
     std::vector<std::string> lost;
@@ -116,7 +116,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
         TRY(context.output().print(document));
         return ExitCode::ok;
     }
-    std::vector<failover::Check> backups;
+    std::vector<changes::Check> backups;
     for (const std::string& system : deletion.systems) {
         topology::Picture named;
         named.ns = system.substr(0, system.find('/'));

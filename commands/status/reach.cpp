@@ -1,7 +1,7 @@
 #include "base/input_text.h"
 #include "base/json_values.h"
 #include "base/text.h"
-#include "changes/read_only.h"
+#include "changes/runner/read_only.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/status/reach_job.h"
 #include "report/answer.h"
@@ -81,7 +81,7 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
 }
 
 Result<ExitCode> run(Context& context, const ReachOptions& options) {
-    TRY(changes_allowed(context.environment()));
+    TRY(changes::changes_allowed(context.environment()));
     if (context.globals().without_kubernetes())
         return fail(ErrorCode::usage, "reach starts a client in Kubernetes", "--host and --sentinel name plain hosts",
                     "from where the application runs: redisctl ping --host HOST:PORT");

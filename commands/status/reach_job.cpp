@@ -3,10 +3,10 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "changes/plan/journal.h"
 #include "kube/helper_job.h"
 #include "kube/own_objects.h"
 #include "kube/request.h"
-#include "operations/journal.h"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -127,10 +127,7 @@ PodAnswer read_pods(const std::string& body) {
 class ReachJob {
   public:
     ReachJob(Context& context, const ReachWish& wish)
-        : context_(context),
-          wish_(wish),
-          operation_(failover::new_operation()),
-          name_("redisctl-reach-" + operation_) {}
+        : context_(context), wish_(wish), operation_(changes::new_operation()), name_("redisctl-reach-" + operation_) {}
     ~ReachJob() { remove(); }
     ReachJob(const ReachJob&) = delete;
     ReachJob& operator=(const ReachJob&) = delete;

@@ -52,13 +52,12 @@ std::string counted(const std::map<uint64_t, redis::RdbDatabase>& databases) {
 }
 
 Check keys_check(const redis::RdbFacts& facts, const std::optional<Manifest>& manifest) {
-    if (!facts.not_counted.empty())
-        return {"keys", failover::Verdict::unknown, "", "not counted: " + facts.not_counted};
+    if (!facts.not_counted.empty()) return {"keys", changes::Verdict::unknown, "", "not counted: " + facts.not_counted};
     const std::string now = counted(facts.databases);
-    if (!manifest) return {"keys", failover::Verdict::unknown, "", now + "; there is no manifest to compare with"};
-    if (!manifest->keys) return {"keys", failover::Verdict::unknown, "", now + "; the manifest has no count"};
+    if (!manifest) return {"keys", changes::Verdict::unknown, "", now + "; there is no manifest to compare with"};
+    if (!manifest->keys) return {"keys", changes::Verdict::unknown, "", now + "; the manifest has no count"};
     const bool same = *manifest->keys == facts.databases;
-    return {"keys", failover::verdict_if(same), "",
+    return {"keys", changes::verdict_if(same), "",
             same ? now : fmt::format("{}, but the manifest says {}", now, counted(*manifest->keys))};
 }
 
@@ -70,13 +69,12 @@ class Counted final : private redis::CommandVisitor {
     }
 
     Check check(const Manifest& manifest) const {
-        if (!read_) return {"commands", failover::Verdict::block, "", sentence(read_.error())};
+        if (!read_) return {"commands", changes::Verdict::block, "", sentence(read_.error())};
         if (!stream_.between_commands())
-            return {"commands", failover::Verdict::block, "", "it ends in the middle of a command"};
-        if (in_transaction_)
-            return {"commands", failover::Verdict::block, "", "it ends in the middle of a transaction"};
+            return {"commands", changes::Verdict::block, "", "it ends in the middle of a command"};
+        if (in_transaction_) return {"commands", changes::Verdict::block, "", "it ends in the middle of a transaction"};
         const uint64_t wanted = manifest.aof ? manifest.aof->commands : commands_;
-        return {"commands", failover::verdict_if(commands_ == wanted), "",
+        return {"commands", changes::verdict_if(commands_ == wanted), "",
                 commands_ == wanted ? fmt::format("{}, all complete", commands_)
                                     : fmt::format("{}, but the manifest says {}", commands_, wanted)};
     }
@@ -101,14 +99,14 @@ Result<Check> part_check(const std::string& path, const Part& part, Counted* cou
     const std::string what = fmt::format("{} {}", part.kind, part.name);
     auto pieces = ChunkReader::open(path);
     if (!pieces)
-        return Check{"part", failover::Verdict::block, "", fmt::format("{}: {}", what, sentence(pieces.error()))};
+        return Check{"part", changes::Verdict::block, "", fmt::format("{}: {}", what, sentence(pieces.error()))};
     Sha256 sha256;
     uint64_t bytes = 0;
     while (true) {
         const Result<std::string_view> next = pieces->next();
         if (!next && next.error().code == ErrorCode::interrupted) return fail(next.error());
         if (!next)
-            return Check{"part", failover::Verdict::block, "", fmt::format("{}: {}", what, sentence(next.error()))};
+            return Check{"part", changes::Verdict::block, "", fmt::format("{}: {}", what, sentence(next.error()))};
         if (next->empty()) break;
         bytes += next->size();
         sha256.add(*next);
@@ -116,10 +114,10 @@ Result<Check> part_check(const std::string& path, const Part& part, Counted* cou
     }
     const std::string sum = sha256.hex();
     if (sum != part.sha256)
-        return Check{"part", failover::Verdict::block, "",
+        return Check{"part", changes::Verdict::block, "",
                      fmt::format("{}: {} bytes with sha256 {}, but the manifest says {} bytes, {}", what, bytes, sum,
                                  part.bytes, part.sha256)};
-    return Check{"part", failover::Verdict::ok, "",
+    return Check{"part", changes::Verdict::ok, "",
                  fmt::format("{}: {} bytes{}", what, bytes, part.encrypted ? ", encrypted" : "")};
 }
 
@@ -138,34 +136,34 @@ Result<Checked> check_rdb(const std::string& path, const std::optional<Manifest>
     std::vector<Check>& checks = checked.checks;
     if (manifest) {
         const bool same_size = file.bytes == manifest->bytes;
-        checks.push_back({"size", failover::verdict_if(same_size), "",
+        checks.push_back({"size", changes::verdict_if(same_size), "",
                           same_size ? fmt::format("{} bytes", file.bytes)
                                     : fmt::format("{} bytes, but the manifest says {}", file.bytes, manifest->bytes)});
         const bool same_sum = file.sha256 == manifest->sha256;
         checks.push_back(
-            {"sha256", failover::verdict_if(same_sum), "",
+            {"sha256", changes::verdict_if(same_sum), "",
              same_sum ? file.sha256 : fmt::format("{}, but the manifest says {}", file.sha256, manifest->sha256)});
     } else {
         checks.push_back(
-            {"sha256", failover::Verdict::unknown, "", file.sha256 + "; there is no manifest to compare with"});
+            {"sha256", changes::Verdict::unknown, "", file.sha256 + "; there is no manifest to compare with"});
     }
     const bool wrong_sum = !file.facts && file.facts.error().reason == reasons::rdb_checksum;
     if (!file.facts && !wrong_sum) {
         const bool compressed = file.facts.error().reason == reasons::rdb_compressed;
-        checks.push_back({"rdb", failover::Verdict::block, "", sentence(file.facts.error()), "",
+        checks.push_back({"rdb", changes::Verdict::block, "", sentence(file.facts.error()), "",
                           compressed ? "gunzip --keep " + shell_word(path) : std::string()});
         return checked;
     }
     if (wrong_sum) {
-        checks.push_back({"checksum", failover::Verdict::block, "", sentence(file.facts.error())});
+        checks.push_back({"checksum", changes::Verdict::block, "", sentence(file.facts.error())});
         return checked;
     }
     const redis::RdbFacts& facts = *file.facts;
-    checks.push_back({"rdb", failover::Verdict::ok, "", fmt::format("format {}, complete", facts.version)});
+    checks.push_back({"rdb", changes::Verdict::ok, "", fmt::format("format {}, complete", facts.version)});
     if (facts.checksum == redis::RdbChecksum::good)
-        checks.push_back({"checksum", failover::Verdict::ok, "", "its own checksum matches"});
+        checks.push_back({"checksum", changes::Verdict::ok, "", "its own checksum matches"});
     else
-        checks.push_back({"checksum", failover::Verdict::unknown, "", "it has none (rdbchecksum no)"});
+        checks.push_back({"checksum", changes::Verdict::unknown, "", "it has none (rdbchecksum no)"});
     checks.push_back(keys_check(facts, manifest));
     checked.facts = std::move(*file.facts);
     return checked;
@@ -181,7 +179,7 @@ Result<std::vector<Check>> check_parts(const std::string& folder, const Manifest
         if (counted) checks.push_back(counted->check(manifest));
     }
     for (const Missing& missing : manifest.missing)
-        checks.push_back({complete_check, failover::Verdict::block, "",
+        checks.push_back({complete_check, changes::Verdict::block, "",
                           fmt::format("{} {} is missing: {}", missing.kind, missing.name, missing.why)});
     return checks;
 }

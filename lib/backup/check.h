@@ -3,7 +3,7 @@
 
 #include "backup/manifest.h"
 #include "base/result.h"
-#include "operations/check.h"
+#include "changes/plan/check.h"
 #include "redis/rdb_visitor.h"
 
 #include <optional>
@@ -13,7 +13,7 @@
 namespace redisctl::backup {
 
 // Named size, sha256, rdb, checksum, keys, part, commands or complete.
-using failover::Check;
+using changes::Check;
 
 inline constexpr const char* complete_check = "complete";
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/error.h"
+#include "base/hint.h"
 
 #include <tl/expected.hpp>
 

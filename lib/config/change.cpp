@@ -135,12 +135,12 @@ Result<std::string> warning_for(Context& context, const std::vector<SettingChang
     return std::string();
 }
 
-Task task_for(Context& context, std::span<SettingChange> changes, AtStart at_start) {
+changes::Task task_for(Context& context, std::span<SettingChange> changes, AtStart at_start) {
     const std::string& node = changes.front().node->name;
-    Task task{.id = "set-" + node, .why = fmt::format("Set the values on {}.", node), .node = node};
+    changes::Task task{.id = "set-" + node, .why = fmt::format("Set the values on {}.", node), .node = node};
     for (const SettingChange& one : changes)
         task.lines.push_back(fmt::format("CONFIG SET {} {}", one.parameter, shown_value(one.parameter, one.value)));
-    task.run = [&context, changes, at_start](TaskRun& run) -> Result<void> {
+    task.run = [&context, changes, at_start](changes::TaskRun& run) -> Result<void> {
         const interrupt::Patience until_answered(2);
         run.mark_changed();
         for (SettingChange& one : changes)
@@ -158,18 +158,18 @@ Task task_for(Context& context, std::span<SettingChange> changes, AtStart at_sta
 
 }  // namespace
 
-Result<std::optional<SettingsSet>> set_everywhere(Context& context, Change& change, const Look& seen,
+Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Change& change, const Look& seen,
                                                   std::vector<SettingChange>& changes, AtStart at_start, bool rewrite) {
     change.examined(seen.found.inventory.instances.front(), seen.pictures.front());
     SettingsSet set;
-    std::vector<Task> tasks;
+    std::vector<changes::Task> tasks;
     std::vector<const fleet::Node*> nodes;
     for (auto first = changes.begin(); first != changes.end();) {
         const auto end = std::find_if(first, changes.end(), [&](const auto& one) { return one.node != first->node; });
         nodes.push_back(first->node);
         tasks.push_back(task_for(context, {std::exchange(first, end), end}, at_start));
     }
-    const auto rewrite_files = [&](TaskRun& run) {
+    const auto rewrite_files = [&](changes::TaskRun& run) {
         const interrupt::Patience until_answered(2);
         for (const fleet::Node* node : nodes)
             if (const Result<void> written = rewrite_file(context, *node); !written)
@@ -178,23 +178,23 @@ Result<std::optional<SettingsSet>> set_everywhere(Context& context, Change& chan
     };
     if (rewrite) tasks.push_back({.id = "rewrite", .why = "Save the configuration files.", .run = rewrite_files});
 
-    Proposal proposal{.lock_is_optional = true};
+    changes::Proposal proposal{.lock_is_optional = true};
     TRY_ASSIGN(proposal.consent.warning, warning_for(context, changes));
-    proposal.describe = [&](OperationResult& result) {
+    proposal.describe = [&](changes::OperationResult& result) {
         for (const SettingChange& one : changes)
             if (one.set && !one.undone)
                 result.achieved.push_back(fmt::format("{} has {} {} (previously {})", one.node->name, one.parameter,
                                                       shown_value(one.parameter, one.value),
                                                       shown_value(one.parameter, one.before)));
     };
-    TRY_ASSIGN(const Ended ended, change.run(change.empty_plan(), proposal, tasks));
+    TRY_ASSIGN(const changes::Ended ended, change.run(change.empty_plan(), proposal, tasks));
     if (!ended) return std::nullopt;
-    const failover::Report& report = ended->report;
-    if (report.outcome == failover::Outcome::refused) return fail(report.errors.front());
+    const changes::Report& report = ended->report;
+    if (report.outcome == changes::Outcome::refused) return fail(report.errors.front());
     for (const Error& warning : report.warnings) context.messages().note("warning: " + printable(warning.message));
     const bool failed = std::ranges::any_of(changes, [](const SettingChange& one) { return one.error.has_value(); });
     set.others = failed || !set.not_rewritten.empty() ? ended->new_findings : report.errors;
-    if (report.outcome == failover::Outcome::rolled_back)
+    if (report.outcome == changes::Outcome::rolled_back)
         set.outcome = SettingsSet::Outcome::rolled_back;
     else if (failed || !report.errors.empty())
         set.outcome = SettingsSet::Outcome::incomplete;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/change.h"
+#include "changes/runner/change.h"
 #include "fleet/node.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
@@ -57,7 +57,7 @@ struct SettingsSet {
 // reads only at its start is skipped with AtStart::passes, and its change says so. What goes wrong is in the changes.
 // nullopt: it was a dry run. Errors: why nothing was set.
 enum class AtStart { fails, passes };
-Result<std::optional<SettingsSet>> set_everywhere(Context& context, Change& change, const Look& seen,
+Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Change& change, const Look& seen,
                                                   std::vector<SettingChange>& changes, AtStart at_start, bool rewrite);
 
 }  // namespace redisctl

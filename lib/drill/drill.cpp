@@ -1,7 +1,7 @@
 #include "drill/drill.h"
 
 #include "base/text.h"
-#include "changes/change.h"
+#include "changes/runner/change.h"
 #include "drill/client.h"
 #include "drill/fault.h"
 #include "drill/guard_facts.h"
@@ -72,7 +72,7 @@ class Ticker final : public net::Task {
 
 class Drill {
   public:
-    Drill(Context& context, const Options& options, ChangeObserver& observer)
+    Drill(Context& context, const Options& options, changes::ChangeObserver& observer)
         : context_(context),
           options_(options),
           change_(context, fmt::format("drill {}", fault_name(options.fault)), observer) {}
@@ -82,16 +82,16 @@ class Drill {
         change_.examined(instance(), picture());
         TRY(check_commands(options_, context_.in_kubernetes()));
         TRY_ASSIGN(times_, times_of(options_, picture()));
-        failover::Plan plan = change_.empty_plan();
+        changes::Plan plan = change_.empty_plan();
         TRY_ASSIGN(const GuardFacts facts, gather_guard_facts(context_, subject_, options_, times_));
         TRY_ASSIGN(plan.checks, guards(facts, options_.overrides));
         // The step "count" compares the findings, and the report has the differences.
-        const Proposal proposal{
+        const changes::Proposal proposal{
             .what = "the drill",
             .consent = {fmt::format("Clients of {} will lose their master for a while. ", picture().name)},
             .about = fmt::format("{} {}", fault_name(options_.fault), master().name),
             .checks_findings = false};
-        TRY_ASSIGN(const Ended ended, change_.run(std::move(plan), proposal, tasks()));
+        TRY_ASSIGN(const changes::Ended ended, change_.run(std::move(plan), proposal, tasks()));
         if (!ended) return std::nullopt;
         if (!has_fault_) return fail(ended->report.errors.front());
         for (const std::string& name : unmeasured_) report_.clients.push_back({name});
@@ -107,17 +107,17 @@ class Drill {
     const fleet::Instance& instance() const { return subject_.instance(); }
     const fleet::Node& master() const { return subject_.master; }
 
-    std::vector<Task> tasks() {
-        using Step = Result<void> (Drill::*)(TaskRun&);
+    std::vector<changes::Task> tasks() {
+        using Step = Result<void> (Drill::*)(changes::TaskRun&);
         const std::map<std::string, Step> steps{{"baseline", &Drill::baseline},
                                                 {"fault", &Drill::make_fault},
                                                 {"hold", &Drill::hold},
                                                 {"settle", &Drill::settle},
                                                 {"count", &Drill::count}};
-        std::vector<Task> all = steps_of(options_, master(), times_);
-        for (Task& task : all) {
+        std::vector<changes::Task> all = steps_of(options_, master(), times_);
+        for (changes::Task& task : all) {
             task.run = std::bind_front(steps.at(task.id), this);
-            if (task.id != "baseline" && task.id != "fault") task.kind = Task::Kind::finishes;
+            if (task.id != "baseline" && task.id != "fault") task.kind = changes::Task::Kind::finishes;
         }
         return all;
     }
@@ -171,7 +171,7 @@ class Drill {
         return fmt::format("redisctl:drill:{}:{}", change_.id(), client);
     }
 
-    Result<void> baseline(TaskRun& run) {
+    Result<void> baseline(changes::TaskRun& run) {
         report_ = begin_report();
         report_.remedies = remedies_for(context_, subject_, options_);
         whereabouts_.emplace(context_, instance(), picture());
@@ -189,7 +189,7 @@ class Drill {
         return all_are_answered();
     }
 
-    Result<void> make_fault(TaskRun& run) {
+    Result<void> make_fault(changes::TaskRun& run) {
         if (context_.in_kubernetes() && ends_master(options_.fault)) whereabouts_->follow(master().pod);
         began_ = SteadyClock::now();
         TRY(fault_->begin());
@@ -199,7 +199,7 @@ class Drill {
     }
 
     // Errors: the user's command has made no fault.
-    Result<void> hold(TaskRun&) {
+    Result<void> hold(changes::TaskRun&) {
         if (!has_fault_) return {};
         const auto gives_up = [&] {
             const std::optional<TimePoint> since = masterless_since(phases_->roles());
@@ -217,7 +217,7 @@ class Drill {
         return {};
     }
 
-    Result<void> settle(TaskRun&) {
+    Result<void> settle(changes::TaskRun&) {
         if (!has_fault_ || !report_.ended_early.empty()) return {};
         fault_->end();
         context_.messages().progress("watching the old master come back");
@@ -226,7 +226,7 @@ class Drill {
     }
 
     // The keys of a drill without a fault are deleted too.
-    Result<void> count(TaskRun&) {
+    Result<void> count(changes::TaskRun&) {
         if (!fault_) return {};
         fault_->end();
         fault_->await_end();
@@ -273,7 +273,7 @@ class Drill {
 
     Context& context_;
     const Options& options_;
-    Change change_;
+    changes::Change change_;
     Subject subject_;
     Times times_{};
     std::optional<Whereabouts> whereabouts_;
@@ -306,7 +306,7 @@ std::string_view fault_name(Fault fault) {
     return {};
 }
 
-Result<std::optional<Report>> run(Context& context, const Options& options, ChangeObserver& observer) {
+Result<std::optional<Report>> run(Context& context, const Options& options, changes::ChangeObserver& observer) {
     return Drill(context, options, observer).run();
 }
 

@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/observer.h"
+#include "changes/runner/observer.h"
 #include "drill/record.h"
 #include "drill/verdict.h"
 #include "net/endpoint.h"
@@ -47,6 +47,6 @@ struct Options {
 };
 
 // nullopt: it was a dry run. Errors: those of the look; why there was no fault; output's own.
-Result<std::optional<Report>> run(Context& context, const Options& options, ChangeObserver& observer);
+Result<std::optional<Report>> run(Context& context, const Options& options, changes::ChangeObserver& observer);
 
 }  // namespace redisctl::drill

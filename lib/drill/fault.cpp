@@ -19,7 +19,7 @@ constexpr Millis pod_deleted_in{10'000}, undone_in{10'000}, cut_again_in{500};
 }  // namespace
 
 FaultMaker::FaultMaker(Context& context, const Options& options, const Times& times, const fleet::Instance& instance,
-                       const fleet::Node& master, TaskRun& run)
+                       const fleet::Node& master, changes::TaskRun& run)
     : context_(context), options_(options), times_(times), instance_(instance), master_(master), run_(run) {}
 
 Result<void> FaultMaker::prepare() {
@@ -61,8 +61,8 @@ Result<void> FaultMaker::switch_over() {
     options.planned_only = true;
     options.probe = false;
     // The report of the drill is the only output.
-    ChangeObserver observer;
-    TRY_ASSIGN(const Ended ended, switch_master(context_, "switchover", options, observer, &run_));
+    changes::ChangeObserver observer;
+    TRY_ASSIGN(const changes::Ended ended, switch_master(context_, "switchover", options, observer, &run_));
     if (!ended || ended->report.errors.empty()) return {};
     return fail(ended->report.errors.front());
 }

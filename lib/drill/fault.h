@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/task_run.h"
+#include "changes/runner/task_run.h"
 #include "drill/drill.h"
 #include "drill/isolation.h"
 #include "drill/plan.h"
@@ -21,7 +21,7 @@ class FaultMaker {
   public:
     // All outlive it.
     FaultMaker(Context& context, const Options& options, const Times& times, const fleet::Instance& instance,
-               const fleet::Node& master, TaskRun& run);
+               const fleet::Node& master, changes::TaskRun& run);
 
     // Before clients write: what has to be there for the fault. Errors: refused, where it cannot be made here.
     Result<void> prepare();
@@ -44,7 +44,7 @@ class FaultMaker {
     const Times& times_;
     const fleet::Instance& instance_;
     const fleet::Node& master_;
-    TaskRun& run_;
+    changes::TaskRun& run_;
     std::optional<ShellFault> shell_;
     std::optional<Isolation> isolation_;
     std::optional<Deadline> paused_until_;

@@ -121,14 +121,14 @@ void guard_data(const GuardFacts& facts, Checks& out) {
 
 }  // namespace
 
-Result<std::vector<failover::Check>> guards(const GuardFacts& facts, const std::vector<std::string>& overrides) {
+Result<std::vector<changes::Check>> guards(const GuardFacts& facts, const std::vector<std::string>& overrides) {
     Checks checks;
     guard_target(facts, checks);
     guard_users(facts, checks);
     guard_steady_state(facts, checks);
     if (facts.ends_master) guard_data(facts, checks);
     const std::vector<std::string_view> overridable{"name", "clients", "healthy", "memory", "backup", "persistence"};
-    for (failover::Check& check : checks)
+    for (changes::Check& check : checks)
         check.overridable = std::ranges::find(overridable, check.name) != overridable.end();
     TRY(failover::apply_overrides(checks, overrides, overridable));
     return checks;

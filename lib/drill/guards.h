@@ -3,8 +3,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "changes/plan/check.h"
 #include "health/facts.h"
-#include "operations/check.h"
 
 #include <cstdint>
 #include <optional>
@@ -39,6 +39,6 @@ struct GuardFacts {
 };
 
 // Errors: usage, for an override of what cannot be overridden.
-Result<std::vector<failover::Check>> guards(const GuardFacts& facts, const std::vector<std::string>& overrides);
+Result<std::vector<changes::Check>> guards(const GuardFacts& facts, const std::vector<std::string>& overrides);
 
 }  // namespace redisctl::drill

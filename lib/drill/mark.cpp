@@ -1,9 +1,9 @@
 #include "drill/mark.h"
 
 #include "base/text.h"
+#include "changes/plan/same_system.h"
 #include "drill/ask_node.h"
 #include "drill/subject.h"
-#include "operations/same_system.h"
 
 #include <algorithm>
 #include <chrono>
@@ -24,7 +24,7 @@ std::set<std::string> known_by(const failover::Facts& system) {
     for (const topology::NodePicture& node : system.picture.nodes)
         if (node.view) names.insert(node.view->run_id);
     for (const fleet::Node& node : system.instance.nodes)
-        if (node.pod.empty()) names.insert(failover::server_key(node.address));
+        if (node.pod.empty()) names.insert(changes::server_key(node.address));
     if (system.kubernetes && system.kubernetes->workloads)
         for (const kube::StatefulSet& set : *system.kubernetes->workloads) names.insert(set.meta.uid);
     names.erase("");
@@ -33,9 +33,9 @@ std::set<std::string> known_by(const failover::Facts& system) {
 
 }  // namespace
 
-Result<Ended> allow(Context& context, Millis time, ChangeObserver& observer) {
+Result<changes::Ended> allow(Context& context, Millis time, changes::ChangeObserver& observer) {
     if (time > longest_allowed) return fail(ErrorCode::usage, "--for must be at most 7 days", {}, "--for 8h");
-    Change change(context, "drill allow", observer);
+    changes::Change change(context, "drill allow", observer);
     TRY_ASSIGN(const Subject subject, find_subject(context, std::nullopt));
     change.examined(subject.instance(), subject.picture());
     const bool revokes = time == Millis(0);
@@ -44,15 +44,16 @@ Result<Ended> allow(Context& context, Millis time, ChangeObserver& observer) {
     for (const std::string& name : known_by(subject.facts)) mark += ' ' + name;
     const redis::Request request = revokes ? redis::Request{"DEL", mark_key}
                                            : redis::Request{"SET", mark_key, mark, "PX", std::to_string(time.count())};
-    const Task task{.id = "mark",
-                    .why = revokes ? "Delete the key that allows drills." : "Set the key that allows drills.",
-                    .lines = {request[0] + ' ' + request[1]},
-                    .node = subject.master.name,
-                    .run = [&](TaskRun& run) {
-                        return ask_node(context, subject.master, request).map([&](const auto&) { run.mark_changed(); });
-                    }};
-    const Proposal proposal{.consent = {revokes ? "" : "Drills will take away its master. ", revokes},
-                            .lock_is_optional = true};
+    const changes::Task task{
+        .id = "mark",
+        .why = revokes ? "Delete the key that allows drills." : "Set the key that allows drills.",
+        .lines = {request[0] + ' ' + request[1]},
+        .node = subject.master.name,
+        .run = [&](changes::TaskRun& run) {
+            return ask_node(context, subject.master, request).map([&](const auto&) { run.mark_changed(); });
+        }};
+    const changes::Proposal proposal{.consent = {revokes ? "" : "Drills will take away its master. ", revokes},
+                                     .lock_is_optional = true};
     return change.run(change.empty_plan(), proposal, {task});
 }
 

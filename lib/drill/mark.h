@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/change.h"
+#include "changes/runner/change.h"
 #include "drill/guards.h"
 #include "fleet/node.h"
 #include "health/facts.h"
@@ -15,7 +15,7 @@
 namespace redisctl::drill {
 
 // For so long; no time takes it back. Errors: usage; those of the look.
-Result<Ended> allow(Context& context, Millis time, ChangeObserver& observer);
+Result<changes::Ended> allow(Context& context, Millis time, changes::ChangeObserver& observer);
 
 // What the server at this address has; empty: none. Errors: those of the server.
 Result<std::string> mark_at(Context& context, const fleet::Node& node);

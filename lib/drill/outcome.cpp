@@ -120,7 +120,6 @@ void judge(Context& context, const Suffered& suffered, Report& report) {
     const std::string left = master != nullptr ? count_lost(context, *master, suffered, report) : "no master is known";
     if (!left.empty())
         context.messages().note("keys of the drill are left, and go away by themselves within an hour: " + left);
-    for (Error& error : report.errors) error.hint = context.messages().hint(error.hint);
 }
 
 void expect(std::vector<Expectation> expected, Report& report) {

@@ -74,9 +74,9 @@ Result<void> check_commands(const Options& options, bool in_kubernetes) {
     return {};
 }
 
-std::vector<Task> steps_of(const Options& options, const fleet::Node& master, const Times& times) {
+std::vector<changes::Task> steps_of(const Options& options, const fleet::Node& master, const Times& times) {
     const Millis hold = times.hold;
-    std::vector<Task> steps{
+    std::vector<changes::Task> steps{
         {"baseline",
          fmt::format("Let clients write and read for {} s, as applications do.", times.baseline.count() / 1000),
          {"SET redisctl:drill:…, GET: 100 of each in a second and client"}}};
@@ -84,7 +84,7 @@ std::vector<Task> steps_of(const Options& options, const fleet::Node& master, co
                      fmt::format("{}.", what_happens(options.fault, master.name)),
                      {command_of(options, master, hold)},
                      master.name,
-                     Task::Kind::changes,
+                     changes::Task::Kind::changes,
                      true});
     if (hold > Millis(0)) {
         const bool undone = !options.undo_command.empty();

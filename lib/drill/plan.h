@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/documents.h"
+#include "changes/runner/documents.h"
 #include "drill/drill.h"
 #include "fleet/node.h"
 #include "topology/picture.h"
@@ -23,6 +23,6 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
 // Errors: usage, where a command of the user's is missing.
 Result<void> check_commands(const Options& options, bool in_kubernetes);
 
-std::vector<Task> steps_of(const Options& options, const fleet::Node& master, const Times& times);
+std::vector<changes::Task> steps_of(const Options& options, const fleet::Node& master, const Times& times);
 
 }  // namespace redisctl::drill

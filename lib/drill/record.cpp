@@ -2,8 +2,8 @@
 
 #include "backup/atomic_file.h"
 #include "base/json_values.h"
+#include "changes/plan/journal.h"
 #include "kube/json_fields.h"
-#include "operations/journal.h"
 
 #include <fmt/core.h>
 
@@ -26,7 +26,7 @@ using kube::texts_at;
 constexpr int64_t report_version = 2;
 
 std::string folder_of(const Environment& environment) {
-    return (std::filesystem::path(failover::journal_folder(environment)).parent_path() / "drills").string();
+    return (std::filesystem::path(changes::journal_folder(environment)).parent_path() / "drills").string();
 }
 
 std::optional<int64_t> number_at(const nlohmann::json& json, const char* name) {

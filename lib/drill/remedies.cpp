@@ -89,7 +89,7 @@ std::string save_data(Context& context, const Subject& subject) {
 }
 
 // With all that leads to the system: the lines are pasted on another day, or from the log of a Job.
-std::string with_target(Context& context, const Subject& subject, const std::string& hint) {
+std::string with_target(const Subject& subject, const std::string& hint) {
     const fleet::Instance& instance = subject.instance();
     std::vector<std::string> lines;
     for (const std::string_view line : split(hint, '\n')) {
@@ -97,15 +97,14 @@ std::string with_target(Context& context, const Subject& subject, const std::str
         if (instance.ns.empty() || !line.starts_with("redisctl ")) continue;
         lines.back() += ' ' + shell_line({"--namespace", instance.ns, "--instance", instance.name});
     }
-    return context.messages().hint(fmt::format("{}", fmt::join(lines, "\n")));
+    return fmt::format("{}", fmt::join(lines, "\n"));
 }
 
 }  // namespace
 
 Remedies remedies_for(Context& context, const Subject& subject, const Options& options) {
-    return {with_target(context, subject, fence(context, subject, options)),
-            with_target(context, subject, save_data(context, subject)), with_target(context, subject, "redisctl uri"),
-            with_target(context, subject, pause_writes)};
+    return {with_target(subject, fence(context, subject, options)), with_target(subject, save_data(context, subject)),
+            with_target(subject, "redisctl uri"), with_target(subject, pause_writes)};
 }
 
 }  // namespace redisctl::drill

@@ -1,8 +1,8 @@
 #include "failover/access_needed.h"
 
+#include "changes/lock/lease_lock.h"
 #include "failover/switch_input.h"
 #include "kube/resource.h"
-#include "locks/lease_lock.h"
 
 #include <set>
 #include <string>

@@ -76,10 +76,10 @@ Result<Waited> await_sentinels(Context& context, OneInstance& one, const failove
     }
 }
 
-Result<bool> Settling::look_again(Context& context, const std::vector<failover::Check>& checks, bool were_reset) {
+Result<bool> Settling::look_again(Context& context, const std::vector<changes::Check>& checks, bool were_reset) {
     bool refused = false;
-    for (const failover::Check& check : checks) {
-        if (!failover::refuses(check)) continue;
+    for (const changes::Check& check : checks) {
+        if (!changes::refuses(check)) continue;
         const bool by_reset = were_reset && (check.name == failover::check_names::sentinel_quorum ||
                                              check.name == failover::check_names::sentinel_peers);
         if (!by_reset && check.name != failover::check_names::sentinel_candidate &&

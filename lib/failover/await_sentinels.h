@@ -3,9 +3,9 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/plan/check.h"
 #include "failover/election.h"
 #include "health/one_instance.h"
-#include "operations/check.h"
 #include "session/context.h"
 
 #include <optional>
@@ -30,7 +30,7 @@ class Settling {
     // All that refuses is of this kind: pauses, and tells that a new look is worth it. False when they had their time.
     // Errors: interrupted.
     // `were_reset`: they may not have found each other again either.
-    Result<bool> look_again(Context& context, const std::vector<failover::Check>& checks, bool were_reset = false);
+    Result<bool> look_again(Context& context, const std::vector<changes::Check>& checks, bool were_reset = false);
 
   private:
     std::optional<Deadline> until_;

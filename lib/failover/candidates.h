@@ -2,9 +2,9 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/plan/plan.h"
 #include "failover/switch_options.h"
 #include "health/facts.h"
-#include "operations/plan.h"
 
 #include <string>
 #include <vector>

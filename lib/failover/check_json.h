@@ -1,9 +1,9 @@
 // Checks, points and evidence as documents show them.
 #pragma once
 
+#include "changes/plan/check.h"
+#include "changes/plan/plan.h"
 #include "failover/emergency_checks.h"
-#include "operations/check.h"
-#include "operations/plan.h"
 
 #include <nlohmann/json_fwd.hpp>
 

@@ -1,8 +1,8 @@
 #include "failover/planner.h"
 
+#include "changes/plan/engines.h"
+#include "changes/plan/steps.h"
 #include "failover/switch_steps.h"
-#include "operations/engines.h"
-#include "operations/steps.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>

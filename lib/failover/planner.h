@@ -2,9 +2,9 @@
 // pause wherever the servers have it; otherwise a fence, and a promotion by redisctl or by a Sentinel.
 #pragma once
 
+#include "changes/plan/plan.h"
+#include "changes/plan/steps.h"
 #include "failover/switch_options.h"
-#include "operations/plan.h"
-#include "operations/steps.h"
 #include "redis/node_view.h"
 
 #include <cstdint>

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/plan/check.h"
 #include "failover/switch_options.h"
 #include "health/facts.h"
-#include "operations/check.h"
 
 #include <string>
 #include <string_view>

@@ -1,9 +1,9 @@
 #include "base/text.h"
+#include "changes/plan/steps.h"
 #include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
 #include "health/survey_kubernetes.h"
 #include "kube/api_error.h"
-#include "operations/steps.h"
 #include "topology/home.h"
 
 #include <fmt/format.h>

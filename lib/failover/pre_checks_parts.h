@@ -1,10 +1,10 @@
 // The groups of pre-checks, and how a verdict is reached. For the checks of other changes too.
 #pragma once
 
+#include "changes/plan/check.h"
+#include "changes/plan/plan.h"
 #include "failover/switch_options.h"
 #include "health/facts.h"
-#include "operations/check.h"
-#include "operations/plan.h"
 
 #include <optional>
 #include <string>

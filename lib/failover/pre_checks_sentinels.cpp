@@ -1,7 +1,7 @@
+#include "changes/plan/engines.h"
 #include "failover/check_names.h"
 #include "failover/engine_choice.h"
 #include "failover/pre_checks_parts.h"
-#include "operations/engines.h"
 #include "topology/addresses.h"
 
 #include <fmt/format.h>

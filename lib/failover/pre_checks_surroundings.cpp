@@ -1,6 +1,6 @@
+#include "changes/plan/engines.h"
 #include "failover/engine_choice.h"
 #include "failover/pre_checks_parts.h"
-#include "operations/engines.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

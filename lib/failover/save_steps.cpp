@@ -1,6 +1,6 @@
 #include "failover/save_steps.h"
 
-#include "operations/steps.h"
+#include "changes/plan/steps.h"
 #include "redis/history.h"
 
 #include <fmt/core.h>
@@ -18,7 +18,7 @@ constexpr const char* good_replicas = "min-replicas-to-write";
 void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::NodeView& view,
                            const redis::NodeView& versus, SaveUnshared save) {
     const std::string& node = replica.name;
-    if (const Divergence parted = compare(view, versus); parted.only_first) save.shared = parted.shared;
+    if (const redis::Divergence parted = redis::compare(view, versus); parted.only_first) save.shared = parted.shared;
     std::vector<Words> alone{{"MULTI"}};
     for (Words& words : fence(replica)) alone.push_back(std::move(words));
     alone.push_back({"REPLICAOF", "NO", "ONE"});

@@ -2,8 +2,8 @@
 // moment it is a master which takes no writes.
 #pragma once
 
+#include "changes/plan/plan.h"
 #include "failover/planner.h"
-#include "operations/plan.h"
 #include "redis/node_view.h"
 
 #include <vector>

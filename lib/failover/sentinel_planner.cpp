@@ -1,8 +1,8 @@
+#include "changes/plan/engines.h"
+#include "changes/plan/steps.h"
 #include "failover/planner.h"
 #include "failover/switch_steps.h"
 #include "health/facts.h"
-#include "operations/engines.h"
-#include "operations/steps.h"
 
 #include <fmt/core.h>
 

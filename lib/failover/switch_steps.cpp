@@ -1,8 +1,8 @@
 #include "failover/switch_steps.h"
 
+#include "changes/plan/engines.h"
+#include "changes/plan/steps.h"
 #include "health/facts.h"
-#include "operations/engines.h"
-#include "operations/steps.h"
 #include "topology/system_traits.h"
 
 #include <fmt/core.h>
@@ -449,7 +449,7 @@ void SwitchSteps::hold() {
 }
 
 std::vector<Words> SwitchSteps::refuse_writes(bool pause) const {
-    std::vector<Words> commands = failover::fence(cast_.old);
+    std::vector<Words> commands = changes::fence(cast_.old);
     if (pause) commands.push_back(pause_writes(longest_pause()));
     return commands;
 }

@@ -2,9 +2,9 @@
 // step to the plan, or nothing where there is nothing to do.
 #pragma once
 
+#include "changes/plan/plan.h"
 #include "failover/planner.h"
 #include "failover/switch_options.h"
-#include "operations/plan.h"
 
 #include <cstdint>
 #include <string>

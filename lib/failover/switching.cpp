@@ -1,7 +1,10 @@
 #include "failover/switching.h"
 
-#include "changes/other_choice.h"
-#include "changes/unfinished.h"
+#include "changes/executor/live_instance_client.h"
+#include "changes/plan/engines.h"
+#include "changes/plan/same_system.h"
+#include "changes/runner/other_choice.h"
+#include "changes/runner/unfinished.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"
@@ -13,9 +16,6 @@
 #include "failover/switch_input.h"
 #include "health/one_instance.h"
 #include "health/survey_sentinels.h"
-#include "operations/engines.h"
-#include "operations/live_instance_client.h"
-#include "operations/same_system.h"
 #include "session/journal_directory.h"
 #include "session/look.h"
 #include "topology/home.h"
@@ -32,9 +32,9 @@ namespace redisctl {
 
 namespace {
 
+using changes::Mode;
+using changes::Plan;
 using failover::Facts;
-using failover::Mode;
-using failover::Plan;
 using failover::SwitchOptions;
 
 // A master that loads its data after a restart serves nobody, and its replicas would soon copy that older data.
@@ -54,8 +54,8 @@ std::string being_replaced(const Facts& facts) {
 
 class Switch {
   public:
-    Switch(Context& context, const std::string& command, SwitchOptions options, ChangeObserver& observer,
-           TaskRun* parent)
+    Switch(Context& context, const std::string& command, SwitchOptions options, changes::ChangeObserver& observer,
+           changes::TaskRun* parent)
         : context_(context),
           options_(std::move(options)),
           is_part_(parent != nullptr),
@@ -63,7 +63,7 @@ class Switch {
         options_.only_plan = change_.is_dry_run();
     }
 
-    Result<Ended> run() {
+    Result<changes::Ended> run() {
         TRY_ASSIGN(OneInstance one, one_instance(context_));
         TRY(survey(context_, one, failover::access_for(options_)));
         change_.examined(one.facts.instance, one.facts.picture);
@@ -80,8 +80,8 @@ class Switch {
             supersede(one.facts);
             const Plan about = failover::begin_plan(facts, result_.command, facts.master);
             std::set<std::string> superseded;
-            for (const failover::Recorded& recorded : superseded_) superseded.insert(recorded.operation);
-            if (const Result<void> clear = none_unfinished(context_.environment(), about, superseded); !clear)
+            for (const changes::Recorded& recorded : superseded_) superseded.insert(recorded.operation);
+            if (const Result<void> clear = changes::none_unfinished(context_.environment(), about, superseded); !clear)
                 return change_.refuse(clear.error());
         }
         if (const Error* denied = failover::denied_everywhere(facts)) return fail(*denied);
@@ -145,9 +145,9 @@ class Switch {
     // at it, in vain.
     void supersede(Facts& facts) {
         superseded_.clear();
-        const failover::SystemId system = failover::system_of(facts.instance, facts.picture);
-        for (failover::Recorded& recorded : failover::read_open_journals(context_.environment())) {
-            if (!failover::concerns(recorded, system) || !failover::made_master(recorded, facts.master)) continue;
+        const changes::SystemId system = changes::system_of(facts.instance, facts.picture);
+        for (changes::Recorded& recorded : changes::read_open_journals(context_.environment())) {
+            if (!changes::concerns(recorded, system) || !changes::made_master(recorded, facts.master)) continue;
             for (failover::NodeFacts& node : facts.nodes)
                 if (node.company) std::erase(node.company->operations, "redisctl:" + recorded.operation);
             superseded_.push_back(std::move(recorded));
@@ -195,7 +195,7 @@ class Switch {
         return failover::outlook(facts).awaited;
     }
 
-    Result<Ended> after_sentinels(OneInstance& one, const failover::Awaited& awaited) {
+    Result<changes::Ended> after_sentinels(OneInstance& one, const failover::Awaited& awaited) {
         TRY_ASSIGN(const Waited waited, await_sentinels(context_, one, awaited));
         options_.waited = true;
         if (waited.master.empty()) {
@@ -207,8 +207,8 @@ class Switch {
         return replaced_by_sentinels(waited);
     }
 
-    Result<Ended> replaced_by_sentinels(const Waited& waited) {
-        result_.engine = failover::engines::sentinel;
+    Result<changes::Ended> replaced_by_sentinels(const Waited& waited) {
+        result_.engine = changes::engines::sentinel;
         result_.to = waited.master;
         if (!options_.promote.empty() && options_.promote != waited.master)
             return change_.refuse(
@@ -217,7 +217,7 @@ class Switch {
                  "redisctl switchover --promote " + options_.promote, "OTHER_MASTER"});
         context_.messages().note(fmt::format("the Sentinels made {} the master after {:.1f} s", waited.master,
                                              static_cast<double>(waited.took.count()) / 1000.0));
-        result_.report.outcome = failover::Outcome::noop;
+        result_.report.outcome = changes::Outcome::noop;
         result_.lost_reason =
             "the Sentinels made the switch, so it is unknown which of the old master's last writes no replica had "
             "received";
@@ -240,17 +240,17 @@ class Switch {
         if (!why_not.empty()) return engine_notes_.push_back("FAILOVER is not used: " + why_not);
         why_not = failover::why_no_hello(facts);
         if (why_not.empty()) {
-            options_.engine = failover::engines::sentinel_ahead;
+            options_.engine = changes::engines::sentinel_ahead;
             return;
         }
         engine_notes_.push_back("a Sentinel makes the switch, because redisctl cannot notify them: " + why_not);
         if (!failover::speak_of_coordination(facts)) return;
         why_not = failover::why_no_coordination(facts, result_.to, options_.overrides);
         if (!why_not.empty()) return engine_notes_.push_back("COORDINATED is not used: " + why_not);
-        options_.engine = failover::engines::sentinel_coordinated;
+        options_.engine = changes::engines::sentinel_coordinated;
     }
 
-    Result<Ended> decide(const Facts& facts) {
+    Result<changes::Ended> decide(const Facts& facts) {
         failover::Choice choice = failover::choose(facts, options_, result_.mode);
         if (!choice.node) {
             if (choice.node.error().code == ErrorCode::not_found) return fail(choice.node.error());
@@ -264,9 +264,9 @@ class Switch {
                  fmt::format("{} does not answer as a master, so it cannot hold writes", facts.master), "omit --hold",
                  "HOLD"});
         if (result_.mode == Mode::planned) pick_engine(facts);
-        TRY_ASSIGN(std::vector<failover::Check> checks, result_.mode == Mode::planned
-                                                            ? failover::pre_checks(facts, options_, result_.to)
-                                                            : failover::emergency_checks(facts, options_, result_.to));
+        TRY_ASSIGN(std::vector<changes::Check> checks, result_.mode == Mode::planned
+                                                           ? failover::pre_checks(facts, options_, result_.to)
+                                                           : failover::emergency_checks(facts, options_, result_.to));
         if (result_.mode == Mode::planned && !options_.only_plan) {
             TRY_ASSIGN(const bool again, settling_.look_again(context_, checks));
             if (again) return run();
@@ -276,7 +276,7 @@ class Switch {
         plan.candidates = std::move(choice.scores);
         know_other_choices(facts, plan);
         const bool is_emergency = plan.mode == Mode::emergency;
-        Proposal proposal{.what = "the switch", .supersedes = std::move(superseded_)};
+        changes::Proposal proposal{.what = "the switch", .supersedes = std::move(superseded_)};
         if (!options_.move_services)
             proposal.expected_findings = {"MASTER_DISAGREEMENT", "ROLE_LABEL_MISMATCH", "SERVICE_ROUTES_TO_REPLICA"};
         if (is_emergency) proposal.consent.warning = "Recent writes can be lost. ";
@@ -301,9 +301,9 @@ class Switch {
     }
 
     // Of those that have the same data the one that a Sentinel takes by itself.
-    void prefer_their_choice(const Facts& facts, const std::vector<failover::Score>& scores) {
+    void prefer_their_choice(const Facts& facts, const std::vector<changes::Score>& scores) {
         for (const failover::Election& one : failover::elections(facts))
-            for (const failover::Score& score : scores)
+            for (const changes::Score& score : scores)
                 if (score.node == one.choice && score.eligible && score.points == scores.front().points) {
                     result_.to = one.choice;
                     return;
@@ -357,7 +357,7 @@ class Switch {
 
     // Where a Sentinel promotes, it may promote another one.
     void know_other_choices(const Facts& facts, Plan& plan) const {
-        const failover::SentinelFailover* theirs = failover::sentinel_failover_of(plan);
+        const changes::SentinelFailover* theirs = changes::sentinel_failover_of(plan);
         if (theirs == nullptr) return;
         std::vector<Plan> others;
         for (const std::string& other : plan.others) {
@@ -369,24 +369,23 @@ class Switch {
                                                           : failover::plan_sentinel(input, options_));
             others.back().context = context_.kube_context();
         }
-        failover::add_other_choices(
-            plan, std::move(others), options_.promote,
-            fmt::format("{}/{}", failover::journal_folder(context_.environment()), change_.id()));
+        changes::add_other_choices(plan, std::move(others), options_.promote,
+                                   fmt::format("{}/{}", changes::journal_folder(context_.environment()), change_.id()));
     }
 
     Plan plan_for(const Facts& facts) const {
         failover::SwitchInput input = cast_to(facts, result_.to);
         if (result_.mode == Mode::emergency) return plan_for_emergency(facts, std::move(input));
-        if (input.watch && options_.engine == failover::engines::sentinel_ahead)
+        if (input.watch && options_.engine == changes::engines::sentinel_ahead)
             return failover::plan_failover_command(input, options_);
-        if (input.watch && options_.engine == failover::engines::sentinel_coordinated)
+        if (input.watch && options_.engine == changes::engines::sentinel_coordinated)
             return failover::plan_sentinel_coordinated(input, options_);
         if (input.watch) {
             input.notes.insert(input.notes.end(), engine_notes_.begin(), engine_notes_.end());
             return failover::plan_sentinel(input, options_);
         }
         const std::string why_not = failover::why_no_failover_command(facts, result_.to, options_.overrides);
-        if (options_.engine == failover::engines::fenced || (options_.engine.empty() && !why_not.empty())) {
+        if (options_.engine == changes::engines::fenced || (options_.engine.empty() && !why_not.empty())) {
             if (!why_not.empty()) input.notes.push_back("FAILOVER is not used: " + why_not);
             return failover::plan_fenced(input, options_);
         }
@@ -396,8 +395,8 @@ class Switch {
     Context& context_;
     SwitchOptions options_;
     const bool is_part_;
-    Change change_;
-    OperationResult& result_ = change_.result();
+    changes::Change change_;
+    changes::OperationResult& result_ = change_.result();
     static constexpr Millis look_again_in{300}, signs_get_old_in{5'000};
     const std::string requested_engine_ = options_.engine;
     std::vector<std::string> engine_notes_;
@@ -406,13 +405,13 @@ class Switch {
     bool awaits_ping_ = false;
     std::optional<Deadline> signs_are_old_at_;
     Settling settling_;
-    std::vector<failover::Recorded> superseded_;
+    std::vector<changes::Recorded> superseded_;
 };
 
 }  // namespace
 
-Result<Ended> switch_master(Context& context, const std::string& command, SwitchOptions options,
-                            ChangeObserver& observer, TaskRun* parent) {
+Result<changes::Ended> switch_master(Context& context, const std::string& command, SwitchOptions options,
+                                     changes::ChangeObserver& observer, changes::TaskRun* parent) {
     if (options.delete_old_pod && (!options.accept_data_loss || context.globals().without_kubernetes()))
         return fail(ErrorCode::usage, "--delete-old-pod works only in Kubernetes, with --accept-data-loss",
                     options.accept_data_loss ? "the target is plain hosts" : "--accept-data-loss is not given");

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/change.h"
-#include "changes/observer.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
 #include "failover/switch_options.h"
 #include "session/context.h"
 
@@ -14,7 +14,7 @@ namespace redisctl {
 
 // `command`: as plan, result and history name it. What refuses the switch is in the result. Errors: usage; those of the
 // look; forbidden, where no node lets us ask; output's own.
-Result<Ended> switch_master(Context& context, const std::string& command, failover::SwitchOptions options,
-                            ChangeObserver& observer, TaskRun* parent = nullptr);
+Result<changes::Ended> switch_master(Context& context, const std::string& command, failover::SwitchOptions options,
+                                     changes::ChangeObserver& observer, changes::TaskRun* parent = nullptr);
 
 }  // namespace redisctl

@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "base/secret.h"
 #include "base/time.h"
+#include "changes/plan/check.h"
 #include "fleet/node.h"
 #include "health/facts_kubernetes.h"
 #include "redis/info_fields.h"
@@ -23,6 +24,9 @@
 #include <vector>
 
 namespace redisctl::failover {
+
+// Checks and plans are written in the terms of the change engine.
+using namespace changes;
 
 // May we run a command on a node? missing: renamed, disabled, or the server is too old for it.
 enum class Ability { yes, missing, denied, unknown };

@@ -1,7 +1,7 @@
 #include "health/node_questions.h"
 
 #include "base/text.h"
-#include "locks/lock.h"
+#include "changes/lock/lock.h"
 #include "net/endpoint.h"
 #include "redis/reply_error.h"
 #include "topology/addresses.h"

@@ -1,8 +1,8 @@
 #include "health/one_instance.h"
 
+#include "changes/plan/journal.h"
 #include "health/survey_redis.h"
 #include "health/survey_sentinels.h"
-#include "operations/journal.h"
 #include "session/heard_sentinels.h"
 #include "session/look.h"
 
@@ -66,7 +66,7 @@ Result<void> survey(Context& context, OneInstance& one, const failover::AccessNe
     if (!context.client()) return {};
     TRY(failover::survey_kubernetes(*context.client(), one.found.inventory.pods, needed, one.facts, deadline));
     Result<std::string>& holder = one.facts.kubernetes->lock_holder;
-    if (holder && failover::has_ended_harmlessly(context.environment(), *holder)) holder->clear();
+    if (holder && changes::has_ended_harmlessly(context.environment(), *holder)) holder->clear();
     return {};
 }
 

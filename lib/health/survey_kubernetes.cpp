@@ -1,8 +1,8 @@
 #include "health/survey_kubernetes.h"
 
+#include "changes/lock/lease_lock.h"
 #include "kube/reads.h"
 #include "kube/resource.h"
-#include "locks/lease_lock.h"
 
 #include <algorithm>
 #include <set>

@@ -1,7 +1,7 @@
 #include "migrate/borrowed.h"
 
+#include "changes/plan/steps.h"
 #include "migrate/led_systems.h"
-#include "operations/steps.h"
 
 #include <fmt/core.h>
 

@@ -2,9 +2,9 @@
 // when the migration ends. Pure.
 #pragma once
 
+#include "changes/plan/plan.h"
 #include "health/facts.h"
 #include "migrate/history.h"
-#include "operations/plan.h"
 
 #include <string>
 
@@ -13,11 +13,11 @@ namespace redisctl::migrate {
 // Each adds steps at the end of the plan, and none where all is as it has to be.
 
 // The node speaks TLS to its master, or not.
-void add_replication_tls(failover::Plan& plan, const failover::Facts& facts, const std::string& node, bool tls);
+void add_replication_tls(changes::Plan& plan, const failover::Facts& facts, const std::string& node, bool tls);
 // No Sentinel of the other system promotes a node of this one's system: that would be a move without any check.
-void add_barring(failover::Plan& plan, const failover::Facts& facts, const std::string& node);
+void add_barring(changes::Plan& plan, const failover::Facts& facts, const std::string& node);
 // For all of this node's system.
-void add_own_settings(failover::Plan& plan, const failover::Facts& facts, const History& history,
+void add_own_settings(changes::Plan& plan, const failover::Facts& facts, const History& history,
                       const std::string& node);
 
 }  // namespace redisctl::migrate

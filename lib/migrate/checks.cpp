@@ -19,10 +19,10 @@ namespace redisctl::migrate {
 
 namespace {
 
-using failover::Check;
+using changes::Check;
+using changes::Verdict;
 using failover::Checks;
 using failover::NodeFacts;
-using failover::Verdict;
 using failover::Verdicts;
 
 constexpr int64_t copied_in_a_second = 50 << 20;  // measured on loopback, docs/measurements.md; networks are slower

@@ -2,12 +2,12 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/plan/check.h"
 #include "failover/switch_options.h"
 #include "health/facts.h"
 #include "migrate/lacking.h"
 #include "migrate/logins.h"
 #include "migrate/sides.h"
-#include "operations/check.h"
 
 #include <cstdint>
 #include <optional>
@@ -29,13 +29,13 @@ struct StartFacts {
 };
 // Does the target load what the source writes only by a Translation?
 bool needs_translation(const failover::Facts& facts, const Sides& sides);
-std::vector<failover::Check> start_checks(const StartFacts& start);
+std::vector<changes::Check> start_checks(const StartFacts& start);
 
 // A switch to `target`, which follows facts.master. `way_out`: what to type where its data have come to differ.
 // Errors: usage, for --override.
-Result<std::vector<failover::Check>> switch_checks(const failover::Facts& facts, const std::string& target,
-                                                   const failover::SwitchOptions& options, Lending lending,
-                                                   const std::string& way_out);
+Result<std::vector<changes::Check>> switch_checks(const failover::Facts& facts, const std::string& target,
+                                                  const failover::SwitchOptions& options, Lending lending,
+                                                  const std::string& way_out);
 
 // Commands that a replica got from its master and did not know: what they wrote is missing there. nullopt: its version
 // does not count them.

@@ -1,7 +1,7 @@
 #include "migrate/history.h"
 
-#include "operations/executor.h"
-#include "operations/same_system.h"
+#include "changes/executor/executor.h"
+#include "changes/plan/same_system.h"
 #include "session/journal_directory.h"
 
 #include <utility>

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "base/environment.h"
+#include "changes/plan/journal.h"
 #include "health/facts.h"
 #include "migrate/sides.h"
-#include "operations/journal.h"
 
 #include <string_view>
 #include <vector>
@@ -17,10 +17,10 @@ inline constexpr const char *start_command = "migrate start", *switch_command = 
                             *cancel_command = "migrate cancel";
 
 struct History {
-    std::vector<failover::Recorded> changes;  // newest first, since the last finish or cancel; none that was undone
+    std::vector<changes::Recorded> changes;  // newest first, since the last finish or cancel; none that was undone
 
     // The steps that were begun and whose id starts like this, newest first. `command`: of that one only.
-    std::vector<const failover::Step*> steps(std::string_view id, std::string_view command = {}) const;
+    std::vector<const changes::Step*> steps(std::string_view id, std::string_view command = {}) const;
     // The new system took over, and the old one is a master again: a restart gave it its old role.
     bool old_one_returned(const failover::Facts& facts, const Sides& sides) const;
 };

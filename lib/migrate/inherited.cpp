@@ -1,6 +1,6 @@
 #include "migrate/inherited.h"
 
-#include "operations/steps.h"
+#include "changes/plan/steps.h"
 
 #include <fmt/core.h>
 

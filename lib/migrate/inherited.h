@@ -1,10 +1,10 @@
 // What replication does not carry, and clients would miss: ACL users, and the settings that they notice. Pure.
 #pragma once
 
+#include "changes/plan/plan.h"
 #include "health/facts.h"
 #include "migrate/history.h"
 #include "migrate/sides.h"
-#include "operations/plan.h"
 
 #include <string>
 #include <vector>
@@ -12,11 +12,11 @@
 namespace redisctl::migrate {
 
 // At the end of the plan: all nodes of the new system get them as the source has them.
-void add_users(failover::Plan& plan, const failover::Facts& facts, const Sides& sides,
+void add_users(changes::Plan& plan, const failover::Facts& facts, const Sides& sides,
                const std::vector<std::string>& users);
-void add_client_settings(failover::Plan& plan, const failover::Facts& facts, const Sides& sides);
+void add_client_settings(changes::Plan& plan, const failover::Facts& facts, const Sides& sides);
 // The new system is as it was before both.
-void add_disinheriting(failover::Plan& plan, const History& history);
+void add_disinheriting(changes::Plan& plan, const History& history);
 
 // The facts as they are behind add_client_settings(), for the checks.
 failover::Facts with_client_settings(failover::Facts facts, const Sides& sides);

@@ -1,9 +1,9 @@
 #include "migrate/led_systems.h"
 
+#include "changes/plan/steps.h"
 #include "kube/resource.h"
 #include "kube/spotahome.h"
 #include "migrate/sides.h"
-#include "operations/steps.h"
 
 #include <fmt/core.h>
 

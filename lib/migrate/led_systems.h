@@ -8,10 +8,10 @@
 // Pure.
 #pragma once
 
+#include "changes/plan/plan.h"
 #include "health/facts.h"
 #include "kube/api_error.h"
 #include "net/endpoint.h"
-#include "operations/plan.h"
 
 #include <string>
 #include <vector>
@@ -31,26 +31,26 @@ class OperatorSteps {
     OperatorSteps(const failover::Facts& facts, const std::string& node);
 
     // It changes the role of no node; or not of this one, behind which it may well gather the others.
-    void hold_off_all(failover::Plan& plan) const { hold_off(plan, side_); }
-    void hold_off_master(failover::Plan& plan) const { hold_off(plan, {side_.front()}); }
-    void let_in(failover::Plan& plan) const;
+    void hold_off_all(changes::Plan& plan) const { hold_off(plan, side_); }
+    void hold_off_master(changes::Plan& plan) const { hold_off(plan, {side_.front()}); }
+    void let_in(changes::Plan& plan) const;
 
     // It makes all nodes follow one outside, which the plan calls `whom`. Each waits until it has read that.
-    void lead(failover::Plan& plan, const net::HostPort& outside, const std::string& whom) const;
+    void lead(changes::Plan& plan, const net::HostPort& outside, const std::string& whom) const;
     // They follow nobody, and refuse writes.
-    void park(failover::Plan& plan, const net::HostPort& parking) const;
+    void park(changes::Plan& plan, const net::HostPort& parking) const;
     // It sees to a master among them again.
-    void set_free(failover::Plan& plan) const;
+    void set_free(changes::Plan& plan) const;
     // Behind lead(): it keeps its Sentinels at the one outside.
-    void lead_sentinels(failover::Plan& plan, const net::HostPort& outside) const;
+    void lead_sentinels(changes::Plan& plan, const net::HostPort& outside) const;
     // A look that began before the switch points them at the old master once more; the next one mends that.
-    void await_sentinels(failover::Plan& plan, const std::vector<failover::Monitor>& sentinels,
+    void await_sentinels(changes::Plan& plan, const std::vector<changes::Monitor>& sentinels,
                          const net::HostPort& master) const;
 
   private:
-    void hold_off(failover::Plan& plan, const std::vector<std::string>& nodes) const;
-    failover::LeadOperator bootstrap(const net::HostPort& outside, bool sentinels = false) const;
-    void await(failover::Plan& plan, failover::Condition sign) const;
+    void hold_off(changes::Plan& plan, const std::vector<std::string>& nodes) const;
+    changes::LeadOperator bootstrap(const net::HostPort& outside, bool sentinels = false) const;
+    void await(changes::Plan& plan, changes::Condition sign) const;
     std::string id(const char* verb) const { return verb + ("-" + side_.front()); }
 
     std::string ns_, failover_;

@@ -1,12 +1,12 @@
 #include "migrate/logins.h"
 
-#include "operations/steps.h"
+#include "changes/plan/steps.h"
 
 #include <fmt/core.h>
 
 namespace redisctl::migrate {
 
-using failover::LogInAs;
+using changes::LogInAs;
 
 Lending lending_to(const failover::NodeFacts& replica, const std::optional<Result<void>>& admitted,
                    const std::optional<redis::Login>& own) {
@@ -17,50 +17,50 @@ Lending lending_to(const failover::NodeFacts& replica, const std::optional<Resul
     return own && own->password == now ? Lending::to_own : Lending::refused;
 }
 
-void add_lending(failover::Plan& plan, Lending lending, const std::string& replica, const std::string& master) {
+void add_lending(changes::Plan& plan, Lending lending, const std::string& replica, const std::string& master) {
     if (lending == Lending::none) return;
-    failover::Step& step =
-        failover::add_step(plan, "lend-login", fmt::format("Let {} log in to {}, by its masterauth.", replica, master),
-                           replica, LogInAs{replica, master});
+    changes::Step& step =
+        changes::add_step(plan, "lend-login", fmt::format("Let {} log in to {}, by its masterauth.", replica, master),
+                          replica, LogInAs{replica, master});
     step.undo = {LogInAs{replica, lending == Lending::to_own ? replica : ""}};
 }
 
 namespace {
 
-failover::SendPassword to_each(const std::vector<std::string>& nodes, const std::string& rule,
-                               const std::string& source) {
-    failover::SendPassword send{{}, {.node = source}};
+changes::SendPassword to_each(const std::vector<std::string>& nodes, const std::string& rule,
+                              const std::string& source) {
+    changes::SendPassword send{{}, {.node = source}};
     for (const std::string& node : nodes)
-        send.to.push_back({node, {{"ACL", "SETUSER", "default", rule + std::string(failover::SendPassword::blank)}}});
+        send.to.push_back({node, {{"ACL", "SETUSER", "default", rule + std::string(changes::SendPassword::blank)}}});
     return send;
 }
 
 }  // namespace
 
-void add_second_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
-    failover::Step& step = failover::add_step(
+void add_second_password(changes::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
+    changes::Step& step = changes::add_step(
         plan, "second-password", fmt::format("Accept the password of {} too: its Sentinels have no other one.", source),
         "", to_each(nodes, ">", source));
     step.undo = {to_each(nodes, "<", source)};
     for (const std::string& node : nodes) {
-        step.after.emplace_back(failover::LogsIn{node, {.node = source}});
-        step.undone.emplace_back(failover::LogsIn{node, {.node = source}, false});
+        step.after.emplace_back(changes::LogsIn{node, {.node = source}});
+        step.undone.emplace_back(changes::LogsIn{node, {.node = source}, false});
     }
 }
 
-void add_one_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
-    failover::Step& step =
-        failover::add_step(plan, "one-password", fmt::format("Accept the password of {} no more.", source), "",
-                           to_each(nodes, "<", source));
-    for (const std::string& node : nodes) step.already.emplace_back(failover::LogsIn{node, {.node = source}, false});
+void add_one_password(changes::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
+    changes::Step& step =
+        changes::add_step(plan, "one-password", fmt::format("Accept the password of {} no more.", source), "",
+                          to_each(nodes, "<", source));
+    for (const std::string& node : nodes) step.already.emplace_back(changes::LogsIn{node, {.node = source}, false});
     step.essential = false;
 }
 
-void add_followers_login(failover::Plan& plan, const std::vector<std::string>& replicas, const std::string& master,
+void add_followers_login(changes::Plan& plan, const std::vector<std::string>& replicas, const std::string& master,
                          const std::string& before) {
     for (const std::string& replica : replicas)
-        failover::add_step(plan, "lend-login-" + replica, fmt::format("Let {} log in to {}.", replica, master), replica,
-                           LogInAs{replica, master})
+        changes::add_step(plan, "lend-login-" + replica, fmt::format("Let {} log in to {}.", replica, master), replica,
+                          LogInAs{replica, master})
             .undo = {LogInAs{replica, before}};
 }
 

@@ -2,8 +2,8 @@
 // so the other side's password is borrowed there and given back. Pure.
 #pragma once
 
+#include "changes/plan/plan.h"
 #include "health/facts.h"
-#include "operations/plan.h"
 #include "redis/connection.h"
 
 #include <optional>
@@ -24,22 +24,22 @@ Lending lending_to(const failover::NodeFacts& replica, const std::optional<Resul
                    const std::optional<redis::Login>& own);
 
 // At the end of the plan: the replica logs in as we do at `master`; nothing where it needs nothing.
-void add_lending(failover::Plan& plan, Lending lending, const std::string& replica, const std::string& master);
+void add_lending(changes::Plan& plan, Lending lending, const std::string& replica, const std::string& master);
 
 // Sentinels of the old system have one password for all that they watch. So the new system, all of `nodes`, accepts
 // that of `source` beside its own until the migration is over; an action that takes it back is passed over where it is
 // gone.
-void add_second_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source);
-void add_one_password(failover::Plan& plan, const std::vector<std::string>& nodes, const std::string& source);
+void add_second_password(changes::Plan& plan, const std::vector<std::string>& nodes, const std::string& source);
+void add_one_password(changes::Plan& plan, const std::vector<std::string>& nodes, const std::string& source);
 
 // An operator makes all of its nodes follow the master itself. So these log in as we do at
 // `master`, and as at `before` when that is undone.
-void add_followers_login(failover::Plan& plan, const std::vector<std::string>& replicas, const std::string& master,
+void add_followers_login(changes::Plan& plan, const std::vector<std::string>& replicas, const std::string& master,
                          const std::string& before);
 
 // What gives the replica's own back, whatever it was lent since; nothing where it has only its own.
-std::optional<failover::LogInAs> giving_back(const failover::NodeFacts& replica, const std::string& name,
-                                             const std::optional<redis::Login>& own,
-                                             const std::optional<redis::Login>& others);
+std::optional<changes::LogInAs> giving_back(const failover::NodeFacts& replica, const std::string& name,
+                                            const std::optional<redis::Login>& own,
+                                            const std::optional<redis::Login>& others);
 
 }  // namespace redisctl::migrate

@@ -1,7 +1,9 @@
 #include "migrate/migrate.h"
 
 #include "base/text.h"
-#include "changes/unfinished.h"
+#include "changes/plan/engines.h"
+#include "changes/plan/journal.h"
+#include "changes/runner/unfinished.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
 #include "failover/check_names.h"
@@ -24,8 +26,6 @@
 #include "migrate/plans.h"
 #include "migrate/translation.h"
 #include "migrate/watchers.h"
-#include "operations/engines.h"
-#include "operations/journal.h"
 
 #include <fmt/core.h>
 
@@ -38,9 +38,9 @@ namespace redisctl::migrate {
 
 namespace {
 
-using failover::Check;
+using changes::Check;
+using changes::Plan;
 using failover::Facts;
-using failover::Plan;
 
 std::string name_of(Verb verb) {
     switch (verb) {
@@ -60,10 +60,10 @@ std::string name_of(Verb verb) {
 
 class Migration {
   public:
-    Migration(Context& context, const Options& options, Verb verb, ChangeObserver& observer)
+    Migration(Context& context, const Options& options, Verb verb, changes::ChangeObserver& observer)
         : context_(context), options_(options), verb_(verb), change_(context, name_of(verb), observer) {}
 
-    Result<Ended> run() {
+    Result<changes::Ended> run() {
         TRY_ASSIGN(const Places places, places_of(context_, options_.target));
         TRY_ASSIGN(one_, one_instance(context_));
         Facts& facts = one_->facts;
@@ -105,7 +105,7 @@ class Migration {
 
   private:
     // It stands at another point than this command begins at.
-    OperationResult not_now(const std::string& message, const std::string& next) {
+    changes::OperationResult not_now(const std::string& message, const std::string& next) {
         return change_.refuse({ErrorCode::refused,
                                message,
                                {},
@@ -113,7 +113,7 @@ class Migration {
                                "MIGRATION_STAGE"});
     }
 
-    Result<Ended> start() {
+    Result<changes::Ended> start() {
         result_.to = sides_.source;
         result_.replica = sides_.target;
         if (sides_.stage == Stage::follows) {
@@ -134,7 +134,8 @@ class Migration {
         const failover::NodeFacts& target = *facts.find(sides_.target);
         // A start that was killed while redisctl passed the copy on leaves it so.
         if (target.view->role != redis::Role::master)
-            if (const Result<void> clear = none_unfinished(context_.environment(), change_.empty_plan()); !clear)
+            if (const Result<void> clear = changes::none_unfinished(context_.environment(), change_.empty_plan());
+                !clear)
                 return change_.refuse(clear.error());
         start_.lending = lending_to(target, target.admitted_by_master, login_at(sides_.target));
         start_.over_tls = has_tls(sides_.source);
@@ -170,7 +171,8 @@ class Migration {
         if (keys > 0)
             plan.notes.push_back(
                 fmt::format("{} keys of {} are deleted, and no undo brings them back", keys, sides_.target));
-        TRY_ASSIGN(Ended started, run_plan(std::move(plan), std::move(checks), "the start", keys > 0 ? keys_go() : ""));
+        TRY_ASSIGN(changes::Ended started,
+                   run_plan(std::move(plan), std::move(checks), "the start", keys > 0 ? keys_go() : ""));
         if (started && translation && translation->error()) {
             std::vector<Error>& errors = started->report.errors;
             errors.insert(errors.begin(), *translation->error());
@@ -185,10 +187,10 @@ class Migration {
     }
 
     // It follows; now it copies everything, for as long as that takes.
-    Result<Ended> await_data(Ended started) {
-        using enum failover::Outcome;
+    Result<changes::Ended> await_data(changes::Ended started) {
+        using enum changes::Outcome;
         if (!started || change_.is_dry_run()) return started;
-        failover::Report& report = started->report;
+        changes::Report& report = started->report;
         if (report.outcome != done && report.outcome != noop) return started;
         const int64_t followers =
             is_led(one_->facts, sides_.target) ? std::ssize(side_of(one_->facts, sides_.target)) : 1;
@@ -205,7 +207,7 @@ class Migration {
     }
 
     // The hand-over, there or back.
-    Result<Ended> move(Stage wanted, const std::string& from, const std::string& to) {
+    Result<changes::Ended> move(Stage wanted, const std::string& from, const std::string& to) {
         result_.from = from;
         result_.to = to;
         if (sides_.stage == Stage::apart)
@@ -254,7 +256,7 @@ class Migration {
         input.councils = councils_of(facts, history_);
         // One that promotes would be held off with the operator.
         const bool promotes = input.councils.old_ones.size() == 1 ||
-                              options_.of_switch.engine == failover::engines::fenced ||
+                              options_.of_switch.engine == changes::engines::fenced ||
                               !failover::why_no_failover_command(facts, to, options_.of_switch.overrides).empty();
         const bool promotes_led = promotes && is_led(facts, sides_.target);
         input.old_ones_left_out = sides_.door || is_led(facts, sides_.source) || promotes_led;
@@ -290,7 +292,7 @@ class Migration {
                                              : "");
     }
 
-    Result<Ended> finish() {
+    Result<changes::Ended> finish() {
         if (sides_.stage == Stage::follows)
             return not_now(fmt::format("{} is still the master", sides_.source), "switch");
         if (sides_.stage == Stage::apart && !returned_) return nothing_to_end();
@@ -299,7 +301,7 @@ class Migration {
             returned_ ? fmt::format("What {} has taken since its restart stays there alone. ", sides_.source) : "");
     }
 
-    Result<Ended> cancel() {
+    Result<changes::Ended> cancel() {
         if (sides_.stage == Stage::moved)
             return not_now(fmt::format("{} is the master already", sides_.target), "back");
         const bool let_go = is_let_go(one_->facts, sides_.source);
@@ -307,28 +309,29 @@ class Migration {
         Plan plan = plan_cancel(one_->facts, sides_, history_, own_logins());
         // What a killed start has left is undone here as well as by its abort. The target may still follow the address
         // by which that passed the copy on.
-        for (const failover::Recorded& start : history_.changes) {
-            if (start.plan.command != start_command || !failover::is_left(start)) continue;
+        for (const changes::Recorded& start : history_.changes) {
+            if (start.plan.command != start_command || !changes::is_left(start)) continue;
             superseded_.push_back(start);
             for (const auto& [node, addresses] : start.plan.addresses)
                 plan.addresses[node].insert(plan.addresses[node].end(), addresses.begin(), addresses.end());
         }
         // It empties a replica. Where no start of it is known that may be one which was always the old system's.
         const bool started = std::ranges::any_of(
-            history_.changes, [](const failover::Recorded& change) { return change.plan.command == start_command; });
+            history_.changes, [](const changes::Recorded& change) { return change.plan.command == start_command; });
         return run_plan(std::move(plan), {}, "the cancellation", started ? "" : keys_go());
     }
 
     // The two are apart, which they also are in the middle of a killed change.
-    OperationResult nothing_to_end() {
-        const Result<void> clear = none_unfinished(context_.environment(), change_.empty_plan());
+    changes::OperationResult nothing_to_end() {
+        const Result<void> clear = changes::none_unfinished(context_.environment(), change_.empty_plan());
         return clear ? change_.nothing_to_do() : change_.refuse(clear.error());
     }
 
     std::string keys_go() const { return fmt::format("The keys of {} are deleted. ", sides_.target); }
 
     // `warning`: of what is lost; then the instance's name is asked for.
-    Result<Ended> run_plan(Plan plan, std::vector<Check> checks, std::string_view what, std::string warning = {}) {
+    Result<changes::Ended> run_plan(Plan plan, std::vector<Check> checks, std::string_view what,
+                                    std::string warning = {}) {
         plan.checks = std::move(checks);
         plan.other = context_.other_system();
         plan.new_nodes = side_of(one_->facts, sides_.target);
@@ -370,9 +373,9 @@ class Migration {
         return !node(sides_.target).pod.empty() && !by_flag && login_at(sides_.source) && login_at(sides_.target);
     }
 
-    std::vector<failover::LogInAs> own_logins() const {
+    std::vector<changes::LogInAs> own_logins() const {
         const Facts& facts = one_->facts;
-        std::vector<failover::LogInAs> logins;
+        std::vector<changes::LogInAs> logins;
         for (const auto& [top, other] : {std::pair{sides_.source, sides_.target}, {sides_.target, sides_.source}})
             for (const std::string& name : side_of(facts, top))
                 if (auto login = giving_back(*facts.find(name), name, login_at(top), login_at(other)))
@@ -383,20 +386,20 @@ class Migration {
     Context& context_;
     const Options& options_;
     Verb verb_;
-    Change change_;
+    changes::Change change_;
     std::optional<OneInstance> one_;
     Sides sides_;
     History history_;
     bool returned_ = false;  // History::old_one_returned
     StartOptions start_;
-    std::vector<failover::Recorded> superseded_;
+    std::vector<changes::Recorded> superseded_;
     Settling settling_;
-    OperationResult& result_ = change_.result();
+    changes::OperationResult& result_ = change_.result();
 };
 
 }  // namespace
 
-Result<Ended> migrate(Context& context, const Options& options, Verb verb, ChangeObserver& observer) {
+Result<changes::Ended> migrate(Context& context, const Options& options, Verb verb, changes::ChangeObserver& observer) {
     return Migration(context, options, verb, observer).run();
 }
 

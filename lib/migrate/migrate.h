@@ -3,8 +3,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/change.h"
-#include "changes/observer.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
 #include "failover/switch_options.h"
 #include "session/context.h"
 
@@ -25,6 +25,6 @@ struct Options {
 enum class Verb { start, move, back, finish, cancel };
 
 // What refuses it is in the result. Errors: usage; those of a look; output's own.
-Result<Ended> migrate(Context& context, const Options& options, Verb verb, ChangeObserver& observer);
+Result<changes::Ended> migrate(Context& context, const Options& options, Verb verb, changes::ChangeObserver& observer);
 
 }  // namespace redisctl::migrate

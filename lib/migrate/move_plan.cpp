@@ -1,13 +1,13 @@
 #include "migrate/move_plan.h"
 
+#include "changes/plan/engines.h"
+#include "changes/plan/steps.h"
 #include "failover/engine_choice.h"
 #include "failover/planner.h"
 #include "failover/switch_input.h"
 #include "migrate/borrowed.h"
 #include "migrate/checks.h"
 #include "migrate/led_systems.h"
-#include "operations/engines.h"
-#include "operations/steps.h"
 
 #include <fmt/core.h>
 
@@ -120,9 +120,9 @@ class MovePlanner {
         const std::string why_not = why_no_failover(cast);
         if (!why_not.empty()) cast.notes.push_back("FAILOVER is not used: " + why_not);
         if (cast.watch)
-            return options_.engine == failover::engines::sentinel_ahead ? plan_failover_command(cast, options_)
-                                                                        : plan_sentinel(cast, options_);
-        const bool fenced = options_.engine == failover::engines::fenced || !why_not.empty();
+            return options_.engine == changes::engines::sentinel_ahead ? plan_failover_command(cast, options_)
+                                                                       : plan_sentinel(cast, options_);
+        const bool fenced = options_.engine == changes::engines::fenced || !why_not.empty();
         return fenced ? plan_fenced(cast, options_) : plan_failover_command(cast, options_);
     }
 
@@ -208,9 +208,9 @@ std::string engine_beside_sentinels(const Facts& facts, const std::string& targe
         facts.sentinels.size() > 1 && std::ranges::all_of(facts.sentinels, [](const auto& one) {
             return one.word && one.word->memory && !one.word->memory->sentinels.empty();
         });
-    const bool by_servers = options.engine != failover::engines::fenced &&
-                            why_no_failover_command(facts, target, options.overrides).empty();
-    return all_can_be_told && by_servers ? failover::engines::sentinel_ahead : failover::engines::sentinel;
+    const bool by_servers =
+        options.engine != changes::engines::fenced && why_no_failover_command(facts, target, options.overrides).empty();
+    return all_can_be_told && by_servers ? changes::engines::sentinel_ahead : changes::engines::sentinel;
 }
 
 Plan plan_move(const Facts& facts, const History& history, const MoveInput& input, const SwitchOptions& options) {

@@ -1,6 +1,7 @@
 // The plan of a migration's hand-over, there or back: a planned switch, and around it what two systems need. Pure.
 #pragma once
 
+#include "changes/plan/plan.h"
 #include "failover/switch_options.h"
 #include "health/facts.h"
 #include "migrate/history.h"
@@ -8,7 +9,6 @@
 #include "migrate/services.h"
 #include "migrate/watchers.h"
 #include "net/endpoint.h"
-#include "operations/plan.h"
 
 #include <optional>
 #include <string>
@@ -40,7 +40,7 @@ std::string engine_beside_sentinels(const failover::Facts& facts, const std::str
                                     const failover::SwitchOptions& options);
 
 // `facts` have only the Sentinels that the engine tells.
-failover::Plan plan_move(const failover::Facts& facts, const History& history, const MoveInput& input,
-                         const failover::SwitchOptions& options);
+changes::Plan plan_move(const failover::Facts& facts, const History& history, const MoveInput& input,
+                        const failover::SwitchOptions& options);
 
 }  // namespace redisctl::migrate

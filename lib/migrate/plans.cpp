@@ -1,5 +1,6 @@
 #include "migrate/plans.h"
 
+#include "changes/plan/steps.h"
 #include "failover/switch_input.h"
 #include "migrate/borrowed.h"
 #include "migrate/checks.h"
@@ -7,7 +8,6 @@
 #include "migrate/led_systems.h"
 #include "migrate/services.h"
 #include "migrate/watchers.h"
-#include "operations/steps.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>

@@ -1,12 +1,12 @@
 // The plans that begin and end a migration; move_plan.h has the one between them. Pure.
 #pragma once
 
+#include "changes/plan/plan.h"
 #include "health/facts.h"
 #include "migrate/history.h"
 #include "migrate/logins.h"
 #include "migrate/sides.h"
 #include "net/endpoint.h"
-#include "operations/plan.h"
 
 #include <optional>
 #include <string>
@@ -25,14 +25,14 @@ struct StartOptions {
     std::optional<net::HostPort> door = {};            // where the target finds the source; nullopt: it reaches it
 };
 // The target becomes a replica of the source, which is facts.master.
-failover::Plan plan_start(const failover::Facts& facts, const Sides& sides, const StartOptions& options);
+changes::Plan plan_start(const failover::Facts& facts, const Sides& sides, const StartOptions& options);
 
 // The target leaves the source, empty as it was. `own_logins`: of those that have the other system's.
-failover::Plan plan_cancel(const failover::Facts& facts, const Sides& sides, const History& history,
-                           const std::vector<failover::LogInAs>& own_logins);
+changes::Plan plan_cancel(const failover::Facts& facts, const Sides& sides, const History& history,
+                          const std::vector<changes::LogInAs>& own_logins);
 
 // The source leaves the target, and takes no writes any more.
-failover::Plan plan_finish(const failover::Facts& facts, const Sides& sides, const History& history,
-                           const std::vector<failover::LogInAs>& own_logins);
+changes::Plan plan_finish(const failover::Facts& facts, const Sides& sides, const History& history,
+                          const std::vector<changes::LogInAs>& own_logins);
 
 }  // namespace redisctl::migrate

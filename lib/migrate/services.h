@@ -2,10 +2,10 @@
 // Pure.
 #pragma once
 
+#include "changes/plan/plan.h"
+#include "changes/plan/steps.h"
 #include "health/facts.h"
 #include "kube/objects.h"
-#include "operations/plan.h"
-#include "operations/steps.h"
 
 #include <string>
 #include <vector>
@@ -13,8 +13,8 @@
 namespace redisctl::migrate {
 
 struct Routes {
-    std::vector<failover::MovedService> ahead;   // moved before the hand-over, as in any switch
-    std::vector<failover::MovedService> behind;  // they select a role's label, which the pod gets as the master
+    std::vector<changes::MovedService> ahead;   // moved before the hand-over, as in any switch
+    std::vector<changes::MovedService> behind;  // they select a role's label, which the pod gets as the master
     std::vector<std::string> notes;
 };
 
@@ -24,8 +24,8 @@ Routes routes_there(const failover::Facts& facts, const fleet::Node& node, const
 Routes routes_back(const failover::Facts& facts, const kube::Pod& pod);
 
 // At the end of the plan: each Service notes its own selector, so that any machine finds the way back.
-void add_own_selectors(failover::Plan& plan, const Routes& routes);
+void add_own_selectors(changes::Plan& plan, const Routes& routes);
 // These notes are removed.
-void add_no_own_selectors(failover::Plan& plan, const failover::Facts& facts);
+void add_no_own_selectors(changes::Plan& plan, const failover::Facts& facts);
 
 }  // namespace redisctl::migrate

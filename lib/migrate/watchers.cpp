@@ -1,8 +1,8 @@
 #include "migrate/watchers.h"
 
+#include "changes/executor/sentinel_conditions.h"
+#include "changes/plan/steps.h"
 #include "failover/switch_input.h"
-#include "operations/sentinel_conditions.h"
-#include "operations/steps.h"
 #include "topology/addresses.h"
 
 #include <fmt/core.h>
@@ -14,9 +14,9 @@
 
 namespace redisctl::migrate {
 
-using failover::Monitor;
-using failover::SentinelWatches;
-using failover::Step;
+using changes::Monitor;
+using changes::SentinelWatches;
+using changes::Step;
 
 namespace {
 
@@ -37,16 +37,16 @@ std::vector<Monitor> watchers_of(const failover::Facts& facts, const std::string
         const redis::SentinelMaster& master = sentinel.word->master;
         const net::HostPort told{master.host, static_cast<uint16_t>(*master.port)};
         if (book.find(told.host, told.port, facts.instance.sentinels[i]) != facts.index_of(node)) continue;
-        watchers.push_back({sentinel.name, {}, master.name, told.host, told.port, failover::settings_of(master), node});
+        watchers.push_back({sentinel.name, {}, master.name, told.host, told.port, changes::settings_of(master), node});
     }
     return watchers;
 }
 
-void add_unwatching(failover::Plan& plan, const std::vector<Monitor>& watchers) {
+void add_unwatching(changes::Plan& plan, const std::vector<Monitor>& watchers) {
     for (const Monitor& one : watchers) {
-        Step& step = failover::add_step(plan, std::string(unwatch) + one.node,
-                                        fmt::format("Let Sentinel {} forget {}.", one.node, one.master), one.node,
-                                        failover::send_to(one.node, {{"SENTINEL", "REMOVE", one.master}}));
+        Step& step = changes::add_step(plan, std::string(unwatch) + one.node,
+                                       fmt::format("Let Sentinel {} forget {}.", one.node, one.master), one.node,
+                                       changes::send_to(one.node, {{"SENTINEL", "REMOVE", one.master}}));
         step.already = step.after = {SentinelWatches{one.node, one.master, "", 0}};
         step.undo = {one};
         step.undone = {SentinelWatches{one.node, one.master, one.host, one.port}};
@@ -54,10 +54,10 @@ void add_unwatching(failover::Plan& plan, const std::vector<Monitor>& watchers) 
     }
 }
 
-void add_watching(failover::Plan& plan, const std::vector<Monitor>& watchers) {
+void add_watching(changes::Plan& plan, const std::vector<Monitor>& watchers) {
     for (const Monitor& one : watchers) {
-        Step& step = failover::add_step(plan, "watch-" + one.node,
-                                        fmt::format("Let Sentinel {} watch {}.", one.node, one.auth_of), one.node, one);
+        Step& step = changes::add_step(plan, "watch-" + one.node,
+                                       fmt::format("Let Sentinel {} watch {}.", one.node, one.auth_of), one.node, one);
         step.already = step.after = {SentinelWatches{one.node, one.master, one.host, one.port}};
         step.essential = false;
         plan.sentinels.push_back(one.node);
@@ -111,23 +111,23 @@ void leave_out_sentinels(failover::Facts& facts, const std::function<bool(const 
     }
 }
 
-void add_forgetting(failover::Plan& plan, const std::vector<Monitor>& watchers, const std::string& whom,
+void add_forgetting(changes::Plan& plan, const std::vector<Monitor>& watchers, const std::string& whom,
                     const std::vector<std::string>& addresses) {
-    std::optional<failover::Send> reset = forget_replicas(watchers);
+    std::optional<changes::Send> reset = forget_replicas(watchers);
     if (!reset) return;
     Step& step =
-        failover::add_step(plan, "forget", fmt::format("Let the Sentinels forget {}.", whom), "", std::move(*reset));
+        changes::add_step(plan, "forget", fmt::format("Let the Sentinels forget {}.", whom), "", std::move(*reset));
     for (const Monitor& one : watchers) {
-        step.after.emplace_back(failover::SentinelForgot{one.node, one.master, addresses});
-        step.after.emplace_back(failover::SentinelKnows{one.node, one.master, {}, {}});
+        step.after.emplace_back(changes::SentinelForgot{one.node, one.master, addresses});
+        step.after.emplace_back(changes::SentinelKnows{one.node, one.master, {}, {}});
         plan.sentinels.push_back(one.node);
     }
     step.patience_ms = 10'000;
     step.essential = false;
 }
 
-std::optional<failover::Send> forget_replicas(const std::vector<Monitor>& watchers) {
-    failover::Send send;
+std::optional<changes::Send> forget_replicas(const std::vector<Monitor>& watchers) {
+    changes::Send send;
     for (const Monitor& one : watchers) send.to.push_back({one.node, {{"SENTINEL", "RESET", one.master}}});
     return send.to.empty() ? std::nullopt : std::optional(std::move(send));
 }

@@ -12,22 +12,7 @@ Json null_if_empty(std::string_view text) {
     return text.empty() ? Json(nullptr) : Json(text);
 }
 
-void complete_all(Json& json, const CompleteHint& complete, bool is_hint) {
-    if (json.is_string() && is_hint) json = complete(json.get_ref<const std::string&>());
-    if (json.is_array())
-        for (Json& item : json) complete_all(item, complete, is_hint);
-    if (json.is_object())
-        for (const auto& [name, member] : json.items())
-            complete_all(member, complete, name == "hint" || name == "hints" || name == "notes" || name == "achieved");
-}
-
 }  // namespace
-
-Json with_hints(const Json& document, const CompleteHint& complete) {
-    Json result = document;
-    if (complete) complete_all(result, complete, false);
-    return result;
-}
 
 Json to_json(const Finding& finding) {
     return Json{{"code", finding.code},
@@ -71,16 +56,6 @@ void Document::add_finding(Finding finding) {
 void Document::add_error(ErrorItem item) {
     (*json_)["errors"].push_back(to_json(item));
     errors_.push_back(std::move(item));
-}
-
-void Document::complete_hints(const CompleteHint& complete) {
-    if (!complete) return;
-    complete_all(*json_, complete, false);
-    for (Finding& finding : findings_) finding.hint = complete(finding.hint);
-    for (Table& table : tables_)
-        for (size_t column = 0; column < table.columns.size(); column++)
-            if (table.columns[column].title == "HINT")
-                for (std::vector<Cell>& row : table.rows) row[column].text = complete(row[column].text);
 }
 
 void Document::set(std::string_view key, Json value) {

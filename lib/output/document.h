@@ -15,12 +15,6 @@
 
 namespace redisctl::output {
 
-// Completes the commands in a text that says what to type next: cli/aim.h.
-using CompleteHint = std::function<std::string(std::string_view text)>;
-
-// The document with all of its hints completed: members called hint, hints or notes, however deep.
-nlohmann::ordered_json with_hints(const nlohmann::ordered_json& document, const CompleteHint& complete);
-
 // An error about one node or instance; both empty when it is about neither.
 struct ErrorItem {
     std::string instance, node;
@@ -55,9 +49,6 @@ class Document {
     void set_if_empty(std::string text) { if_empty_ = std::move(text); }
     // A member of the envelope beside the common ones, before items (Version's client).
     void set(std::string_view key, nlohmann::ordered_json value);
-
-    // In its JSON, findings and tables; the hints of errors are completed where they are printed.
-    void complete_hints(const CompleteHint& complete);
 
     const nlohmann::ordered_json& json() const { return *json_; }
     const std::vector<Finding>& findings() const { return findings_; }

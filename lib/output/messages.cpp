@@ -31,13 +31,11 @@ std::string note_text(std::string_view text) {
 }
 
 void Messages::error(const Error& error) {
-    Error shown = error;
-    shown.hint = hint(error.hint);
-    say(error_text(shown, settings_.err));
+    say(error_text(error, settings_.err));
 }
 
 void Messages::note(std::string_view text) {
-    if (settings_.verbosity != Verbosity::quiet) say(note_text(hint(text)));
+    if (settings_.verbosity != Verbosity::quiet) say(note_text(text));
 }
 
 void Messages::detail(std::string_view text) {

@@ -41,10 +41,6 @@ class Messages {
   public:
     explicit Messages(Settings settings) : settings_(std::move(settings)) {}
 
-    // All that says what to type next goes through this before it is shown.
-    void complete_hints_by(CompleteHint complete) { complete_ = std::move(complete); }
-    std::string hint(std::string_view text) const { return complete_ ? complete_(text) : std::string(text); }
-
     void error(const Error& error);
     void note(std::string_view text);    // not with -q
     void detail(std::string_view text);  // only with -v
@@ -58,7 +54,6 @@ class Messages {
     void say(std::string_view text);
 
     Settings settings_;
-    CompleteHint complete_;
 
   private:
     bool progress_ = false;

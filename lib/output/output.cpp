@@ -26,7 +26,6 @@ bool told_by(const std::vector<Finding>& findings, const ErrorItem& item) {
 }  // namespace
 
 Result<void> Output::print(Document& document) {
-    document.complete_hints(complete_);
     std::string text = is_template(settings_.format)
                            ? by_template(document.json())
                            : render(document, settings_.format, settings_.headers, settings_.out);
@@ -51,13 +50,12 @@ Result<void> Output::print(Document& document) {
 }
 
 Result<void> Output::print_line(const nlohmann::ordered_json& document) {
-    const nlohmann::ordered_json whole = with_hints(document, complete_);
-    if (is_template(settings_.format)) return write(by_template(whole));
-    return write(json_text(whole, Layout::line));
+    if (is_template(settings_.format)) return write(by_template(document));
+    return write(json_text(document, Layout::line));
 }
 
 Result<void> Output::print_yaml(const nlohmann::ordered_json& document) {
-    return write("---\n" + yaml_text(with_hints(document, complete_)));
+    return write("---\n" + yaml_text(document));
 }
 
 Result<void> Output::write(std::string_view text) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace redisctl::failover {
+namespace redisctl::redis {
 
 namespace {
 
@@ -56,4 +56,4 @@ Divergence compare(const NodeView& first, const NodeView& second) {
     return result;
 }
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::redis

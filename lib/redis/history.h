@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-namespace redisctl::failover {
+namespace redisctl::redis {
 
 struct Divergence {
     // The history that both have, and its last byte that both have; an empty id: none is known, and `why` says why.
@@ -28,4 +28,4 @@ std::optional<int64_t> offset_of(const redis::NodeView& view);
 // How much of this history the node has; nullopt: nothing that is known.
 std::optional<int64_t> extent(const redis::NodeView& view, const std::string& replid);
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::redis

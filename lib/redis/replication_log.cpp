@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace redisctl::failover {
+namespace redisctl::redis {
 
 namespace {
 
@@ -174,4 +174,4 @@ std::optional<int64_t> last_selected(std::string_view bytes) {
     return std::nullopt;
 }
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::redis

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace redisctl::failover {
+namespace redisctl::redis {
 
 struct Commands {
     int64_t writes = 0;                      // what clients wrote; SELECT, MULTI and EXEC do not count
@@ -31,4 +31,4 @@ std::optional<int64_t> last_selected(std::string_view bytes);
 
 std::string key_prefix(std::string_view key);
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::redis

@@ -14,11 +14,11 @@ constexpr const char* step_needs_terminal = "--step needs a terminal";
 
 }  // namespace
 
-Result<void> Console::planned(const ShownPlan& plan) {
+Result<void> Console::planned(const changes::ShownPlan& plan) {
     return shows_plan ? show_plan(output_, plan, flags.dry_run) : Result<void>{};
 }
 
-Result<void> Console::ask(const std::string& instance, const Consent& consent, const std::string& unseen_plan,
+Result<void> Console::ask(const std::string& instance, const changes::Consent& consent, const std::string& unseen_plan,
                           const std::string& question) {
     if (flags.step) TRY(output::can_ask(step_needs_terminal));
     if (!consent.warning.empty() || !flags.confirm.empty())
@@ -29,7 +29,7 @@ Result<void> Console::ask(const std::string& instance, const Consent& consent, c
     return fail(Error{ErrorCode::refused, "not confirmed", "nothing was changed", {}, "NOT_CONFIRMED"});
 }
 
-Result<void> Console::agree(const std::string& instance, const Consent& consent) {
+Result<void> Console::agree(const std::string& instance, const changes::Consent& consent) {
     return ask(instance, consent, "", "Continue?");
 }
 
@@ -43,36 +43,36 @@ Result<void> Console::may_go_on(const std::string& step) {
                       "NOT_CONFIRMED"});
 }
 
-void Console::step(const std::string& operation, int seq, const failover::StepReport& report, const std::string& what) {
+void Console::step(const std::string& operation, int seq, const changes::StepReport& report, const std::string& what) {
     print_event(output_, operation, seq, report);
     if (!what.empty() && !prints_documents()) output_.progress(what);
 }
 
-Result<void> Console::part_ended(const OperationResult& part) {
+Result<void> Console::part_ended(const changes::OperationResult& part) {
     return print_result(output_, part);
 }
 
-Result<ExitCode> Console::ended(const Result<Ended>& change) {
+Result<ExitCode> Console::ended(const Result<changes::Ended>& change) {
     TRY(change);
     if (!*change) return ExitCode::ok;
-    const ExitCode exit = exit_of((*change)->report);
+    const ExitCode exit = changes::exit_of((*change)->report);
     TRY(print_result(output_, **change));
     return exit;
 }
 
-Result<void> DocumentConsole::planned(const ShownPlan& plan) {
+Result<void> DocumentConsole::planned(const changes::ShownPlan& plan) {
     if (!plan_text_) return Console::planned(plan);
     return shows_plan && !prints_documents() ? output_.write(plan_text_()) : Result<void>{};
 }
 
-Result<void> DocumentConsole::agree(const std::string& instance, const Consent& consent) {
+Result<void> DocumentConsole::agree(const std::string& instance, const changes::Consent& consent) {
     return ask(instance, consent, plan_text_ && prints_documents() ? plan_text_() : "", question_);
 }
 
-Result<Ended> DocumentConsole::unless_refused(Result<Ended> change) {
+Result<changes::Ended> DocumentConsole::unless_refused(Result<changes::Ended> change) {
     if (!change || !*change) return change;
-    const failover::Report& report = (*change)->report;
-    if (report.outcome == failover::Outcome::refused) return fail(report.errors.front());
+    const changes::Report& report = (*change)->report;
+    if (report.outcome == changes::Outcome::refused) return fail(report.errors.front());
     for (const Error& warning : report.warnings) output_.note("warning: " + printable(warning.message));
     return change;
 }

@@ -3,8 +3,8 @@
 
 #include "base/exit_code.h"
 #include "base/result.h"
-#include "changes/change.h"
-#include "changes/observer.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
 #include "output/output.h"
 #include "session/command.h"
 #include "session/context.h"
@@ -15,29 +15,29 @@
 
 namespace redisctl {
 
-class Console : public ChangeObserver {
+class Console : public changes::ChangeObserver {
   public:
     explicit Console(Context& context)
         : flags(context.globals().change), context_(context), output_(context.output()) {}
 
     bool is_dry_run() const override { return flags.dry_run; }
-    Result<void> planned(const ShownPlan& plan) override;
-    Result<void> agree(const std::string& instance, const Consent& consent) override;
+    Result<void> planned(const changes::ShownPlan& plan) override;
+    Result<void> agree(const std::string& instance, const changes::Consent& consent) override;
     Result<void> may_go_on(const std::string& step) override;
-    void step(const std::string& operation, int seq, const failover::StepReport& report,
+    void step(const std::string& operation, int seq, const changes::StepReport& report,
               const std::string& what) override;
     void progress(const std::string& text) override { output_.progress(text); }
-    Result<void> part_ended(const OperationResult& part) override;
+    Result<void> part_ended(const changes::OperationResult& part) override;
 
     // Prints the result, and gives the exit code.
-    Result<ExitCode> ended(const Result<Ended>& change);
+    Result<ExitCode> ended(const Result<changes::Ended>& change);
 
     ChangeFlags flags;
     bool shows_plan = true;  // false: the user has seen it already
 
   protected:
     bool prints_documents() const { return output::is_document(output_.settings().format); }
-    Result<void> ask(const std::string& instance, const Consent& consent, const std::string& unseen_plan,
+    Result<void> ask(const std::string& instance, const changes::Consent& consent, const std::string& unseen_plan,
                      const std::string& question);
 
     Context& context_;
@@ -51,12 +51,12 @@ class DocumentConsole final : public Console {
     DocumentConsole(Context& context, std::function<std::string()> plan_text, std::string question = "Continue?")
         : Console(context), plan_text_(std::move(plan_text)), question_(std::move(question)) {}
 
-    Result<void> planned(const ShownPlan& plan) override;
-    Result<void> agree(const std::string& instance, const Consent& consent) override;
-    void step(const std::string&, int, const failover::StepReport&, const std::string&) override {}
+    Result<void> planned(const changes::ShownPlan& plan) override;
+    Result<void> agree(const std::string& instance, const changes::Consent& consent) override;
+    void step(const std::string&, int, const changes::StepReport&, const std::string&) override {}
 
     // Prints the warnings. Errors: also the reason why nothing was changed.
-    Result<Ended> unless_refused(Result<Ended> change);
+    Result<changes::Ended> unless_refused(Result<changes::Ended> change);
 
   private:
     std::function<std::string()> plan_text_;

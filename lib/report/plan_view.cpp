@@ -16,10 +16,10 @@ namespace redisctl {
 namespace {
 
 using Json = nlohmann::ordered_json;
-using failover::Check;
-using failover::Plan;
-using failover::Step;
-using failover::Verdict;
+using changes::Check;
+using changes::Plan;
+using changes::Step;
+using changes::Verdict;
 using output::Table;
 using output::Tone;
 
@@ -36,7 +36,7 @@ Tone tone_of(Verdict verdict) {
     }
 }
 
-std::string plan_heading(const ShownPlan& shown) {
+std::string plan_heading(const changes::ShownPlan& shown) {
     const Plan& plan = shown.plan;
     std::string text = fmt::format("{} of {} ({})", plan.command, place_text(plan), plan.system);
     if (!shown.about.empty()) return text + ": " + shown.about;
@@ -55,14 +55,14 @@ std::string plan_heading(const ShownPlan& shown) {
     else if (plan.loss_bound)
         text +=
             fmt::format("\nat most {} bytes of acknowledged writes are lost: {}", *plan.loss_bound, plan.loss_reason);
-    else if (plan.mode == failover::Mode::emergency)
+    else if (plan.mode == changes::Mode::emergency)
         text += fmt::format("\nDATA LOSS POSSIBLE: {}", plan.loss_reason);
     return text;
 }
 
 Table candidate_table(const Plan& plan) {
     Table table{"", {{"CANDIDATE"}, output::numbers("POINTS"), {"WHY"}}, {}};
-    for (const failover::Score& score : plan.candidates)
+    for (const changes::Score& score : plan.candidates)
         table.rows.push_back({{score.node, score.node == plan.to ? Tone::strong : Tone::plain},
                               score.eligible ? std::to_string(score.points) : std::string(),
                               score.eligible ? score.why : fmt::format("no: {}", fmt::join(score.reasons, "; "))});
@@ -82,10 +82,10 @@ std::optional<Table> keys_table(const Json& baseline) {
     return table;
 }
 
-std::string text_of_listed(std::span<const Task> steps, PlanDetail detail) {
+std::string text_of_listed(std::span<const changes::Task> steps, PlanDetail detail) {
     std::string text;
     int number = 0;
-    for (const Task& step : steps) {
+    for (const changes::Task& step : steps) {
         text += fmt::format("{:>3}. {}: {}\n", ++number, step.id, step.why);
         if (detail == PlanDetail::summary) continue;
         for (const std::string& line : step.lines) text += fmt::format("       do    {}\n", printable(line));
@@ -102,12 +102,12 @@ std::string text_of_steps(const Plan& plan, PlanDetail detail) {
         if (step.commits) commit = step.id;
         if (detail == PlanDetail::summary) continue;
         for (const auto& condition : step.before)
-            text += fmt::format("       if    {}\n", failover::sentence_of(condition));
-        for (const std::string& line : failover::lines_of(step.action)) text += fmt::format("       do    {}\n", line);
+            text += fmt::format("       if    {}\n", changes::sentence_of(condition));
+        for (const std::string& line : changes::lines_of(step.action)) text += fmt::format("       do    {}\n", line);
         for (const auto& condition : step.after)
-            text += fmt::format("       until {}\n", failover::sentence_of(condition));
+            text += fmt::format("       until {}\n", changes::sentence_of(condition));
         for (const auto& action : step.undo)
-            for (const std::string& line : failover::lines_of(action)) text += fmt::format("       undo  {}\n", line);
+            for (const std::string& line : changes::lines_of(action)) text += fmt::format("       undo  {}\n", line);
     }
     if (!commit.empty() && !plan.master.empty())
         text += fmt::format("steps from {} on cannot be undone: what a {} forgot cannot be restored\n", commit,
@@ -118,14 +118,13 @@ std::string text_of_steps(const Plan& plan, PlanDetail detail) {
     return text;
 }
 
-std::string hints_of_checks(const output::Output& output, const Plan& plan) {
+std::string hints_of_checks(const Plan& plan) {
     std::string text;
     for (const Check& check : plan.checks) {
         std::string hint = check.verdict == Verdict::ok ? "" : check.hint;
-        if (failover::refuses(check) && check.overridable)
-            hint += fmt::format("{}--override {}", hint.empty() ? "" : "\n", check.name);
+        if (changes::refuses(check) && check.overridable)
+            hint += (hint.empty() ? "" : "\n") + Hint::again("--override", check.name);
         if (hint.empty()) continue;
-        hint = output.hint(hint);
         std::string before = fmt::format("  {}: ", check.name);
         for (const std::string_view line : split(hint, '\n')) {
             text += before + printable(line) + '\n';
@@ -142,7 +141,7 @@ Result<void> print_table(output::Output& output, Table table) {
     return output.print(document);
 }
 
-Result<void> print_plan(output::Output& output, const ShownPlan& shown, PlanDetail detail) {
+Result<void> print_plan(output::Output& output, const changes::ShownPlan& shown, PlanDetail detail) {
     const Plan& plan = shown.plan;
     TRY(output.write(plan_heading(shown) + "\n"));
     if (std::optional<Table> keys = keys_table(shown.baseline)) TRY(print_table(output, std::move(*keys)));
@@ -151,7 +150,7 @@ Result<void> print_plan(output::Output& output, const ShownPlan& shown, PlanDeta
         TRY(print_table(output, candidate_table(plan)));
     std::string text = "\n";
     text += shown.steps.empty() ? text_of_steps(plan, detail) : text_of_listed(shown.steps, detail);
-    for (const std::string& note : plan.notes) text += fmt::format("note: {}\n", output.hint(note));
+    for (const std::string& note : plan.notes) text += fmt::format("note: {}\n", note);
     return output.write(text);
 }
 
@@ -174,7 +173,7 @@ Result<void> show_checks(output::Output& output, const Plan& plan) {
     for (const Check& check : plan.checks) {
         good += check.verdict == Verdict::ok;
         if (!all && check.verdict == Verdict::ok) continue;
-        std::string verdict(failover::verdict_name(check.verdict));
+        std::string verdict(changes::verdict_name(check.verdict));
         if (check.overridden) verdict += " (overridden)";
         table.rows.push_back({check.name, {verdict, tone_of(check.verdict)}, check.node, check.value, check.limit});
     }
@@ -184,12 +183,13 @@ Result<void> show_checks(output::Output& output, const Plan& plan) {
     output::Document document("Plan", "");
     document.add_table(std::move(table));
     TRY(output.print(document));
-    return output.write(hints_of_checks(output, plan));
+    return output.write(hints_of_checks(plan));
 }
 
-Result<void> show_plan(output::Output& output, const ShownPlan& plan, bool only_plan) {
+Result<void> show_plan(output::Output& output, const changes::ShownPlan& plan, bool only_plan) {
     const output::Format format = output.settings().format;
-    if (output::is_document(format)) return only_plan ? print_document(output, plan_document(plan)) : Result<void>{};
+    if (output::is_document(format))
+        return only_plan ? print_document(output, changes::plan_document(plan)) : Result<void>{};
     if (format == output::Format::name) return {};
     return print_plan(output, plan, only_plan ? PlanDetail::everything : PlanDetail::summary);
 }

@@ -13,10 +13,10 @@ namespace redisctl {
 
 namespace {
 
-using failover::Outcome;
+using changes::Outcome;
 using Json = nlohmann::ordered_json;
 
-std::string sentence_of(const OperationResult& result) {
+std::string sentence_of(const changes::OperationResult& result) {
     // A change that proves itself otherwise has moved no master.
     const std::string to = result.own_proof.is_null() ? result.to : std::string();
     switch (result.report.outcome) {
@@ -31,7 +31,7 @@ std::string sentence_of(const OperationResult& result) {
             return "refused: nothing was changed";
         case Outcome::rolled_back:
             if (result.from.empty()) return "rolled back: everything is as before";
-            return result.mode == failover::Mode::emergency
+            return result.mode == changes::Mode::emergency
                        ? std::string("rolled back: there is no new master, and all temporary settings are removed")
                        : fmt::format("rolled back: {} is the master again, and all temporary settings are removed",
                                      result.from);
@@ -50,9 +50,9 @@ std::string sentence_of(const OperationResult& result) {
 }
 
 std::string resync_sentence(const std::string& node, const std::string& master, const std::string& resync) {
-    if (resync == failover::resync_name(failover::Resync::none))
+    if (resync == changes::resync_name(changes::Resync::none))
         return fmt::format("{} does not follow {}\n", node, master);
-    return resync == failover::resync_name(failover::Resync::unknown)
+    return resync == changes::resync_name(changes::Resync::unknown)
                ? fmt::format("{} follows {} (resync type unknown)\n", node, master)
                : fmt::format("{} follows {} ({} resync)\n", node, master, resync);
 }
@@ -79,14 +79,14 @@ std::string discarded_text(const Json& result, const std::string& reason) {
 
 }  // namespace
 
-void print_event(output::Output& output, const std::string& operation, int seq, const failover::StepReport& report) {
-    using failover::StepStatus;
+void print_event(output::Output& output, const std::string& operation, int seq, const changes::StepReport& report) {
+    using changes::StepStatus;
     if (output::is_document(output.settings().format)) {
-        (void)print_document(output, event_document(operation, seq, report));
+        (void)print_document(output, changes::event_document(operation, seq, report));
         return;
     }
     if (report.status == StepStatus::started || output.settings().format == output::Format::name) return;
-    std::string line = fmt::format("{:<24} {}", report.id, failover::status_name(report.status));
+    std::string line = fmt::format("{:<24} {}", report.id, changes::status_name(report.status));
     if (report.status == StepStatus::done || report.status == StepStatus::undone)
         line += fmt::format(" in {:.1f} ms", static_cast<double>(report.took.count()) / 1000.0);
     if (report.error) line += ": " + printable(report.error->message);
@@ -123,33 +123,33 @@ Result<void> print_document(output::Output& output, const nlohmann::ordered_json
     return output.print_line(json);
 }
 
-Result<void> print_result(output::Output& output, const OperationResult& result) {
+Result<void> print_result(output::Output& output, const changes::OperationResult& result) {
     for (const Error& error : result.report.errors) output.error(error);
-    const Json document = result_document(result);
+    const Json document = changes::result_document(result);
     const output::Format format = output.settings().format;
     if (output::is_document(format)) return print_document(output, document);
     if (format == output::Format::name) {
-        const bool is_done = exit_of(result.report) == ExitCode::ok && !result.to.empty();
+        const bool is_done = changes::exit_of(result.report) == ExitCode::ok && !result.to.empty();
         return is_done ? output.write(result.to + "\n") : Result<void>{};
     }
     for (const Error& warning : result.report.warnings) {
         output.note("warning: " + printable(warning.message));
-        if (!warning.hint.empty()) output.note("  hint: " + printable(output.hint(warning.hint)));
+        if (!warning.hint.empty()) output.note("  hint: " + printable(warning.hint));
     }
     std::string text = "\n" + sentence_of(result) + "\n";
     text += cost_text(document);
     for (const std::string& sentence : result.achieved) text += sentence + "\n";
     if (!result.journal.empty()) text += fmt::format("operation {}, journal {}\n", result.operation, result.journal);
-    return output.write(output.hint(text));
+    return output.write(text);
 }
 
 Result<void> print_refusal(output::Output& output, std::string_view command, const Error& error, ExitCode code) {
-    OperationResult result;
+    changes::OperationResult result;
     result.command = command;
     result.report.outcome = Outcome::refused;
     result.report.errors = {error};
     result.lost_bytes = 0;
-    Json document = result_document(result);
+    Json document = changes::result_document(result);
     document["exitCode"] = static_cast<int>(code);
     return print_document(output, document);
 }

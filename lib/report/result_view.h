@@ -3,7 +3,7 @@
 
 #include "base/exit_code.h"
 #include "base/result.h"
-#include "changes/documents.h"
+#include "changes/runner/documents.h"
 #include "output/output.h"
 
 #include <string>
@@ -19,10 +19,10 @@ std::string cost_text(const nlohmann::ordered_json& result);
 Result<void> print_document(output::Output& output, const nlohmann::ordered_json& json);
 
 // What happens to a step, as it happens: a document, or a line of the ends only.
-void print_event(output::Output& output, const std::string& operation, int seq, const failover::StepReport& report);
+void print_event(output::Output& output, const std::string& operation, int seq, const changes::StepReport& report);
 
 // Its errors, and its OperationResult, its sentences or the master's name. Errors: only output's.
-Result<void> print_result(output::Output& output, const OperationResult& result);
+Result<void> print_result(output::Output& output, const changes::OperationResult& result);
 
 // A change that did not come to a result of its own ends with one all the same.
 Result<void> print_refusal(output::Output& output, std::string_view command, const Error& error, ExitCode code);

@@ -12,8 +12,8 @@ namespace redisctl {
 
 namespace {
 
-using failover::Check;
-using failover::Verdict;
+using changes::Check;
+using changes::Verdict;
 
 class RestoreJudge {
   public:
@@ -281,7 +281,7 @@ Result<std::vector<Check>> restore_checks(const RestoreFile& file, const Restore
         if (check == checks.end() || !check->overridable)
             return fail(ErrorCode::usage, fmt::format("--override: '{}' cannot be overridden", printable(name)),
                         "only memory can be overridden", "--override memory");
-        if (!failover::refuses(*check)) continue;
+        if (!changes::refuses(*check)) continue;
         check->verdict = Verdict::warn;
         check->overridden = true;
     }

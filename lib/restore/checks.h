@@ -2,7 +2,7 @@
 // Pure.
 #pragma once
 
-#include "operations/check.h"
+#include "changes/plan/check.h"
 #include "restore/backup_file.h"
 #include "restore/target.h"
 #include "topology/picture.h"
@@ -27,9 +27,9 @@ struct GoingOn {
 };
 
 // overrides: names of checks. Errors: usage, for a name that no check has, or that cannot be overridden.
-Result<std::vector<failover::Check>> restore_checks(const RestoreFile& file, const RestoreTarget& target,
-                                                    const topology::Picture& picture, RestoreMode mode,
-                                                    const std::optional<GoingOn>& going_on,
-                                                    const std::vector<std::string>& overrides);
+Result<std::vector<changes::Check>> restore_checks(const RestoreFile& file, const RestoreTarget& target,
+                                                   const topology::Picture& picture, RestoreMode mode,
+                                                   const std::optional<GoingOn>& going_on,
+                                                   const std::vector<std::string>& overrides);
 
 }  // namespace redisctl

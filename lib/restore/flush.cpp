@@ -2,7 +2,7 @@
 
 #include "base/interrupt.h"
 #include "base/text.h"
-#include "changes/task_run.h"
+#include "changes/runner/task_run.h"
 #include "redis/command_facts.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
@@ -153,16 +153,16 @@ Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, 
     return plan;
 }
 
-std::vector<Task> flush_tasks(Context& context, FlushPlan& plan, std::optional<Error>& unknown) {
+std::vector<changes::Task> flush_tasks(Context& context, FlushPlan& plan, std::optional<Error>& unknown) {
     const auto flushed_at = std::make_shared<std::optional<int64_t>>();  // the master's offset after the flush
-    const auto flush = [&, flushed_at](TaskRun& run) -> Result<void> {
+    const auto flush = [&, flushed_at](changes::TaskRun& run) -> Result<void> {
         const interrupt::Patience until_answered(2);
         TRY_ASSIGN(unknown, send_flush(context, plan, *flushed_at));
         run.mark_changed();
         plan.is_flushed = !unknown;
         return unknown ? fail(*unknown) : Result<void>{};
     };
-    const auto verify = [&, flushed_at](TaskRun& run) -> Result<void> {
+    const auto verify = [&, flushed_at](changes::TaskRun& run) -> Result<void> {
         if (!plan.is_flushed) return {};
         return run.wait_until("the replicas have not flushed", replicas_follow_in, [&] {
             const interrupt::Patience until_answered(2);
@@ -175,7 +175,7 @@ std::vector<Task> flush_tasks(Context& context, FlushPlan& plan, std::optional<E
              .node = plan.picture().master,
              .no_return = true,
              .run = flush},
-            {.id = "verify", .why = "Wait for the replicas.", .kind = Task::Kind::finishes, .run = verify}};
+            {.id = "verify", .why = "Wait for the replicas.", .kind = changes::Task::Kind::finishes, .run = verify}};
 }
 
 }  // namespace redisctl

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/task.h"
+#include "changes/runner/task.h"
 #include "fleet/node.h"
 #include "redis/node_view.h"
 #include "redis/value.h"
@@ -49,6 +49,6 @@ Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, 
 
 // `unknown` is set if the connection broke, so that nobody knows whether the keys were deleted. All arguments must
 // outlive the tasks.
-std::vector<Task> flush_tasks(Context& context, FlushPlan& plan, std::optional<Error>& unknown);
+std::vector<changes::Task> flush_tasks(Context& context, FlushPlan& plan, std::optional<Error>& unknown);
 
 }  // namespace redisctl

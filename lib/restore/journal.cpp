@@ -74,8 +74,8 @@ void read(const Json& record, StoppedRestore& stopped) {
     }
 }
 
-Result<StoppedRestore> read_stopped(const failover::Recorded& recorded) {
-    TRY_ASSIGN(const std::vector<Json> records, failover::read_records(recorded.path));
+Result<StoppedRestore> read_stopped(const changes::Recorded& recorded) {
+    TRY_ASSIGN(const std::vector<Json> records, changes::read_records(recorded.path));
     StoppedRestore stopped;
     stopped.recorded = recorded;
     for (const Json& record : records) read(record, stopped);
@@ -83,7 +83,7 @@ Result<StoppedRestore> read_stopped(const failover::Recorded& recorded) {
 }
 
 // A plain host is called as the user names it, and may be called by another node's address after a failover.
-bool is_of(const failover::Recorded& recorded, const StoppedRestore& stopped, const std::string& kube_context,
+bool is_of(const changes::Recorded& recorded, const StoppedRestore& stopped, const std::string& kube_context,
            const topology::Picture& picture, const RestoreTarget& target) {
     if (stopped.run_id == target.run_id || stopped.replid == target.replid2) return true;
     if (recorded.plan.ns != picture.ns || recorded.plan.context != kube_context) return false;
@@ -103,8 +103,8 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
                                     const RestoreTarget& target) {
     const std::string none = fmt::format("no interrupted restore of this file found for {}", picture.full_name());
     std::optional<StoppedRestore> other;
-    const auto is_wanted = [](const failover::JournalSummary& one) { return failover::restores_keys(one.command); };
-    for (const failover::Recorded& recorded : failover::read_journals(environment, failover::all_journals, is_wanted)) {
+    const auto is_wanted = [](const changes::JournalSummary& one) { return changes::restores_keys(one.command); };
+    for (const changes::Recorded& recorded : changes::read_journals(environment, changes::all_journals, is_wanted)) {
         // One that was refused has changed nothing.
         if (recorded.unreadable || recorded.goes_on_by.empty() || (recorded.ended && recorded.outcome == "refused"))
             continue;
@@ -121,7 +121,7 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
         if (other)
             return fail(nothing(none, fmt::format("operation {} restored another file later: {}",
                                                   other->recorded.operation, printable(other->file))));
-        if (!failover::is_left(recorded))
+        if (!changes::is_left(recorded))
             return fail(nothing(none, fmt::format("operation {} has ended: {}", recorded.operation, recorded.outcome)));
         return stopped;
     }
@@ -130,7 +130,7 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
                                           other->recorded.operation, printable(other->file), other->sha256)));
 }
 
-Result<void> note_begin(failover::Journal& journal, const RestoreFile& file, const RestoreTarget& target,
+Result<void> note_begin(changes::Journal& journal, const RestoreFile& file, const RestoreTarget& target,
                         RestoreMode mode, const std::string& master) {
     return journal.keep({{"record", "restore"},
                          {"file", file.path},
@@ -144,15 +144,15 @@ Result<void> note_begin(failover::Journal& journal, const RestoreFile& file, con
                          {"evictedKeys", value_or_null(target.evicted_keys)}});
 }
 
-Result<void> note_emptied(failover::Journal& journal) {
+Result<void> note_emptied(changes::Journal& journal) {
     return journal.keep({{"record", "emptied"}});
 }
 
-Result<void> note_safety_backup(failover::Journal& journal, const std::string& path, const std::string& undone_by) {
+Result<void> note_safety_backup(changes::Journal& journal, const std::string& path, const std::string& undone_by) {
     return journal.keep({{"record", "safety-backup"}, {"path", path}, {"undoneBy", undone_by}});
 }
 
-Result<void> note_place(failover::Journal& journal, const RestoreFile& file, const Replayed& replayed) {
+Result<void> note_place(changes::Journal& journal, const RestoreFile& file, const Replayed& replayed) {
     Json record{{"record", "place"}, {"done", replayed.place}, {"of", places_in(file)}};
     record["restored"] = Json::object();
     for (const auto& [number, keys] : replayed.restored) record["restored"][std::to_string(number)] = keys;

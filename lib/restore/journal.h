@@ -4,7 +4,7 @@
 
 #include "base/environment.h"
 #include "base/result.h"
-#include "operations/journal.h"
+#include "changes/plan/journal.h"
 #include "restore/checks.h"
 #include "restore/replay.h"
 #include "topology/picture.h"
@@ -16,7 +16,7 @@
 namespace redisctl {
 
 struct StoppedRestore {
-    failover::Recorded recorded;
+    changes::Recorded recorded;
     std::string file, sha256;        // file: its path then; what it holds tells whether it is the same
     RestoreMode mode = RestoreMode::into_empty;
     std::string master, run_id, replid;                  // the process that took the keys, and its history
@@ -39,12 +39,12 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
                                     const topology::Picture& picture, const RestoreFile& file,
                                     const RestoreTarget& target);
 
-// Its records, on disk when they return. Errors: refused, as of failover::Journal.
-Result<void> note_begin(failover::Journal& journal, const RestoreFile& file, const RestoreTarget& target,
+// Its records, on disk when they return. Errors: refused, as of changes::Journal.
+Result<void> note_begin(changes::Journal& journal, const RestoreFile& file, const RestoreTarget& target,
                         RestoreMode mode, const std::string& master);
-Result<void> note_emptied(failover::Journal& journal);
-Result<void> note_safety_backup(failover::Journal& journal, const std::string& path, const std::string& undone_by);
-Result<void> note_place(failover::Journal& journal, const RestoreFile& file, const Replayed& replayed);
+Result<void> note_emptied(changes::Journal& journal);
+Result<void> note_safety_backup(changes::Journal& journal, const std::string& path, const std::string& undone_by);
+Result<void> note_place(changes::Journal& journal, const RestoreFile& file, const Replayed& replayed);
 
 // Keys and libraries of functions, as Replayed::place counts them.
 uint64_t places_in(const RestoreFile& file);

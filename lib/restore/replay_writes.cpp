@@ -21,7 +21,7 @@ constexpr uintmax_t largest_file_of_writes = 1U << 30U;
 constexpr size_t piece_of_writes = 1U << 20U;
 
 struct SavedWrites {
-    failover::Commands commands;
+    redis::Commands commands;
     size_t requests = 0;  // with SELECT, MULTI and EXEC
 };
 
@@ -35,8 +35,7 @@ Result<SavedWrites> read_saved_writes(const std::string& path) {
     if (failed) return fail(ErrorCode::not_found, fmt::format("{} cannot be read", printable(path)), failed.message());
     if (size > largest_file_of_writes) return unusable("it is larger than 1GiB");
     std::ifstream file(path, std::ios::binary);
-    Result<failover::Commands> commands =
-        failover::read_commands(std::string(std::istreambuf_iterator<char>(file), {}));
+    Result<redis::Commands> commands = redis::read_commands(std::string(std::istreambuf_iterator<char>(file), {}));
     if (!commands) return unusable(commands.error().message);
     if (commands->cut) return unusable("it ends in the middle of a command or a transaction");
     if (commands->writes == 0) return unusable("it holds no write");
@@ -52,7 +51,8 @@ Result<SavedWrites> read_saved_writes(const std::string& path) {
     return saved;
 }
 
-Result<void> send_saved_writes(Context& context, const fleet::Node& master, const SavedWrites& saved, TaskRun& run) {
+Result<void> send_saved_writes(Context& context, const fleet::Node& master, const SavedWrites& saved,
+                               changes::TaskRun& run) {
     const auto pipeline = context.pipeline(master, {Deadline::never(), Millis(60'000)});
     size_t answered = 0, rejected = 0;
     std::string first_rejection;
@@ -79,9 +79,10 @@ Result<void> send_saved_writes(Context& context, const fleet::Node& master, cons
 
 }  // namespace
 
-Result<Ended> replay_saved_writes(Context& context, const std::string& path, ChangeObserver& observer) {
+Result<changes::Ended> replay_saved_writes(Context& context, const std::string& path,
+                                           changes::ChangeObserver& observer) {
     TRY_ASSIGN(const SavedWrites saved, read_saved_writes(path));
-    Change change(context, "restore aof --replay", observer);
+    changes::Change change(context, "restore aof --replay", observer);
     TRY_ASSIGN(const Look seen, look_at_one(context, "a change needs exactly one"));
     const topology::Picture& picture = seen.pictures.front();
     const fleet::Instance& instance = seen.found.inventory.instances.front();
@@ -92,17 +93,17 @@ Result<Ended> replay_saved_writes(Context& context, const std::string& path, Cha
                               topology::way_to_one_master(picture.system), "NO_MASTER"});
 
     const std::string writes = counted(saved.commands.writes, "write");
-    Task task{.id = "write",
-              .why = fmt::format("Send {} to the master.", writes),
-              .node = master->name,
-              .no_return = true,
-              .run = [&](TaskRun& run) { return send_saved_writes(context, *master, saved, run); }};
+    changes::Task task{.id = "write",
+                       .why = fmt::format("Send {} to the master.", writes),
+                       .node = master->name,
+                       .no_return = true,
+                       .run = [&](changes::TaskRun& run) { return send_saved_writes(context, *master, saved, run); }};
     for (const auto& [name, count] : saved.commands.by_name) task.lines.push_back(fmt::format("{} {}", count, name));
-    const Proposal proposal{.consent = {"The writes overwrite newer values of their keys. "},
-                            .about = fmt::format("{} -> {}", printable(path), master->name),
-                            .describe = [&](OperationResult& result) {
-                                if (result.report.errors.empty()) result.achieved = {"replayed " + writes};
-                            }};
+    const changes::Proposal proposal{.consent = {"The writes overwrite newer values of their keys. "},
+                                     .about = fmt::format("{} -> {}", printable(path), master->name),
+                                     .describe = [&](changes::OperationResult& result) {
+                                         if (result.report.errors.empty()) result.achieved = {"replayed " + writes};
+                                     }};
     return change.run(change.empty_plan(), proposal, {task});
 }
 

@@ -1,7 +1,7 @@
 // Sends the writes that only a demoted master had, which `heal` or a switch has saved, to the master.
 #pragma once
 
-#include "changes/change.h"
+#include "changes/runner/change.h"
 #include "session/context.h"
 
 #include <string>
@@ -10,6 +10,7 @@ namespace redisctl {
 
 // The whole file is validated before the first command is sent. Errors: not_found or usage for the file; those of the
 // observation; those of the output.
-Result<Ended> replay_saved_writes(Context& context, const std::string& path, ChangeObserver& observer);
+Result<changes::Ended> replay_saved_writes(Context& context, const std::string& path,
+                                           changes::ChangeObserver& observer);
 
 }  // namespace redisctl

@@ -3,7 +3,7 @@
 #include "base/reasons.h"
 #include "base/shell_words.h"
 #include "base/text.h"
-#include "operations/journal.h"
+#include "changes/plan/journal.h"
 #include "restore/journal.h"
 #include "topology/system.h"
 
@@ -27,7 +27,7 @@ std::string absolute_path(const std::string& path) {
 
 }  // namespace
 
-Restore::Restore(Context& context, const RestoreOptions& options, ChangeObserver& observer)
+Restore::Restore(Context& context, const RestoreOptions& options, changes::ChangeObserver& observer)
     : context_(context), options_(options), change_(context, options.command, observer) {
     if (!options.wait.empty()) job_.patience = parse_duration(options.wait).value_or(job_.patience);
     job_.mode = options.merge         ? RestoreMode::merge
@@ -64,7 +64,7 @@ Result<void> Restore::load(const backup::Named& source) {
     return {};
 }
 
-Result<std::vector<failover::Check>> Restore::checks() const {
+Result<std::vector<changes::Check>> Restore::checks() const {
     return restore_checks(*job_.file, *job_.target, job_.seen->pictures.front(), job_.mode, job_.going_on,
                           options_.overrides);
 }
@@ -132,8 +132,8 @@ std::string Restore::going_on_text() const {
         job_.stopped->master);
 }
 
-failover::Plan Restore::plan() const {
-    failover::Plan plan = change_.empty_plan();
+changes::Plan Restore::plan() const {
+    changes::Plan plan = change_.empty_plan();
     plan.to = std::exchange(plan.master, {});
     std::erase(plan.others, plan.to);
     plan.notes.emplace_back("No failover and no restart is needed.");
@@ -146,7 +146,7 @@ failover::Plan Restore::plan() const {
     return plan;
 }
 
-Proposal Restore::proposal() {
+changes::Proposal Restore::proposal() {
     if (!job_.file) set_lines();
     const std::string warning = job_.going_on                           ? going_on_text() + ". "
                                 : job_.mode == RestoreMode::replace_all ? "All current keys will be DELETED. "
@@ -155,15 +155,15 @@ Proposal Restore::proposal() {
     return {.what = "the restore",
             .consent = {warning},
             .continue_with = job_.goes_on_by,
-            .describe = [this](OperationResult& operation) { describe(operation); }};
+            .describe = [this](changes::OperationResult& operation) { describe(operation); }};
 }
 
-std::vector<Task> Restore::tasks(bool has_keys, const std::string& folder) {
+std::vector<changes::Task> Restore::tasks(bool has_keys, const std::string& folder) {
     if (has_keys && !options_.no_safety_backup) job_.safety_dir = options_.dir.empty() ? folder : options_.dir;
     return restore_tasks(context_, job_, result_);
 }
 
-void Restore::describe(OperationResult& operation) {
+void Restore::describe(changes::OperationResult& operation) {
     if (!job_.target) return;
     const auto failed = std::ranges::find_if(operation.report.errors, [&](const Error& error) {
         return error.reason != reasons::refused_keys && operation.new_findings.empty();
@@ -203,8 +203,8 @@ Result<backup::Named> backup_of(const topology::Picture& picture, const std::vec
                 "the files are: " + files, "name the file");
 }
 
-Result<Ended> restore_backup(Context& context, const RestoreOptions& options, ChangeObserver& observer,
-                             const FetchBackup& fetch) {
+Result<changes::Ended> restore_backup(Context& context, const RestoreOptions& options,
+                                      changes::ChangeObserver& observer, const FetchBackup& fetch) {
     TRY(check_restore_options(options));
     Restore restore(context, options, observer);
     TRY_ASSIGN(const Look seen, look_at_one(context, "a change needs exactly one"));
@@ -214,13 +214,13 @@ Result<Ended> restore_backup(Context& context, const RestoreOptions& options, Ch
     TRY(ready);
     const RestoreFile& file = *restore.job().file;
     const RestoreTarget& target = *restore.job().target;
-    failover::Plan plan = restore.plan();
+    changes::Plan plan = restore.plan();
     TRY_ASSIGN(plan.checks, restore.checks());
-    Proposal proposal = restore.proposal();
+    changes::Proposal proposal = restore.proposal();
     proposal.about = fmt::format("{} -> {} ({})", printable(file.path), plan.to, target.version);
     proposal.baseline = {
         {"file", file.path}, {"functions", file.facts.functions}, {"databases", keys_before(file, target)}};
-    const std::vector<Task> tasks =
+    const std::vector<changes::Task> tasks =
         restore.tasks(sum_of(target.keys) > 0, backup::Named{file.path, file.manifest}.folder());
     return restore.change().run(std::move(plan), proposal, tasks);
 }

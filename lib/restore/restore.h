@@ -4,8 +4,8 @@
 
 #include "backup/find.h"
 #include "base/result.h"
-#include "changes/change.h"
-#include "changes/observer.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
 #include "restore/run.h"
 #include "session/look.h"
 
@@ -49,20 +49,20 @@ Result<backup::Named> backup_of(const topology::Picture& picture, const std::vec
 class Restore {
   public:
     // The options have passed check_restore_options(). All must outlive it.
-    Restore(Context& context, const RestoreOptions& options, ChangeObserver& observer);
+    Restore(Context& context, const RestoreOptions& options, changes::ChangeObserver& observer);
 
-    Change& change() { return change_; }
+    changes::Change& change() { return change_; }
     // Errors: refused, without one master.
     Result<RestorePlace> find_master(const Look& seen);
     // Reads the file, and asks the master what it can take. Errors: those of the file and of the master.
     Result<void> load(const backup::Named& source);
     // After load(). Errors: usage, for an override.
-    Result<std::vector<failover::Check>> checks() const;
+    Result<std::vector<changes::Check>> checks() const;
 
-    failover::Plan plan() const;
-    Proposal proposal();
+    changes::Plan plan() const;
+    changes::Proposal proposal();
     // `has_keys`: the master's, which the safety backup saves to `folder` unless --dir names another one.
-    std::vector<Task> tasks(bool has_keys, const std::string& folder);
+    std::vector<changes::Task> tasks(bool has_keys, const std::string& folder);
 
     // With --resume, after load(). Errors: refused, if there is nothing to continue.
     Result<void> find_stopped_one();
@@ -72,18 +72,18 @@ class Restore {
     void set_lines();
     std::string line(std::vector<std::string> words, const std::string& mode) const;
     std::string going_on_text() const;
-    void describe(OperationResult& operation);
+    void describe(changes::OperationResult& operation);
 
     Context& context_;
     const RestoreOptions& options_;
-    Change change_;
+    changes::Change change_;
     RestoreJob job_;
     RestoreResult result_;
 };
 
 // Errors, of what was not even planned: usage; those of the look; those of `fetch`; those
 // of the file; those of the connection to the master.
-Result<Ended> restore_backup(Context& context, const RestoreOptions& options, ChangeObserver& observer,
-                             const FetchBackup& fetch);
+Result<changes::Ended> restore_backup(Context& context, const RestoreOptions& options,
+                                      changes::ChangeObserver& observer, const FetchBackup& fetch);
 
 }  // namespace redisctl

@@ -5,11 +5,11 @@
 #include "backup/private_folder.h"
 #include "backup/snapshot_note.h"
 #include "base/text.h"
+#include "changes/plan/plan.h"
 #include "kube/pod_condition.h"
 #include "kube/request.h"
 #include "kube/volume_claim.h"
 #include "kube/volume_snapshot.h"
-#include "operations/plan.h"
 #include "restore/snapshot_fetch.h"
 #include "restore/target.h"
 #include "session/node_container.h"
@@ -42,14 +42,14 @@ RestoreOptions completed(const SnapshotRestoreOptions& options) {
 
 class SnapshotRestore {
   public:
-    SnapshotRestore(Context& context, const SnapshotRestoreOptions& options, ChangeObserver& observer)
+    SnapshotRestore(Context& context, const SnapshotRestoreOptions& options, changes::ChangeObserver& observer)
         : context_(context),
           options_(options),
           restore_options_(completed(options)),
           restore_(context, restore_options_, observer) {}
 
     // All that can be known is asked before anything is made.
-    Result<Ended> run() {
+    Result<changes::Ended> run() {
         TRY(check_restore_options(restore_options_));
         TRY_ASSIGN(seen_, look_at_one(context_, "snapshot restore works on one at a time"));
         if (!context_.in_kubernetes())
@@ -59,11 +59,11 @@ class SnapshotRestore {
         TRY(look_at_master());
         TRY(find_model());
         TRY(find_size());
-        Proposal proposal = restore_.proposal();
+        changes::Proposal proposal = restore_.proposal();
         proposal.about = fmt::format("{} -> {}", snapshot_.meta.name, master_->name);
         proposal.baseline = {{"snapshot", snapshot_.meta.name}, {"keysNow", keys_now_}};
         if (const auto keys = count_keys(copy_.note)) proposal.baseline["keysInSnapshot"] = *keys;
-        TRY_ASSIGN(Ended ended, restore_.change().run(plan(), proposal, tasks()));
+        TRY_ASSIGN(changes::Ended ended, restore_.change().run(plan(), proposal, tasks()));
         // A copy that could not be fetched has the exit code of its cause.
         if (ended && server_ && !restore_.job().target && ended->report.errors.front().code != ErrorCode::refused)
             return fail(ended->report.errors.front());
@@ -175,9 +175,9 @@ class SnapshotRestore {
                      "NO_SIZE"});
     }
 
-    std::vector<Task> tasks() {
+    std::vector<changes::Task> tasks() {
         const std::string name = "redisctl-restore-" + restore_.change().id();
-        std::vector<Task> all{
+        std::vector<changes::Task> all{
             {.id = "temporary-server",
              .why = fmt::format("start a temporary {} that only redisctl can reach; it loads the {} of the snapshot",
                                 program_of(copy_.note), copy_.note.aof.value_or(false) ? "AOF" : "RDB"),
@@ -188,20 +188,20 @@ class SnapshotRestore {
                                    snapshot_.meta.name),
                        fmt::format("Secret {}, its settings", name)},
              .run =
-                 [this](TaskRun& run) {
+                 [this](changes::TaskRun& run) {
                      server_ = server_for_snapshot(context_, instance(), copy_, run.operation());
                      return server_->start(Deadline::after(options_.load_wait));
                  }},
             {.id = "fetch",
              .why = "copy its data to this machine as an RDB, and check it",
              .lines = {"PSYNC ? -1"},
-             .kind = Task::Kind::reads,
-             .run = [this](TaskRun&) { return fetch(); }},
+             .kind = changes::Task::Kind::reads,
+             .run = [this](changes::TaskRun&) { return fetch(); }},
             {.id = "remove",
              .why = "delete the temporary Pod, PersistentVolumeClaim and Secret",
              .lines = {"delete Pod, PersistentVolumeClaim and Secret " + name},
-             .kind = Task::Kind::finishes,
-             .run = [this](TaskRun&) {
+             .kind = changes::Task::Kind::finishes,
+             .run = [this](changes::TaskRun&) {
                  if (server_) server_->remove();
                  return Result<void>{};
              }}};
@@ -209,8 +209,8 @@ class SnapshotRestore {
         return all;
     }
 
-    failover::Plan plan() const {
-        failover::Plan plan = restore_.plan();
+    changes::Plan plan() const {
+        changes::Plan plan = restore_.plan();
         const auto keys = count_keys(copy_.note);
         plan.notes = {
             fmt::format("the snapshot has {} of {}, {}", keys ? counted(*keys, "key") : std::string("the data"),
@@ -233,10 +233,11 @@ class SnapshotRestore {
         folder_.emplace(std::move(folder));
         TRY_ASSIGN(const backup::Named file, fetch_snapshot(context_, instance(), copy_, *server_, folder_->path()));
         TRY(restore_.load(file));
-        TRY_ASSIGN(const std::vector<failover::Check> checks, restore_.checks());
-        if (std::ranges::any_of(checks, failover::refuses)) return fail(refused_by(context_, "the restore", checks));
-        for (const failover::Check& check : checks)
-            if (check.verdict == failover::Verdict::warn)
+        TRY_ASSIGN(const std::vector<changes::Check> checks, restore_.checks());
+        if (std::ranges::any_of(checks, changes::refuses))
+            return fail(changes::refused_by(context_, "the restore", checks));
+        for (const changes::Check& check : checks)
+            if (check.verdict == changes::Verdict::warn)
                 context_.messages().note(fmt::format("warning: {}: {}", check.name, printable(check.value)));
         return {};
     }
@@ -257,7 +258,8 @@ class SnapshotRestore {
 
 }  // namespace
 
-Result<Ended> restore_snapshot(Context& context, const SnapshotRestoreOptions& options, ChangeObserver& observer) {
+Result<changes::Ended> restore_snapshot(Context& context, const SnapshotRestoreOptions& options,
+                                        changes::ChangeObserver& observer) {
     return SnapshotRestore(context, options, observer).run();
 }
 

@@ -3,8 +3,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/change.h"
-#include "changes/observer.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
 #include "restore/restore.h"
 #include "session/context.h"
 
@@ -20,6 +20,7 @@ struct SnapshotRestoreOptions {
 };
 
 // Errors: refused, before anything is made; those of the look, of fetch_snapshot() and of restore_backup().
-Result<Ended> restore_snapshot(Context& context, const SnapshotRestoreOptions& options, ChangeObserver& observer);
+Result<changes::Ended> restore_snapshot(Context& context, const SnapshotRestoreOptions& options,
+                                        changes::ChangeObserver& observer);
 
 }  // namespace redisctl

@@ -102,7 +102,7 @@ Json keys_before(const RestoreFile& file, const RestoreTarget& target) {
     return databases;
 }
 
-void describe_restore(const RestoreResult& result, OperationResult& operation) {
+void describe_restore(const RestoreResult& result, changes::OperationResult& operation) {
     operation.lost_bytes = operation.report.changed ? std::nullopt : std::optional<int64_t>(0);
     operation.achieved = sentences_of(result);
     if (result.begun) operation.own_proof = proof_json(result);

@@ -1,7 +1,7 @@
 // What came of a restore.
 #pragma once
 
-#include "changes/documents.h"
+#include "changes/runner/documents.h"
 #include "restore/replay.h"
 #include "restore/verify.h"
 
@@ -32,6 +32,6 @@ struct RestoreResult {
 nlohmann::ordered_json keys_before(const RestoreFile& file, const RestoreTarget& target);
 
 // Adds the proof and the sentences.
-void describe_restore(const RestoreResult& result, OperationResult& operation);
+void describe_restore(const RestoreResult& result, changes::OperationResult& operation);
 
 }  // namespace redisctl

@@ -5,8 +5,8 @@
 #include "backup/manifest.h"
 #include "base/reasons.h"
 #include "base/text.h"
-#include "changes/task_run.h"
-#include "operations/journal.h"
+#include "changes/plan/journal.h"
+#include "changes/runner/task_run.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -30,7 +30,7 @@ class Restoring {
         : context_(context), job_(job), result_(result) {}
 
     // Before the first step, whichever that is.
-    Result<void> begin(TaskRun& run) {
+    Result<void> begin(changes::TaskRun& run) {
         if (std::exchange(has_begun_, true)) return {};
         journal_ = run.journal();
         const bool same_process = job_.going_on && job_.stopped->goes_on_in(*job_.target);
@@ -54,7 +54,7 @@ class Restoring {
         return {};
     }
 
-    Result<void> save_what_is_there(TaskRun&) {
+    Result<void> save_what_is_there(changes::TaskRun&) {
         TRY_ASSIGN(const NodeNames all, NodeNames::among(job_.seen->found, {}));
         TRY_ASSIGN(const BackupSource source, choose_source(instance(), picture(), all, false, BackupFrom::best));
         SaveSettings settings;
@@ -65,7 +65,7 @@ class Restoring {
         return journal_ ? note_safety_backup(*journal_, saved.path, job_.undone_by(saved.path)) : Result<void>{};
     }
 
-    Result<void> empty(TaskRun& run) {
+    Result<void> empty(changes::TaskRun& run) {
         fleet::Call call{job_.master, {{"FLUSHALL", "ASYNC"}}};
         if (job_.target->functions && !job_.target->functions->empty()) call.requests.push_back({"FUNCTION", "FLUSH"});
         const fleet::Outcome outcome =
@@ -81,7 +81,7 @@ class Restoring {
         return journal_ ? note_emptied(*journal_) : Result<void>{};
     }
 
-    Result<void> send_all(TaskRun& run) {
+    Result<void> send_all(changes::TaskRun& run) {
         ReplayTask task;
         task.master = job_.master;
         task.run_id = job_.target->run_id;
@@ -123,7 +123,7 @@ class Restoring {
         if (journal_) (void)note_place(*journal_, *job_.file, result_.replayed);
     }
 
-    Result<void> compare(TaskRun& run) {
+    Result<void> compare(changes::TaskRun& run) {
         std::vector<const fleet::Node*> replicas;
         for (const topology::NodePicture& seen : picture().nodes) {
             if (seen.name == job_.master->name || seen.master_node != job_.master->name) continue;
@@ -143,7 +143,7 @@ class Restoring {
     Context& context_;
     const RestoreJob& job_;
     RestoreResult& result_;
-    failover::Journal* journal_ = nullptr;
+    changes::Journal* journal_ = nullptr;
     bool has_begun_ = false;
 };
 
@@ -161,20 +161,20 @@ std::vector<std::string> replay_lines(const RestoreJob& job) {
 
 }  // namespace
 
-std::vector<Task> restore_tasks(Context& context, const RestoreJob& job, RestoreResult& result) {
+std::vector<changes::Task> restore_tasks(Context& context, const RestoreJob& job, RestoreResult& result) {
     const auto restoring = std::make_shared<Restoring>(context, job, result);
     const auto call = [&](auto method) {
-        return [restoring, method](TaskRun& run) {
+        return [restoring, method](changes::TaskRun& run) {
             return restoring->begin(run).and_then([&] { return std::invoke(method, *restoring, run); });
         };
     };
     const bool empties = job.mode == RestoreMode::replace_all && !job.going_on;
-    std::vector<Task> tasks;
+    std::vector<changes::Task> tasks;
     if (!job.safety_dir.empty() && !job.going_on)
         tasks.push_back({.id = "safety-backup",
                          .why = "Back up the current data, so that it can be restored.",
                          .lines = {"PSYNC ? -1, to " + job.safety_dir},
-                         .kind = Task::Kind::reads,
+                         .kind = changes::Task::Kind::reads,
                          .run = call(&Restoring::save_what_is_there)});
     if (empties) {
         tasks.push_back({.id = "empty",
@@ -193,9 +193,9 @@ std::vector<Task> restore_tasks(Context& context, const RestoreJob& job, Restore
     tasks.push_back({.id = "compare",
                      .why = "Compare the number of keys on the master and its replicas.",
                      .lines = {"INFO keyspace, on each node"},
-                     .kind = Task::Kind::reads,
+                     .kind = changes::Task::Kind::reads,
                      .run = call(&Restoring::compare)});
-    for (Task& task : tasks) task.node = job.master->name;
+    for (changes::Task& task : tasks) task.node = job.master->name;
     return tasks;
 }
 

@@ -1,7 +1,7 @@
 // The steps of a restore: safety backup, deleting the keys, writing those of the backup, and comparing.
 #pragma once
 
-#include "changes/task.h"
+#include "changes/runner/task.h"
 #include "restore/checks.h"
 #include "restore/journal.h"
 #include "restore/result.h"
@@ -31,6 +31,6 @@ struct RestoreJob {
 };
 
 // All arguments must outlive the tasks.
-std::vector<Task> restore_tasks(Context& context, const RestoreJob& job, RestoreResult& result);
+std::vector<changes::Task> restore_tasks(Context& context, const RestoreJob& job, RestoreResult& result);
 
 }  // namespace redisctl

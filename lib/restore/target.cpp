@@ -1,7 +1,7 @@
 #include "restore/target.h"
 
 #include "base/text.h"
-#include "locks/host_lock.h"
+#include "changes/lock/host_lock.h"
 #include "redis/command_facts.h"
 #include "redis/dump_payload.h"
 #include "redis/info_fields.h"
@@ -63,7 +63,7 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
     const std::vector<redis::Request> requests{
         {"INFO"},
         {"TIME"},
-        {"EXISTS", failover::lock_key},
+        {"EXISTS", changes::lock_key},
         {"CONFIG", "GET", "maxmemory-policy"},
         {"CONFIG", "GET", "databases"},
         {"CONFIG", "GET", "proto-max-bulk-len"},
@@ -118,7 +118,7 @@ std::vector<Result<Holding>> ask_holdings(Context& context, const std::vector<co
     const size_t of_view = requests.size();
     requests.push_back({"INFO", "keyspace"});
     requests.push_back({"INFO", "stats"});
-    requests.push_back({"EXISTS", failover::lock_key});
+    requests.push_back({"EXISTS", changes::lock_key});
     std::vector<fleet::Call> calls;
     for (const fleet::Node* node : nodes) calls.push_back({node, requests});
     std::vector<Result<Holding>> holdings;

@@ -106,10 +106,8 @@ output::Messages& Context::messages() {
 
 Context::~Context() = default;
 
-std::string Context::line_with(const std::vector<std::string>& more) const {
-    std::vector<std::string> words = more;
-    words.insert(words.end(), globals_.own_typed.begin(), globals_.own_typed.end());
-    return fmt::format("redisctl {} {}", command_, shell_line(words));
+Hint Context::line_with(const std::vector<std::string>& more) const {
+    return Hint(command_, more, globals_.own_typed);
 }
 
 // CLIENT SETNAME takes no space.

@@ -13,7 +13,7 @@
 
 #include <unistd.h>
 
-namespace redisctl::failover {
+namespace redisctl::changes {
 
 namespace {
 
@@ -144,4 +144,4 @@ void prune_journals(const Environment& environment) {
     if (failed) fs::remove(temporary, failed);
 }
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::changes

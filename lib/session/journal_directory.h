@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/environment.h"
-#include "operations/journal.h"
+#include "changes/plan/journal.h"
 
 #include <chrono>
 #include <cstddef>
@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace redisctl::failover {
+namespace redisctl::changes {
 
 // What the index knows of a journal.
 struct JournalSummary {
@@ -36,4 +36,4 @@ std::vector<Recorded> read_journals(const Environment& environment, size_t count
 // journals_always_kept, those that name saved data, and those that a migration or a password rotation reads again.
 void prune_journals(const Environment& environment);
 
-}  // namespace redisctl::failover
+}  // namespace redisctl::changes

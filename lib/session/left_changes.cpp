@@ -24,22 +24,22 @@ std::string dead_master(const topology::Picture& picture) {
 }
 
 // It has deleted or written keys, and has not sent the last one.
-bool is_partial_restore(const failover::Recorded& one) {
-    return failover::restores_keys(one.plan.command) &&
+bool is_partial_restore(const changes::Recorded& one) {
+    return changes::restores_keys(one.plan.command) &&
            (one.intended.contains("empty") || one.intended.contains("replay")) &&
            (!one.place || one.place->done < one.place->of);
 }
 
-bool was_restored_since(const Context& context, const failover::Recorded& partial, const failover::SystemId& system) {
-    const auto is_wanted = [](const failover::JournalSummary& one) { return failover::restores_keys(one.command); };
-    return std::ranges::any_of(failover::read_journals(context.environment(), failover::all_journals, is_wanted),
-                               [&](const failover::Recorded& one) {
+bool was_restored_since(const Context& context, const changes::Recorded& partial, const changes::SystemId& system) {
+    const auto is_wanted = [](const changes::JournalSummary& one) { return changes::restores_keys(one.command); };
+    return std::ranges::any_of(changes::read_journals(context.environment(), changes::all_journals, is_wanted),
+                               [&](const changes::Recorded& one) {
                                    return one.written > partial.written && one.intended.contains("replay") &&
-                                          failover::concerns(one, system);
+                                          changes::concerns(one, system);
                                });
 }
 
-Finding partial_restore_finding(const failover::Recorded& one, const topology::Picture& picture) {
+Finding partial_restore_finding(const changes::Recorded& one, const topology::Picture& picture) {
     return {"RESTORE_UNFINISHED",
             Severity::critical,
             picture.full_name(),
@@ -53,14 +53,14 @@ Finding partial_restore_finding(const failover::Recorded& one, const topology::P
 }  // namespace
 
 void add_left_changes(Context& context, Look& seen) {
-    const std::vector<failover::Recorded> left = failover::read_unfinished_journals(context.environment());
+    const std::vector<changes::Recorded> left = changes::read_unfinished_journals(context.environment());
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
-        failover::SystemId system = failover::system_of(seen.found.inventory.instances[i], picture);
+        changes::SystemId system = changes::system_of(seen.found.inventory.instances[i], picture);
         system.context = context.kube_context();
         std::vector<Finding> findings;
-        for (const failover::Recorded& one : left) {
-            if (!failover::concerns(one, system)) continue;
+        for (const changes::Recorded& one : left) {
+            if (!changes::concerns(one, system)) continue;
             if (!one.running && !one.goes_on_by.empty()) {
                 if (!is_partial_restore(one) || was_restored_since(context, one, system)) continue;
                 picture.findings.insert(picture.findings.begin(), partial_restore_finding(one, picture));
@@ -84,7 +84,7 @@ void add_left_changes(Context& context, Look& seen) {
                 continue;
             }
             // That is the way on for both.
-            if (const std::string dead = dead_master(picture); failover::made_master(one, dead)) {
+            if (const std::string dead = dead_master(picture); changes::made_master(one, dead)) {
                 picture.findings.push_back({"CHANGE_UNFINISHED", Severity::critical, picture.full_name(), "",
                                             fmt::format("{} {} was interrupted when {}, its new master, went down",
                                                         one.plan.command, one.operation, dead),

@@ -1,7 +1,7 @@
 #include "session/leftovers.h"
 
-#include "operations/live_instance_client.h"
-#include "operations/switch_record.h"
+#include "changes/executor/live_instance_client.h"
+#include "changes/executor/switch_record.h"
 #include "topology/findings.h"
 
 #include <fmt/core.h>
@@ -14,15 +14,15 @@ namespace {
 
 using SettingValues = std::map<std::string, std::string, std::less<>>;
 
-std::vector<SettingValues> read_temporary_settings(failover::InstanceClient& client,
+std::vector<SettingValues> read_temporary_settings(changes::InstanceClient& client,
                                                    const std::vector<std::string>& nodes) {
-    std::vector<failover::Words> requests;
-    for (const std::string& name : failover::temporary_setting_names()) requests.push_back({"CONFIG", "GET", name});
-    std::vector<failover::Ask> asks;
+    std::vector<changes::Words> requests;
+    for (const std::string& name : changes::temporary_setting_names()) requests.push_back({"CONFIG", "GET", name});
+    std::vector<changes::Ask> asks;
     asks.reserve(nodes.size());
     for (const std::string& node : nodes) asks.push_back({node, requests});
     std::vector<SettingValues> all;
-    for (const failover::Answer& answer : client.ask(asks, Deadline::after(Millis(2'000)))) {
+    for (const changes::Answer& answer : client.ask(asks, Deadline::after(Millis(2'000)))) {
         SettingValues& values = all.emplace_back();
         if (!answer) continue;
         for (const redis::Value& reply : *answer)
@@ -48,16 +48,16 @@ std::vector<Finding> leftover_findings(Context& context, const fleet::Instance& 
         names.push_back(picture.nodes[i].name);
         if (picture.nodes[i].view->role == redis::Role::master) masters.push_back(names.back());
     }
-    failover::LiveInstanceClient client(context.loop(), context.fleet(), instance, context.client());
-    const auto record = failover::read_switch_record(client, masters.empty() ? names : masters);
-    if (record && failover::is_running(client, names, *record)) return {};
+    changes::LiveInstanceClient client(context.loop(), context.fleet(), instance, context.client());
+    const auto record = changes::read_switch_record(client, masters.empty() ? names : masters);
+    if (record && changes::is_running(client, names, *record)) return {};
 
     topology::Findings out(instance, picture);
     const std::vector<SettingValues> settings = read_temporary_settings(client, names);
     for (size_t n = 0; n < indexes.size(); n++) {
         const fleet::Node& node = instance.nodes[indexes[n]];
         const redis::NodeView& view = *picture.nodes[indexes[n]].view;
-        for (const failover::Leftover& one : failover::find_leftovers(node, view.run_id, settings[n], record))
+        for (const changes::Leftover& one : changes::find_leftovers(node, view.run_id, settings[n], record))
             out.add(Severity::critical, "CHANGE_LEFTOVER", one.node,
                     fmt::format("{} still has the temporary {} {} of an interrupted switch: {}", one.node, one.name,
                                 one.found,

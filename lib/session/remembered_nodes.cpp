@@ -67,9 +67,9 @@ void RememberedNodes::add_returned_master(fleet::Instance& instance, const Views
     constexpr size_t journals_searched = 20;
     if (std::exchange(journals_read_, true)) return;
     std::set<std::string> seen_later;
-    for (const failover::Recorded& recorded :
-         failover::read_journals(context_.environment(), journals_searched, &failover::JournalSummary::names_master)) {
-        const failover::Plan& plan = recorded.plan;
+    for (const changes::Recorded& recorded :
+         changes::read_journals(context_.environment(), journals_searched, &changes::JournalSummary::names_master)) {
+        const changes::Plan& plan = recorded.plan;
         const auto to = net::parse_host_port(plan.to, 6379), from = net::parse_host_port(plan.from, 6379);
         if (!plan.ns.empty() || plan.to.empty() || !to) continue;
         const bool ours = is_known(instance.nodes, *to) || std::ranges::any_of(views.nodes, [&](const auto& view) {
@@ -77,7 +77,7 @@ void RememberedNodes::add_returned_master(fleet::Instance& instance, const Views
                                      view->run_id == plan.baseline.run_ids.at(plan.to);
                           });
         if (!ours) continue;
-        if (plan.mode == failover::Mode::emergency && !plan.from.empty() && from && !seen_later.contains(plan.from) &&
+        if (plan.mode == changes::Mode::emergency && !plan.from.empty() && from && !seen_later.contains(plan.from) &&
             !is_known(instance.nodes, *from)) {
             const fleet::Node old = fleet::host_node(*from, fleet::NodeKind::redis);
             const fleet::Call call{&old, redis::node_view_requests()};
@@ -88,7 +88,7 @@ void RememberedNodes::add_returned_master(fleet::Instance& instance, const Views
                 remember(instance, *from);
         }
         for (const auto& [node, run_id] : plan.baseline.run_ids)
-            if (node != plan.from || plan.mode == failover::Mode::planned) seen_later.insert(node);
+            if (node != plan.from || plan.mode == changes::Mode::planned) seen_later.insert(node);
     }
 }
 
@@ -148,8 +148,8 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
 void RememberedNodes::read_journals(fleet::Instance& instance, const Views& views) {
     if (journals_read_) return;
     journals_read_ = true;
-    for (const failover::Recorded& recorded : failover::read_journals(
-             context_.environment(), failover::journals_always_kept, &failover::JournalSummary::names_master)) {
+    for (const changes::Recorded& recorded : changes::read_journals(
+             context_.environment(), changes::journals_always_kept, &changes::JournalSummary::names_master)) {
         // Only a change of roles has checked that each address is a node of its own, and no tunnel.
         if (recorded.plan.steps.empty() || !recorded.plan.ns.empty()) continue;
         std::vector<std::string> names{recorded.plan.from, recorded.plan.to};

@@ -15,7 +15,7 @@ namespace redisctl {
 
 namespace {
 
-using failover::Check;
+using changes::Check;
 
 // What is known to have run with the image that the set is to have.
 std::optional<redis::Release> release_of(const UpgradedSet& set, const std::optional<UpgradeRecord>& record) {
@@ -46,7 +46,7 @@ class UpgradeJudge {
             if (check.is_ok()) check.hint.clear();
         }
         if (q_.gates.empty())
-            checks_.push_back({"master", failover::verdict_if(!q_.facts.picture.master.empty()), "",
+            checks_.push_back({"master", changes::verdict_if(!q_.facts.picture.master.empty()), "",
                                q_.facts.picture.master.empty() ? "unknown" : q_.facts.picture.master,
                                "known, and agreed on by nodes, Sentinels and Services",
                                topology::way_to_one_master(q_.facts.picture.system)});
@@ -64,7 +64,7 @@ class UpgradeJudge {
         const std::string home = topology::home_pod(q_.facts.instance, q_.facts.picture.system);
         if (home.empty() || q_.gates.empty()) return;
         const bool at_home = q_.facts.picture.master == home;
-        checks_.push_back({"home", failover::verdict_if(at_home), q_.facts.picture.master,
+        checks_.push_back({"home", changes::verdict_if(at_home), q_.facts.picture.master,
                            at_home ? "on the chart's default pod" : "not on " + home,
                            "on the chart's default pod, because pods that restart follow that pod",
                            at_home ? "" : "redisctl return-home"});
@@ -79,7 +79,7 @@ class UpgradeJudge {
                                       one.ready_replicas == one.replicas;
             const bool ok = one.settled() || waits_for_us;
             checks_.push_back(
-                {"rollout", failover::verdict_if(ok), one.meta.name,
+                {"rollout", changes::verdict_if(ok), one.meta.name,
                  fmt::format("{} of {} pods ready, {} with the newest revision", one.ready_replicas, one.replicas,
                              one.updated_replicas),
                  "none running",
@@ -106,7 +106,7 @@ class UpgradeJudge {
         const redis::Release writer{node.view->server, node.view->version};
         const std::optional<bool> can = redis::can_load(reader, writer);
         checks_.push_back(
-            {"rdb-version", failover::verdict_if(can), node.name, fmt::format("{} runs {}", node.name, shown(writer)),
+            {"rdb-version", changes::verdict_if(can), node.name, fmt::format("{} runs {}", node.name, shown(writer)),
              fmt::format("a version that {} can load{}", shown(reader),
                          master ? ", because replicas sync from the master" : ", from its volume"),
              can.value_or(false)
@@ -126,7 +126,7 @@ class UpgradeJudge {
                 denied.push_back(fmt::format("{} {} {}", review.access.verb, review.access.resource, review.access.name));
                 rules.push_back(kube::rbac_rule(review.access));
             }
-        checks_.push_back({"permissions", failover::verdict_if(denied.empty()), "",
+        checks_.push_back({"permissions", changes::verdict_if(denied.empty()), "",
                            denied.empty() ? "all allowed" : fmt::format("denied: {}", fmt::join(denied, ", ")),
                            "all allowed",
                            denied.empty() ? "" : "add to the Role: " + fmt::format("{}", fmt::join(rules, " "))});

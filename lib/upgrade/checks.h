@@ -1,9 +1,9 @@
 // What must hold before the image of an instance's servers is changed. Pure, save that the facts were gathered.
 #pragma once
 
+#include "changes/plan/check.h"
 #include "health/facts.h"
 #include "kube/access_review.h"
-#include "operations/check.h"
 #include "upgrade/gates.h"
 #include "upgrade/record.h"
 #include "upgrade/target.h"
@@ -20,12 +20,12 @@ const std::vector<std::string_view>& overridable_upgrade_checks();
 struct UpgradeQuestion {
     const failover::Facts& facts;
     const std::vector<UpgradedSet>& sets;
-    const std::vector<failover::Check>& gates;   // empty where an upgrade that is not over goes on
+    const std::vector<changes::Check>& gates;    // empty where an upgrade that is not over goes on
     const std::optional<UpgradeRecord>& record;  // of the upgrade before
     const std::vector<kube::Review>& reviews;
     bool replaces_all = false;  // whatever their revision is: a restart of every pod
 };
 
-std::vector<failover::Check> upgrade_checks(const UpgradeQuestion& question);
+std::vector<changes::Check> upgrade_checks(const UpgradeQuestion& question);
 
 }  // namespace redisctl

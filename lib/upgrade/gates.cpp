@@ -22,19 +22,19 @@ std::string of(const topology::Picture& picture) {
     return picture.ns.empty() ? std::string() : fmt::format(" -n {} --instance {}", picture.ns, picture.name);
 }
 
-failover::Check findings_gate(const topology::Picture& picture) {
+changes::Check findings_gate(const topology::Picture& picture) {
     std::set<std::string> critical;
     for (const Finding& finding : picture.findings)
         if (finding.severity == Severity::critical) critical.insert(finding.code);
     return {findings_check,
-            failover::verdict_if(critical.empty()),
+            changes::verdict_if(critical.empty()),
             "",
             critical.empty() ? "none" : fmt::format("{}", fmt::join(critical, ", ")),
             "no critical finding",
             "redisctl doctor" + of(picture)};
 }
 
-failover::Check replicas_gate(const topology::Picture& picture) {
+changes::Check replicas_gate(const topology::Picture& picture) {
     size_t replicas = 0, linked = 0;
     for (const topology::NodePicture& node : picture.nodes) {
         if (node.name == picture.master) continue;
@@ -44,7 +44,7 @@ failover::Check replicas_gate(const topology::Picture& picture) {
             linked++;
     }
     return {"replicas",
-            failover::verdict_if(replicas > 0 && linked == replicas),
+            changes::verdict_if(replicas > 0 && linked == replicas),
             "",
             fmt::format("{} of {} linked", linked, replicas),
             "all, and at least one",
@@ -52,24 +52,24 @@ failover::Check replicas_gate(const topology::Picture& picture) {
 }
 
 // Ready is not caught up.
-failover::Check lag_gate(const topology::Picture& picture, int64_t max_lag_bytes) {
+changes::Check lag_gate(const topology::Picture& picture, int64_t max_lag_bytes) {
     std::optional<int64_t> most = 0;
     for (const topology::NodePicture& node : picture.nodes)
         if (node.name != picture.master)
             most = most && node.lag_bytes ? std::optional(std::max(*most, *node.lag_bytes)) : std::nullopt;
     return {"lag",
-            failover::verdict_if(most && *most <= max_lag_bytes),
+            changes::verdict_if(most && *most <= max_lag_bytes),
             "",
             most ? human_bytes(static_cast<uint64_t>(*most)) : "unknown",
             fmt::format("at most {}", human_bytes(static_cast<uint64_t>(max_lag_bytes))),
             "redisctl replica-lag" + of(picture)};
 }
 
-failover::Check versions_gate(const topology::Picture& picture, const UpgradeState& now) {
+changes::Check versions_gate(const topology::Picture& picture, const UpgradeState& now) {
     std::set<std::string> versions;
     for (const auto& [node, version] : now.versions) versions.insert(version.empty() ? "unknown" : version);
     return {"versions",
-            failover::verdict_if(versions.size() == 1 && !versions.contains("unknown")),
+            changes::verdict_if(versions.size() == 1 && !versions.contains("unknown")),
             "",
             fmt::format("{}", fmt::join(versions, ", ")),
             "the same on all nodes",
@@ -88,8 +88,8 @@ KeysByDatabase keys_of_master(const UpgradeState& state) {
     return found == state.keys.end() ? std::nullopt : found->second;
 }
 
-failover::Check keys_gate(const topology::Picture& picture, const UpgradeState& before, const UpgradeState& now,
-                          int64_t fewer_percent) {
+changes::Check keys_gate(const topology::Picture& picture, const UpgradeState& before, const UpgradeState& now,
+                         int64_t fewer_percent) {
     const KeysByDatabase were = keys_of_master(before), are = keys_of_master(now);
     bool ok = were && are;
     if (ok)
@@ -99,7 +99,7 @@ failover::Check keys_gate(const topology::Picture& picture, const UpgradeState& 
             if (left * 100 < count * (100 - fewer_percent)) ok = false;
         }
     return {"keys",
-            failover::verdict_if(ok),
+            changes::verdict_if(ok),
             "",
             fmt::format("{} -> {}", gate_keys_text(were), gate_keys_text(are)),
             fmt::format("no database with over {}% fewer keys", fewer_percent),
@@ -108,10 +108,10 @@ failover::Check keys_gate(const topology::Picture& picture, const UpgradeState& 
 
 }  // namespace
 
-std::vector<failover::Check> gates_of_any_time(const topology::Picture& picture, const UpgradeState& now,
-                                               int64_t max_lag_bytes) {
+std::vector<changes::Check> gates_of_any_time(const topology::Picture& picture, const UpgradeState& now,
+                                              int64_t max_lag_bytes) {
     return {findings_gate(picture),
-            {"master", failover::verdict_if(!picture.master.empty()), "",
+            {"master", changes::verdict_if(!picture.master.empty()), "",
              picture.master.empty() ? "unknown" : picture.master,
              "known, and agreed on by nodes, Sentinels and Services", "redisctl master-info" + of(picture)},
             replicas_gate(picture),
@@ -119,15 +119,15 @@ std::vector<failover::Check> gates_of_any_time(const topology::Picture& picture,
             versions_gate(picture, now)};
 }
 
-failover::Check backup_gate(const topology::Picture& picture, const std::string& folder,
-                            const backup::CatalogEntry* newest, int64_t now_seconds, Millis max_age) {
+changes::Check backup_gate(const topology::Picture& picture, const std::string& folder,
+                           const backup::CatalogEntry* newest, int64_t now_seconds, Millis max_age) {
     const auto hours = std::chrono::duration_cast<std::chrono::hours>(max_age).count();
-    failover::Check gate{"backup",
-                         failover::Verdict::block,
-                         "",
-                         "none in " + folder,
-                         fmt::format("complete, and at most {} h old", hours),
-                         fmt::format("redisctl backup rdb{} --dir {}", of(picture), shell_word(folder))};
+    changes::Check gate{"backup",
+                        changes::Verdict::block,
+                        "",
+                        "none in " + folder,
+                        fmt::format("complete, and at most {} h old", hours),
+                        fmt::format("redisctl backup rdb{} --dir {}", of(picture), shell_word(folder))};
     if (newest == nullptr) return gate;
     const auto made = parse_rfc3339(newest->manifest.time);
     const bool whole = newest->bytes == newest->manifest.bytes;
@@ -137,21 +137,21 @@ failover::Check backup_gate(const topology::Picture& picture, const std::string&
     }
     const int64_t age = std::max<int64_t>(0, now_seconds - *made);
     gate.value = fmt::format("{}, {} h {} min old", newest->manifest.id, age / 3600, age % 3600 / 60);
-    gate.verdict = failover::verdict_if(Millis(std::chrono::seconds(age)) <= max_age);
+    gate.verdict = changes::verdict_if(Millis(std::chrono::seconds(age)) <= max_age);
     return gate;
 }
 
-std::vector<failover::Check> gates_since(const topology::Picture& picture, const UpgradeState& before,
-                                         const UpgradeState& now, int64_t fewer_percent) {
+std::vector<changes::Check> gates_since(const topology::Picture& picture, const UpgradeState& before,
+                                        const UpgradeState& now, int64_t fewer_percent) {
     std::vector<std::string> missing;
     for (const auto& [node, version] : before.versions)
         if (!now.versions.contains(node)) missing.push_back(node);
-    const failover::Check nodes{"nodes",
-                                failover::verdict_if(missing.empty()),
-                                "",
-                                missing.empty() ? "all" : fmt::format("missing: {}", fmt::join(missing, ", ")),
-                                fmt::format("all {} nodes from before the upgrade", before.versions.size()),
-                                "redisctl pods" + of(picture)};
+    const changes::Check nodes{"nodes",
+                               changes::verdict_if(missing.empty()),
+                               "",
+                               missing.empty() ? "all" : fmt::format("missing: {}", fmt::join(missing, ", ")),
+                               fmt::format("all {} nodes from before the upgrade", before.versions.size()),
+                               "redisctl pods" + of(picture)};
     return {nodes, keys_gate(picture, before, now, fewer_percent)};
 }
 

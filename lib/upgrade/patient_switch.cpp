@@ -14,12 +14,13 @@ constexpr int switch_tries = 3;
 
 }  // namespace
 
-Result<OperationResult> switch_patiently(Context& context, const failover::SwitchOptions& options, bool watched,
-                                         TaskRun& parent, ChangeObserver& observer) {
-    using enum failover::Outcome;
-    PartObserver of_switch(observer);
+Result<changes::OperationResult> switch_patiently(Context& context, const failover::SwitchOptions& options,
+                                                  bool watched, changes::TaskRun& parent,
+                                                  changes::ChangeObserver& observer) {
+    using enum changes::Outcome;
+    changes::PartObserver of_switch(observer);
     for (int tries = 1;; tries++) {
-        TRY_ASSIGN(const Ended ended, switch_master(context, "switchover", options, of_switch, &parent));
+        TRY_ASSIGN(const changes::Ended ended, switch_master(context, "switchover", options, of_switch, &parent));
         if (!ended) return fail(ErrorCode::internal, "the switch was only planned");
         TRY(observer.part_ended(*ended));
         if (ended->report.committed) parent.mark_changed();

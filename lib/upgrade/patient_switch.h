@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/change.h"
-#include "changes/observer.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
 #include "failover/switch_options.h"
 #include "session/context.h"
 
@@ -12,7 +12,8 @@ namespace redisctl {
 // `watched`: by Sentinels. Those promote no node of which they have not heard since it came back, and say so only when
 // they are told to: then it is tried again. How it ended is in the result. Errors: those of switch_master; conflict,
 // when the lock was lost; interrupted.
-Result<OperationResult> switch_patiently(Context& context, const failover::SwitchOptions& options, bool watched,
-                                         TaskRun& parent, ChangeObserver& observer);
+Result<changes::OperationResult> switch_patiently(Context& context, const failover::SwitchOptions& options,
+                                                  bool watched, changes::TaskRun& parent,
+                                                  changes::ChangeObserver& observer);
 
 }  // namespace redisctl

@@ -12,7 +12,7 @@ namespace redisctl {
 namespace {
 
 using Json = nlohmann::ordered_json;
-using failover::Outcome;
+using changes::Outcome;
 
 // By node, in the last look.
 struct PodState {
@@ -64,7 +64,7 @@ Json proof_json(const RollResult& result) {
                                         {"imageBefore", set.previous.image},
                                         {"strategy", Json::parse(set.previous.strategy, nullptr, false)},
                                         {"givenBack", !result.held}});
-    for (const failover::Check& gate : result.gates)
+    for (const changes::Check& gate : result.gates)
         json["gates"].push_back(
             {{"gate", gate.name}, {"value", gate.value}, {"limit", gate.limit}, {"ok", gate.is_ok()}});
     json["before"] = text_or_null(result.record);
@@ -74,7 +74,7 @@ Json proof_json(const RollResult& result) {
 std::vector<std::string> sentences_of(const RollResult& result, const WaysOn& ways) {
     std::vector<std::string> sentences;
     for (const PodState& pod : pods_of(result)) sentences.push_back(sentence_of(pod));
-    for (const failover::Check& gate : result.gates)
+    for (const changes::Check& gate : result.gates)
         sentences.push_back(
             fmt::format("{}: {} ({})", gate.name, gate.value, gate.is_ok() ? "ok" : "required: " + gate.limit));
     if (result.held) {
@@ -92,7 +92,7 @@ std::vector<std::string> sentences_of(const RollResult& result, const WaysOn& wa
 
 }  // namespace
 
-void describe_roll(const RollResult& result, const WaysOn& ways, OperationResult& operation) {
+void describe_roll(const RollResult& result, const WaysOn& ways, changes::OperationResult& operation) {
     if (operation.report.outcome == Outcome::refused) return;
     // Each switch has reported its own loss.
     operation.lost_bytes.reset();

@@ -1,7 +1,7 @@
 // What a roll says of itself when it has ended: where every pod is, and both ways from there.
 #pragma once
 
-#include "changes/documents.h"
+#include "changes/runner/documents.h"
 #include "upgrade/rolling_update.h"
 
 #include <string>
@@ -14,6 +14,6 @@ struct WaysOn {
 };
 
 // The proof, the sentences and, where it stopped, the lines that go on.
-void describe_roll(const RollResult& result, const WaysOn& ways, OperationResult& operation);
+void describe_roll(const RollResult& result, const WaysOn& ways, changes::OperationResult& operation);
 
 }  // namespace redisctl

@@ -2,9 +2,9 @@
 
 #include "base/interrupt.h"
 #include "base/text.h"
+#include "guard/attach.h"
+#include "guard/guard.h"
 #include "kube/changes.h"
-#include "repair/guard.h"
-#include "repair/guard_attach.h"
 #include "topology/home.h"
 #include "topology/system.h"
 #include "upgrade/baseline.h"
@@ -30,30 +30,30 @@ constexpr int64_t fewer_percent = 5;
 
 class Roll {
   public:
-    Roll(Context& context, RollJob& job, ChangeObserver& observer, RollResult& result)
+    Roll(Context& context, RollJob& job, changes::ChangeObserver& observer, RollResult& result)
         : context_(context), job_(job), observer_(observer), result_(result) {}
 
-    Result<void> save(TaskRun&) {
+    Result<void> save(changes::TaskRun&) {
         TRY_ASSIGN(result_.record, save_record(context_.environment(), *job_.record));
         job_.record->path = result_.record;
         return {};
     }
 
-    Result<void> hold(TaskRun& run) {
+    Result<void> hold(changes::TaskRun& run) {
         TRY(look_again());
         const Result<void> done = hold_sets(client(), job_.sets, result_.held);
         if (result_.held) run.mark_changed();
         return done;
     }
 
-    Result<void> switch_away(TaskRun& run) {
+    Result<void> switch_away(changes::TaskRun& run) {
         TRY(steady(run));
         if (std::ranges::count(still_to_come(), picture().master) > 0) return switch_to(run, "");
         run.mark_already_done();
         return {};
     }
 
-    Result<void> replace(TaskRun& run, const std::string& node) {
+    Result<void> replace(changes::TaskRun& run, const std::string& node) {
         TRY(steady(run));
         if (std::ranges::count(still_to_come(), node) == 0) {
             run.mark_already_done();
@@ -67,42 +67,42 @@ class Roll {
         return delete_and_wait(run, node);
     }
 
-    Result<void> return_home(TaskRun& run) {
+    Result<void> return_home(changes::TaskRun& run) {
         TRY(finish_pods(run));
         if (!unfinished_ && !home_.empty() && picture().master != home_) return switch_to(run, home_);
         run.mark_already_done();
         return {};
     }
 
-    Result<void> release(TaskRun& run) {
+    Result<void> release(changes::TaskRun& run) {
         TRY(finish_pods(run));
         TRY(release_sets(client(), job_.sets));
         result_.held = false;
         return {};
     }
 
-    Result<void> verify(TaskRun& run) {
+    Result<void> verify(changes::TaskRun& run) {
         TRY(finish_pods(run));
         // No chart is known to do so, but this pod was seen to start as the master.
         if (!unfinished_ && !home_.empty() && picture().master != home_) {
-            const Task back{.id = "return-home",
-                            .why = "Switch back to the pod that starts as the master.",
-                            .node = home_,
-                            .run = [this](TaskRun& inner) { return return_home(inner); }};
+            const changes::Task back{.id = "return-home",
+                                     .why = "Switch back to the pod that starts as the master.",
+                                     .node = home_,
+                                     .run = [this](changes::TaskRun& inner) { return return_home(inner); }};
             TRY(run.may_start(back));
             TRY(run.run_one(back));
         }
         if (unfinished_) run.add_error(*unfinished_);
-        const failover::Check* failed = nullptr;
+        const changes::Check* failed = nullptr;
         Result<void> verified = run.wait_until("the instance is not as before", verified_in, [&] {
             failed = nullptr;
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
             const UpgradeState now = upgrade_states(context_, *result_.seen).front();
             result_.gates = gates_of_any_time(picture(), now, job_.max_lag);
             if (job_.record)
-                for (failover::Check& gate : gates_since(picture(), job_.record->before, now, fewer_percent))
+                for (changes::Check& gate : gates_since(picture(), job_.record->before, now, fewer_percent))
                     result_.gates.push_back(std::move(gate));
-            const auto found = std::ranges::find(result_.gates, false, &failover::Check::is_ok);
+            const auto found = std::ranges::find(result_.gates, false, &changes::Check::is_ok);
             if (found == result_.gates.end()) return std::string();
             failed = &*found;
             return fmt::format("{} failed: {}", failed->name, failed->value);
@@ -117,7 +117,7 @@ class Roll {
     kube::Client& client() { return *context_.client(); }
 
     // A pod that did not exist when the plan was made may still have the old template.
-    Result<void> finish_pods(TaskRun& run) {
+    Result<void> finish_pods(changes::TaskRun& run) {
         for (;;) {
             TRY(steady(run));
             const std::vector<std::string> left = still_to_come();
@@ -125,7 +125,7 @@ class Roll {
             TRY(run.run_one({.id = "replace-" + left.front(),
                              .why = "Replace a pod that has appeared since the plan was made.",
                              .node = left.front(),
-                             .run = [&](TaskRun& inner) { return replace(inner, left.front()); }}));
+                             .run = [&](changes::TaskRun& inner) { return replace(inner, left.front()); }}));
         }
     }
 
@@ -149,7 +149,8 @@ class Roll {
         return read_again(client(), job_.sets);
     }
 
-    Result<void> wait_until(TaskRun& run, const std::string& what, const std::function<std::string()>& missing) {
+    Result<void> wait_until(changes::TaskRun& run, const std::string& what,
+                            const std::function<std::string()>& missing) {
         const auto observe = [&] {
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
             attach_second_masters(run);
@@ -159,7 +160,7 @@ class Roll {
     }
 
     // Before anybody is replaced: the controller knows the new template, and those that are through are as they should.
-    Result<void> steady(TaskRun& run) {
+    Result<void> steady(changes::TaskRun& run) {
         return wait_until(run, "not all replaced pods are replicas in sync", [&]() -> std::string {
             for (const UpgradedSet& set : job_.sets)
                 if (!set.rollout.seen())
@@ -181,7 +182,7 @@ class Roll {
     }
 
     // The first signal waits until the pod is back, because it may come back as a second master.
-    Result<void> delete_and_wait(TaskRun& run, const std::string& node) {
+    Result<void> delete_and_wait(changes::TaskRun& run, const std::string& node) {
         if (interrupt::count() > 0)
             return fail(ErrorCode::interrupted, "interrupted before this step: replace " + node);
         const interrupt::Patience patience(2);
@@ -204,34 +205,34 @@ class Roll {
 
     // Charts that give out roles at every start make one of their pods a second master when it comes back while the
     // master is away from it, and others follow it: they follow the master again, as `guard` would see to.
-    void attach_second_masters(TaskRun& run) {
+    void attach_second_masters(changes::TaskRun& run) {
         if (topology::decided_elsewhere(picture().system)) return;
         const std::string home = topology::home_pod(instance(), picture().system);
         if (!home.empty()) home_ = home;
         guard_.see(instance(), picture(), {});
-        const auto writes = failover::ask_own_writes(context_.fleet(), instance(), guard_.suspects());
-        for (const failover::Judgement::Attach& one : guard_.judge(writes).attach) {
+        const auto writes = guard::ask_own_writes(context_.fleet(), instance(), guard_.suspects());
+        for (const guard::Judgement::Attach& one : guard_.judge(writes).attach) {
             if (!one.was_master && home.empty()) continue;
             const Result<void> attached = run.run_one(
                 {.id = "attach-" + one.node,
                  .why = "Make it follow the master again.",
                  .node = one.node,
-                 .run = [&](TaskRun&) { return failover::attach(context_.fleet(), instance(), guard_, one); }});
+                 .run = [&](changes::TaskRun&) { return guard::attach(context_.fleet(), instance(), guard_, one); }});
             // No chart is known to say so, and yet it starts as the master: it would do so again.
             if (attached && one.was_master && home_.empty()) home_ = one.node;
         }
     }
 
-    Result<void> switch_to(TaskRun& run, const std::string& node) {
+    Result<void> switch_to(changes::TaskRun& run, const std::string& node) {
         failover::SwitchOptions options;
         options.promote = node;
         options.from = picture().master;
         options.planned_only = true;
         options.overrides = job_.overrides;
-        TRY_ASSIGN(const OperationResult made,
+        TRY_ASSIGN(const changes::OperationResult made,
                    switch_patiently(context_, options, !picture().sentinels.empty(), run, observer_));
-        using enum failover::Outcome;
-        const failover::Outcome outcome = made.report.outcome;
+        using enum changes::Outcome;
+        const changes::Outcome outcome = made.report.outcome;
         if (outcome == refused || outcome == rolled_back)
             return fail(Error{ErrorCode::conflict, fmt::format("the switch away from {} failed", options.from),
                               made.report.errors.empty() ? std::string() : made.report.errors.front().message, "",
@@ -252,9 +253,9 @@ class Roll {
 
     Context& context_;
     RollJob& job_;
-    ChangeObserver& observer_;
+    changes::ChangeObserver& observer_;
     RollResult& result_;
-    failover::Guard guard_;
+    guard::Guard guard_;
     std::string home_;
     bool said_when_ = false;
     std::optional<Error> unfinished_;  // a switch that left something to resume
@@ -262,22 +263,22 @@ class Roll {
 
 }  // namespace
 
-std::vector<Task> roll_tasks(Context& context, const failover::Facts& facts, RollJob& job, ChangeObserver& observer,
-                             RollResult& result) {
+std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& facts, RollJob& job,
+                                      changes::ChangeObserver& observer, RollResult& result) {
     const auto roll = std::make_shared<Roll>(context, job, observer, result);
     const auto call = [&](auto method) { return std::bind_front(method, roll); };
     const bool restarts = !job.restarted.empty();
     const std::string& master = facts.picture.master;
-    std::vector<Task> tasks;
+    std::vector<changes::Task> tasks;
     if (job.is_new)
         tasks.push_back({.id = "save-state",
                          .why = "Save the current state, for upgrade verify and upgrade rollback.",
                          .lines = {"a file next to the journals"},
                          .run = call(&Roll::save)});
-    Task hold{.id = "hold",
-              .why = "Set the image in the pod template; Kubernetes replaces no pod by itself.",
-              .run = call(&Roll::hold)};
-    Task release{
+    changes::Task hold{.id = "hold",
+                       .why = "Set the image in the pod template; Kubernetes replaces no pod by itself.",
+                       .run = call(&Roll::hold)};
+    changes::Task release{
         .id = "give-back", .why = "Restore the update strategy of the StatefulSet.", .run = call(&Roll::release)};
     for (const UpgradedSet& set : job.sets) {
         const std::string& name = set.rollout.set.meta.name;
@@ -300,7 +301,7 @@ std::vector<Task> roll_tasks(Context& context, const failover::Facts& facts, Rol
                                             restarts ? "" : " with the new image"),
                          .lines = {fmt::format("delete pod {} (uid {})", pod->meta.name, pod->meta.uid)},
                          .node = node,
-                         .run = [roll, node](TaskRun& run) { return roll->replace(run, node); }});
+                         .run = [roll, node](changes::TaskRun& run) { return roll->replace(run, node); }});
     }
     const std::string home = topology::home_pod(facts.instance, facts.picture.system);
     if (!home.empty() && (master != home || std::ranges::count(job.nodes, master) > 0))
@@ -313,7 +314,7 @@ std::vector<Task> roll_tasks(Context& context, const failover::Facts& facts, Rol
     tasks.push_back({.id = "verify",
                      .why = "Check findings, links, lag, versions and the number of keys.",
                      .lines = {"INFO, on each node"},
-                     .kind = Task::Kind::reads,
+                     .kind = changes::Task::Kind::reads,
                      .run = call(&Roll::verify)});
     return tasks;
 }

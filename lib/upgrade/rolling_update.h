@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "changes/change.h"
-#include "changes/observer.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
 #include "health/facts.h"
 #include "session/context.h"
 #include "session/look.h"
@@ -35,14 +35,14 @@ struct RollJob {
 struct RollResult {
     std::vector<UpgradedSet> sets;  // as they were left
     std::optional<Look> seen;       // the last look that worked
-    std::vector<failover::Check> gates;  // at the end; empty when it did not come to it
+    std::vector<changes::Check> gates;  // at the end; empty when it did not come to it
     std::string record;             // path
     bool held = false;              // the StatefulSets are left at OnDelete
 };
 
 // Where a task fails, everything stays as it is, so that the roll can go on or back from there. All arguments must
 // outlive the tasks.
-std::vector<Task> roll_tasks(Context& context, const failover::Facts& facts, RollJob& job, ChangeObserver& observer,
-                             RollResult& result);
+std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& facts, RollJob& job,
+                                      changes::ChangeObserver& observer, RollResult& result);
 
 }  // namespace redisctl

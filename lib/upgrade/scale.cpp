@@ -6,7 +6,7 @@
 #include "health/one_instance.h"
 #include "kube/changes.h"
 #include "kube/request.h"
-#include "repair/change_sentinels.h"
+#include "sentinels/change.h"
 #include "session/look.h"
 #include "upgrade/patient_switch.h"
 #include "upgrade/scale_target.h"
@@ -22,22 +22,22 @@ namespace redisctl {
 
 namespace {
 
-using failover::Check;
+using changes::Check;
+using changes::Outcome;
 using failover::Facts;
-using failover::Outcome;
 using topology::Picture;
 
 constexpr Millis scale_request{10'000}, sentinels_hear{10'000};
 
 class Scale {
   public:
-    Scale(Context& context, ScaleOptions options, ChangeObserver& observer)
+    Scale(Context& context, ScaleOptions options, changes::ChangeObserver& observer)
         : context_(context),
           options_(std::move(options)),
           observer_(observer),
           change_(context, options_.what == Scaled::replicas ? "scale replicas" : "scale sentinels", observer) {}
 
-    Result<Ended> run() {
+    Result<changes::Ended> run() {
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, fmt::format("{} works only in Kubernetes", change_.command()),
                         "you used --host or --sentinel", "on plain hosts start the server with replicaof HOST PORT");
@@ -57,13 +57,13 @@ class Scale {
         target_ = *target;
         has_sentinels_ = !one.facts.picture.sentinels.empty();
         if (target_.count == options_.count && settled(one.facts.picture).empty()) return change_.nothing_to_do();
-        failover::Plan plan = change_.empty_plan();
+        changes::Plan plan = change_.empty_plan();
         plan.checks = scale_checks(one.facts, target_, options_);
         plan.notes = target_.notes;
-        Proposal proposal{.about = fmt::format("{} -> {} pods", target_.count, options_.count)};
+        changes::Proposal proposal{.about = fmt::format("{} -> {} pods", target_.count, options_.count)};
         // A switch away from a pod that goes announces it.
         proposal.expected_findings = {"HOME_DRIFT"};
-        proposal.describe = [this](OperationResult& result) {
+        proposal.describe = [this](changes::OperationResult& result) {
             result.achieved = achieved_;
             if (!result.report.errors.empty() && result.report.errors.front().hint.empty())
                 result.report.errors.front().hint = context_.line_with({});
@@ -80,25 +80,25 @@ class Scale {
         return ordinal && *ordinal >= options_.count;
     }
 
-    std::vector<Task> tasks(const Facts& facts) {
+    std::vector<changes::Task> tasks(const Facts& facts) {
         const std::string& master = facts.picture.master;
-        std::vector<Task> all;
+        std::vector<changes::Task> all;
         if (leaves(master))
             all.push_back({.id = "switch",
                            .why = fmt::format("Switch from {}, whose pod goes, to a replica that stays.", master),
                            .lines = {"redisctl switchover, under the same lock"},
                            .node = master,
-                           .run = [this, &facts](TaskRun& run) { return switch_away(run, facts); }});
+                           .run = [this, &facts](changes::TaskRun& run) { return switch_away(run, facts); }});
         all.push_back(
             {.id = "scale",
              .why = fmt::format("Set {} of {} to {}.", target_.field, target_.name(), options_.count),
              .lines = {fmt::format(R"(kubectl patch {} --type=json -p '[{{"op":"replace","path":"{}","value":{}}}]')",
                                    target_.name(), target_.path, options_.count)},
-             .run = [this, &facts](TaskRun& run) { return patch(run, facts.instance.ns); }});
+             .run = [this, &facts](changes::TaskRun& run) { return patch(run, facts.instance.ns); }});
         all.push_back({.id = "settle",
                        .why = "Wait until all pods are there and in sync.",
-                       .kind = Task::Kind::reads,
-                       .run = [this](TaskRun& run) {
+                       .kind = changes::Task::Kind::reads,
+                       .run = [this](changes::TaskRun& run) {
                            return wait_until(run, "the pods are not in sync", options_.patience,
                                              [this](const Picture& picture) { return settled(picture); });
                        }});
@@ -107,11 +107,11 @@ class Scale {
                            .why = "Wait until every Sentinel counts right; those that remember a pod that is gone are "
                                   "reset, one at a time.",
                            .lines = {"redisctl sentinel reset"},
-                           .run = [this](TaskRun& run) { return wait_for_sentinels(run); }});
+                           .run = [this](changes::TaskRun& run) { return wait_for_sentinels(run); }});
         return all;
     }
 
-    Result<void> switch_away(TaskRun& run, const Facts& facts) {
+    Result<void> switch_away(changes::TaskRun& run, const Facts& facts) {
         const std::string& master = facts.picture.master;
         failover::SwitchOptions options;
         options.from = master;
@@ -119,14 +119,15 @@ class Scale {
         options.overrides = of_switch_;
         for (const std::string& node : facts.names())
             if (leaves(node) && node != master) options.avoid.push_back(node);
-        TRY_ASSIGN(const OperationResult made, switch_patiently(context_, options, has_sentinels_, run, observer_));
+        TRY_ASSIGN(const changes::OperationResult made,
+                   switch_patiently(context_, options, has_sentinels_, run, observer_));
         if (made.report.outcome == Outcome::done || made.report.outcome == Outcome::noop) return {};
         return fail(Error{ErrorCode::conflict, fmt::format("the switch away from {} failed", master),
                           made.report.errors.empty() ? std::string() : made.report.errors.front().message, "",
                           "SWITCH"});
     }
 
-    Result<void> patch(TaskRun& run, const std::string& ns) {
+    Result<void> patch(changes::TaskRun& run, const std::string& ns) {
         if (target_.count == options_.count) return {};
         const auto patched = kube::guarded_patch(*context_.client(), target_.resource, ns, target_.object,
                                                  {{"test", target_.path, std::to_string(target_.count)},
@@ -169,7 +170,7 @@ class Scale {
         return {};
     }
 
-    Result<void> wait_until(TaskRun& run, const std::string& what, Millis timeout,
+    Result<void> wait_until(changes::TaskRun& run, const std::string& what, Millis timeout,
                             const std::function<std::string(const Picture&)>& missing) {
         return run.wait_until(what, timeout, [&] {
             const Result<Look> seen = look_at_one(context_, "a change needs exactly one");
@@ -178,24 +179,24 @@ class Scale {
     }
 
     // They find what is new by themselves, and forget nothing: what is gone counts as gone after a while.
-    Result<void> wait_for_sentinels(TaskRun& run) {
+    Result<void> wait_for_sentinels(changes::TaskRun& run) {
         const Deadline end = Deadline::after(options_.patience);
         for (;;) {
             Result<void> right = wait_until(run, "the Sentinels do not count right", sentinels_hear, counts_wrong);
             if (right || right.error().code == ErrorCode::interrupted || end.passed()) return right;
-            SentinelChangeOptions reset;
+            sentinels::SentinelChangeOptions reset;
             reset.is_gone = [this](const std::string& host) { return leaves(host.substr(0, host.find('.'))); };
             reset.parent = &run;
-            PartObserver of_reset(observer_);
-            TRY_ASSIGN(const Ended ended, reset_sentinels(context_, reset, of_reset));
+            changes::PartObserver of_reset(observer_);
+            TRY_ASSIGN(const changes::Ended ended, sentinels::reset_sentinels(context_, reset, of_reset));
             if (ended->report.changed) TRY(observer_.part_ended(*ended));
         }
     }
 
     Context& context_;
     const ScaleOptions options_;
-    ChangeObserver& observer_;
-    Change change_;
+    changes::ChangeObserver& observer_;
+    changes::Change change_;
     std::vector<std::string> achieved_;
     ScaleTarget target_;
     std::vector<std::string> of_switch_;  // checks of the switch that are overridden
@@ -204,7 +205,7 @@ class Scale {
 
 }  // namespace
 
-Result<Ended> scale(Context& context, ScaleOptions options, ChangeObserver& observer) {
+Result<changes::Ended> scale(Context& context, ScaleOptions options, changes::ChangeObserver& observer) {
     return Scale(context, std::move(options), observer).run();
 }
 

@@ -4,8 +4,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/change.h"
-#include "changes/observer.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
 #include "session/context.h"
 
 #include <cstdint>
@@ -25,6 +25,6 @@ struct ScaleOptions {
 
 // What refuses it, or stops it, is in the result; the same again goes on from there. Errors: usage; those of the look
 // and of the survey; output's own.
-Result<Ended> scale(Context& context, ScaleOptions options, ChangeObserver& observer);
+Result<changes::Ended> scale(Context& context, ScaleOptions options, changes::ChangeObserver& observer);
 
 }  // namespace redisctl

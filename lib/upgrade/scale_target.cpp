@@ -49,11 +49,11 @@ void check_operator(const Facts& facts, const ScaleOptions& options, failover::C
                        fmt::format("first: redisctl scale {}", is_servers ? fmt::format("sentinels {}", servers)
                                                                           : fmt::format("replicas {}", sentinels)))
         .good_if(sentinels >= servers, fmt::format("{} Sentinels, {} servers", sentinels, servers));
-    failover::Check& check = out.back();
+    changes::Check& check = out.back();
     check.overridable = true;
-    if (!failover::refuses(check) || std::ranges::find(options.overrides, operator_check) == options.overrides.end())
+    if (!changes::refuses(check) || std::ranges::find(options.overrides, operator_check) == options.overrides.end())
         return;
-    check.verdict = failover::Verdict::warn;
+    check.verdict = changes::Verdict::warn;
     check.overridden = true;
 }
 
@@ -106,7 +106,7 @@ Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, 
     return target;
 }
 
-std::vector<failover::Check> scale_checks(const Facts& facts, const ScaleTarget& target, const ScaleOptions& options) {
+std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& target, const ScaleOptions& options) {
     failover::Checks out;
     const bool servers = options.what == Scaled::replicas;
     const auto pods_of = [&](const std::vector<fleet::Node>& nodes) {

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "base/result.h"
+#include "changes/plan/check.h"
 #include "health/facts.h"
 #include "kube/client.h"
 #include "kube/resource.h"
-#include "operations/check.h"
 #include "upgrade/scale.h"
 
 #include <cstdint>
@@ -32,7 +32,7 @@ struct ScaleTarget {
 // API.
 Result<ScaleTarget> find_scale_target(kube::Client& client, const failover::Facts& facts, Scaled what);
 
-std::vector<failover::Check> scale_checks(const failover::Facts& facts, const ScaleTarget& target,
-                                          const ScaleOptions& options);
+std::vector<changes::Check> scale_checks(const failover::Facts& facts, const ScaleTarget& target,
+                                         const ScaleOptions& options);
 
 }  // namespace redisctl

@@ -27,14 +27,14 @@ namespace redisctl {
 
 namespace {
 
-using failover::Check;
+using changes::Check;
 using failover::Facts;
 
 constexpr Millis upgrade_review_in{5'000};
 
 class ImageChange {
   public:
-    ImageChange(Context& context, RollOptions options, ChangeObserver& observer)
+    ImageChange(Context& context, RollOptions options, changes::ChangeObserver& observer)
         : context_(context),
           options_(std::move(options)),
           observer_(observer),
@@ -47,7 +47,7 @@ class ImageChange {
         job_.max_lag = options_.max_lag;
     }
 
-    Result<Ended> run() {
+    Result<changes::Ended> run() {
         TRY(check_options());
         TRY_ASSIGN(OneInstance one, one_instance(context_));
         const Facts& facts = one.facts;
@@ -61,17 +61,17 @@ class ImageChange {
             return change_.refuse(found.error());
         }
         if (job_.nodes.empty() && !begun_) return change_.nothing_to_do();
-        TRY_ASSIGN(failover::Plan plan, plan_for(facts, of_switch));
+        TRY_ASSIGN(changes::Plan plan, plan_for(facts, of_switch));
         for (Settling settling; !change_.is_dry_run();) {
             TRY_ASSIGN(const bool again, settling.look_again(context_, plan.checks));
             if (!again) break;
             TRY(look());
             TRY_ASSIGN(plan, plan_for(facts, of_switch));
         }
-        Proposal proposal{.what = restarts() ? "the restart" : "the upgrade",
-                          .about = printable(job_.sets.front().image),
-                          .baseline = {{"image", job_.sets.front().image}}};
-        proposal.describe = [&](OperationResult& operation) {
+        changes::Proposal proposal{.what = restarts() ? "the restart" : "the upgrade",
+                                   .about = printable(job_.sets.front().image),
+                                   .baseline = {{"image", job_.sets.front().image}}};
+        proposal.describe = [&](changes::OperationResult& operation) {
             const WaysOn ways = ways_on(facts.picture);
             if (restarts()) name_those_left(operation.report.errors, ways.on);
             result_.sets = job_.sets;
@@ -184,10 +184,10 @@ class ImageChange {
                           "redisctl upgrade run --image PREVIOUS-IMAGE", "NO_RECORD"});
     }
 
-    Result<failover::Plan> plan_for(const Facts& facts, const failover::SwitchOptions& wish) {
-        failover::Plan head = change_.empty_plan();
+    Result<changes::Plan> plan_for(const Facts& facts, const failover::SwitchOptions& wish) {
+        changes::Plan head = change_.empty_plan();
         const UpgradeState now = upgrade_state(context_, facts.instance, facts.picture);
-        TRY_ASSIGN(const std::vector<failover::Check> gates, gates_before(facts, now));
+        TRY_ASSIGN(const std::vector<changes::Check> gates, gates_before(facts, now));
         TRY_ASSIGN(const std::vector<kube::Review> reviews,
                    kube::review_access(*context_.client(), accesses(facts), Deadline::after(upgrade_review_in)));
         const bool replaces_all = restarts() && job_.nodes.size() == facts.instance.nodes.size();
@@ -211,8 +211,8 @@ class ImageChange {
     }
 
     // Those of `upgrade check`, by all that can be found. Where an upgrade is not over they cannot hold.
-    Result<std::vector<failover::Check>> gates_before(const Facts& facts, const UpgradeState& now) {
-        if (begun_) return std::vector<failover::Check>{};
+    Result<std::vector<changes::Check>> gates_before(const Facts& facts, const UpgradeState& now) {
+        if (begun_) return std::vector<changes::Check>{};
         TRY_ASSIGN(const Look seen, examine(context_));
         for (topology::Picture picture : seen.pictures) {
             if (picture.full_name() != facts.picture.full_name()) continue;
@@ -241,9 +241,9 @@ class ImageChange {
     // What would refuse the switch later is better known before anything is changed.
     static Result<void> look_at_switch(const Facts& facts, const failover::SwitchOptions& wish,
                                        std::vector<Check>& checks) {
-        const failover::Choice choice = failover::choose(facts, wish, failover::Mode::planned);
+        const failover::Choice choice = failover::choose(facts, wish, changes::Mode::planned);
         if (!choice.node) {
-            checks.push_back({"switch", failover::Verdict::block, facts.master, choice.node.error().message,
+            checks.push_back({"switch", changes::Verdict::block, facts.master, choice.node.error().message,
                               "a replica that can become the master", choice.node.error().hint, false, false});
             return {};
         }
@@ -298,8 +298,8 @@ class ImageChange {
 
     Context& context_;
     RollOptions options_;
-    ChangeObserver& observer_;
-    Change change_;
+    changes::ChangeObserver& observer_;
+    changes::Change change_;
     RollJob job_;
     RollResult result_;
     std::vector<std::string> own_overrides_;
@@ -309,7 +309,7 @@ class ImageChange {
 
 }  // namespace
 
-Result<Ended> change_image(Context& context, RollOptions options, ChangeObserver& observer) {
+Result<changes::Ended> change_image(Context& context, RollOptions options, changes::ChangeObserver& observer) {
     return ImageChange(context, std::move(options), observer).run();
 }
 

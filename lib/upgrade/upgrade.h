@@ -4,8 +4,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "changes/change.h"
-#include "changes/observer.h"
+#include "changes/runner/change.h"
+#include "changes/runner/observer.h"
 #include "session/context.h"
 
 #include <cstdint>
@@ -27,6 +27,6 @@ struct RollOptions {
 };
 
 // What refuses it, or stops it, is in the result. Errors: usage; those of the look and of the survey; output's own.
-Result<Ended> change_image(Context& context, RollOptions options, ChangeObserver& observer);
+Result<changes::Ended> change_image(Context& context, RollOptions options, changes::ChangeObserver& observer);
 
 }  // namespace redisctl

@@ -1,9 +1,9 @@
 // The value of the key redisctl:switch, which any client can write.
-#include "operations/switch_record.h"
+#include "changes/executor/switch_record.h"
 
 #include <cstdint>
 
-using namespace redisctl::failover;
+using namespace redisctl::changes;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const std::string text(reinterpret_cast<const char*>(data), size);

@@ -1,4 +1,4 @@
-#include "changes/new_findings.h"
+#include "changes/runner/new_findings.h"
 
 #include <doctest/doctest.h>
 
@@ -25,7 +25,9 @@ Finding finding(std::string code, std::string node, Severity severity = Severity
 
 TEST_CASE("Only a critical finding that was not there before is new") {
     const topology::Picture before = state("a", {finding("LINK", "b"), finding("LAG", "b", Severity::warning)});
-    const auto count = [&](const Finding& one) { return new_critical_findings(before, state("a", {one}), {}).size(); };
+    const auto count = [&](const Finding& one) {
+        return changes::new_critical_findings(before, state("a", {one}), {}).size();
+    };
     CHECK(count(finding("LINK", "b")) == 0);
     CHECK(count(finding("LINK", "c")) == 1);
     CHECK(count(finding("LAG", "b")) == 1);
@@ -36,13 +38,13 @@ TEST_CASE("A finding is not new if it is intended, moved with the master, or is 
     topology::Picture before = state("a", {finding("DISK", "a")});
     before.nodes.emplace_back().name = "c";
     const topology::Picture after = state("b", {finding("DISK", "b"), finding("DRIFT", "b"), finding("DOWN", "c")});
-    CHECK(new_critical_findings(before, after, {"DRIFT"}).empty());
-    CHECK(new_critical_findings(before, after, {}).size() == 1);
+    CHECK(changes::new_critical_findings(before, after, {"DRIFT"}).empty());
+    CHECK(changes::new_critical_findings(before, after, {}).size() == 1);
 }
 
 TEST_CASE("A Sentinel that went silent is a new finding, except after a switch") {
     topology::Picture after = state("a", {finding("DOWN", "s")});
     after.sentinels.emplace_back().name = "s";
-    CHECK(new_critical_findings(state("a", {}), after, {}).size() == 1);
-    CHECK(new_critical_findings(state("b", {}), after, {}).empty());
+    CHECK(changes::new_critical_findings(state("a", {}), after, {}).size() == 1);
+    CHECK(changes::new_critical_findings(state("b", {}), after, {}).empty());
 }

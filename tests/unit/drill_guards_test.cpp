@@ -41,8 +41,8 @@ std::string refusing(const GuardFacts& facts, const std::vector<std::string>& ov
     const auto checks = guards(facts, overrides);
     REQUIRE(checks);
     std::string names;
-    for (const failover::Check& check : *checks)
-        if (failover::refuses(check)) names += check.name + " ";
+    for (const changes::Check& check : *checks)
+        if (changes::refuses(check)) names += check.name + " ";
     return names;
 }
 

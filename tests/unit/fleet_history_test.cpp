@@ -6,7 +6,7 @@
 #include <string>
 
 using namespace redisctl;
-using namespace redisctl::failover;
+using namespace redisctl::redis;
 using redis::NodeView;
 using redis::Role;
 

@@ -2,8 +2,8 @@
 // way. Tests spoil it from there.
 #pragma once
 
+#include "changes/plan/check.h"
 #include "health/facts.h"
-#include "operations/check.h"
 #include "tests/support/world.h"
 
 #include <algorithm>
@@ -92,13 +92,13 @@ class FactsWorld {
 };
 
 // "verdict: value" of the check with this name, about this node when one is named.
-inline std::string verdict(const std::vector<failover::Check>& checks, const std::string& name,
+inline std::string verdict(const std::vector<changes::Check>& checks, const std::string& name,
                            const std::string& node = {}) {
-    const auto it = std::find_if(checks.begin(), checks.end(), [&](const failover::Check& check) {
+    const auto it = std::find_if(checks.begin(), checks.end(), [&](const changes::Check& check) {
         return check.name == name && (node.empty() || check.node == node);
     });
     if (it == checks.end()) throw std::out_of_range("no check " + name);
-    return std::string(failover::verdict_name(it->verdict)) + ": " + it->value;
+    return std::string(changes::verdict_name(it->verdict)) + ": " + it->value;
 }
 
 // A Sentinel of these facts at its own address, whose master is 10.0.0.1:6379.

@@ -48,9 +48,9 @@ TEST_CASE_FIXTURE(Shop, "A Service stays where its clients would not reach the n
 
 TEST_CASE_FIXTURE(Shop, "A Service gets its own selector back, behind the hand-over where that selects no pod before") {
     const migrate::Routes there = migrate::routes_there(facts, node, pod, "");
-    failover::Plan plan;
+    changes::Plan plan;
     migrate::add_own_selectors(plan, there);
-    const auto& noted = std::get<failover::Annotate>(plan.steps.at(0).action).values;
+    const auto& noted = std::get<changes::Annotate>(plan.steps.at(0).action).values;
     service().meta.annotations.insert(noted.begin(), noted.end());
     pod.meta.labels = {{"app", "old"}};
     CHECK(migrate::routes_back(facts, pod).behind.at(0).to == there.ahead.at(0).from);

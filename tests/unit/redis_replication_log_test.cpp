@@ -8,7 +8,7 @@
 #include <vector>
 
 using namespace redisctl;
-using namespace redisctl::failover;
+using namespace redisctl::redis;
 
 namespace {
 

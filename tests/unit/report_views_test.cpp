@@ -32,10 +32,10 @@ std::string written(output::Format format, const std::function<void(output::Outp
     return text;
 }
 
-failover::Plan plan_with(const std::vector<failover::Verdict>& verdicts) {
-    failover::Plan plan;
-    for (const failover::Verdict verdict : verdicts) {
-        failover::Check check;
+changes::Plan plan_with(const std::vector<changes::Verdict>& verdicts) {
+    changes::Plan plan;
+    for (const changes::Verdict verdict : verdicts) {
+        changes::Check check;
         check.name = "check-" + std::to_string(plan.checks.size());
         check.verdict = verdict;
         check.hint = "repair it";
@@ -90,8 +90,8 @@ TEST_CASE("A result of which nothing is known costs no words and breaks nothing"
 }
 
 TEST_CASE("A plan counts the checks that are ok, and shows the others") {
-    using enum failover::Verdict;
-    const auto shown = [](const failover::Plan& plan, output::Format format) {
+    using enum changes::Verdict;
+    const auto shown = [](const changes::Plan& plan, output::Format format) {
         return written(format, [&](output::Output& output) { CHECK(show_checks(output, plan)); });
     };
     CHECK(shown(plan_with({ok, ok}), output::Format::table) == "\n2 checks ok\n");

@@ -1,7 +1,7 @@
 // What redisctl of 97d5470 stored, and what later ones make of it: each member is read, and stands in what they write.
 #include "backup/manifest.h"
 #include "backup/snapshot_note.h"
-#include "operations/journal.h"
+#include "changes/plan/journal.h"
 #include "upgrade/record.h"
 
 #include <doctest/doctest.h>
@@ -46,11 +46,11 @@ std::string lost(const Json& old, const Json& now) {
 
 TEST_CASE("A journal of 97d5470 is read whole") {
     const std::string path = stored / "091ad0ae687d.jsonl";
-    const Result<failover::Recorded> recorded = failover::read_journal(path);
+    const Result<changes::Recorded> recorded = changes::read_journal(path);
     REQUIRE(recorded);
-    CHECK(failover::is_left(*recorded));
+    CHECK(changes::is_left(*recorded));
     CHECK(recorded->last_step == "park");
-    const auto records = failover::read_records(path);
+    const auto records = changes::read_records(path);
     REQUIRE(records);
     CHECK(lost(records->front()["plan"], to_json(recorded->plan)) == "");
 }

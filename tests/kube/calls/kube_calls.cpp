@@ -2,13 +2,13 @@
 // came of it, one fact a line; an error is "error CODE REASON", its message, cause and hint. Exits 0 when done, 1 on an
 // error.
 #include "base/interrupt.h"
+#include "changes/lock/lease_lock.h"
 #include "kube/access_review.h"
 #include "kube/changes.h"
 #include "kube/client.h"
 #include "kube/endpoints_watch.h"
 #include "kube/login/config.h"
 #include "kube/reads.h"
-#include "locks/lease_lock.h"
 #include "net/loop.h"
 
 #include <fmt/format.h>
@@ -114,14 +114,14 @@ Result<void> await_endpoints(kube::Client& client, const Arguments& is, Deadline
 // NS INSTANCE HOLDER wait|now STEP…, one lock through all of them: keep[:MS] note:TEXT left pause (until a line of
 // stdin comes) release
 Result<void> lock(kube::Client& client, const Arguments& is, Deadline) {
-    failover::Takeover takeover;
+    changes::Takeover takeover;
     takeover.any = is[3] == "wait";
     if (is[3] == "wait" || is[3] == "abandoned")
         takeover.wait = [](const std::string& other) { fmt::print("waiting for {}\n", other); };
     if (is[3].starts_with("dead:"))
         takeover.has_ended = [&](const std::string& other) { return other == is[3].substr(5); };
-    TRY_ASSIGN(std::unique_ptr<failover::LeaseLock> held,
-               failover::LeaseLock::acquire(client, is[0], is[1], is[2], takeover));
+    TRY_ASSIGN(std::unique_ptr<changes::LeaseLock> held,
+               changes::LeaseLock::acquire(client, is[0], is[1], is[2], takeover));
     fmt::print("acquired\n");
     for (size_t i = 4; i < is.size(); i++) {
         const size_t colon = is[i].find(':');
@@ -139,8 +139,8 @@ Result<void> lock(kube::Client& client, const Arguments& is, Deadline) {
 
 // NS INSTANCE
 Result<void> peek(kube::Client& client, const Arguments& is, Deadline deadline) {
-    TRY_ASSIGN(const std::optional<failover::LockHolder> holder,
-               failover::LeaseLock::peek(client, is[0], is[1], deadline));
+    TRY_ASSIGN(const std::optional<changes::LockHolder> holder,
+               changes::LeaseLock::peek(client, is[0], is[1], deadline));
     if (!holder)
         fmt::print("none\n");
     else

@@ -1,0 +1,161 @@
+#include "cli/hints.h"
+
+#include "base/shell_words.h"
+#include "base/text.h"
+#include "cli/flags.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <vector>
+
+namespace redisctl::cli {
+
+namespace {
+
+struct TargetFlag {
+    enum class Where : uint8_t { kubernetes, hosts, both };
+    std::string name, value;  // an empty value: the flag takes none
+    Where where = Where::both;
+};
+
+// A password from stdin or a prompt cannot be repeated, and --read-only is not part of the target.
+std::vector<TargetFlag> target_flags(const Globals& globals) {
+    using Where = TargetFlag::Where;
+    std::vector<TargetFlag> flags;
+    const auto add = [&](Where where, const char* name, const std::string& value) {
+        if (!value.empty()) flags.push_back({name, value, where});
+    };
+    const auto add_if = [&](bool set, Where where, const char* name) {
+        if (set) flags.push_back({name, {}, where});
+    };
+    add(Where::kubernetes, "--context", globals.context);
+    add(Where::kubernetes, "--kubeconfig", globals.kubeconfig);
+    add(Where::kubernetes, "--as", globals.as);
+    for (const std::string& group : globals.as_groups) add(Where::kubernetes, "--as-group", group);
+    add(Where::kubernetes, "--tls-server-name", globals.tls_server_name);
+    add_if(globals.insecure_skip_tls_verify, Where::kubernetes, "--insecure-skip-tls-verify");
+    add(Where::kubernetes, "--via",
+        globals.via == fleet::Via::direct         ? "direct"
+        : globals.via == fleet::Via::port_forward ? "port-forward"
+                                                  : "");
+    add_if(globals.all_namespaces, Where::kubernetes, "--all-namespaces");
+    add(Where::kubernetes, "--namespace", globals.ns);
+    add(Where::kubernetes, "--selector", globals.selector);
+    for (const net::HostPort& host : globals.hosts) add(Where::hosts, "--host", net::to_string(host));
+    for (const net::HostPort& host : globals.sentinels) add(Where::hosts, "--sentinel", net::to_string(host));
+    add(Where::both, "--instance", globals.instance);
+    add(Where::both, "--master-name", globals.master_name);
+    add(Where::both, "--system", globals.system);
+    add(Where::both, "--user", globals.redis.user);
+    add(Where::both, "--password-file", globals.redis.file);
+    add(Where::both, "--to-password-file", globals.to_password_file);
+    add(Where::both, "--password-secret", globals.redis.secret);
+    add(Where::both, "--sentinel-user", globals.sentinel.user);
+    add(Where::both, "--sentinel-password-file", globals.sentinel.file);
+    add(Where::both, "--sentinel-password-secret", globals.sentinel.secret);
+    add_if(globals.tls, Where::both, "--tls");
+    add(Where::both, "--cacert", globals.cacert);
+    add(Where::both, "--cert", globals.cert);
+    add(Where::both, "--key", globals.key);
+    add(Where::both, "--sni", globals.sni);
+    add_if(globals.insecure, Where::both, "--insecure");
+    return flags;
+}
+
+// A hint that names hosts or a namespace itself is about those.
+bool is_superseded(const TargetFlag& flag, const Hint::Words& arguments) {
+    const auto end = std::ranges::find(arguments, "--");
+    const auto has = [&](std::string_view name) { return std::find(arguments.begin(), end, name) != end; };
+    const bool hosts = has("--host") || has("--sentinel");
+    const bool ns = has("--namespace") || has("-n") || has("--all-namespaces") || has("-A");
+    if (has(flag.name) || (flag.name == "--selector" && has("-l"))) return true;
+    if (flag.where == TargetFlag::Where::kubernetes)
+        return hosts || (ns && flag.name.find("namespace") != std::string::npos);
+    if (flag.where == TargetFlag::Where::both) return false;
+    // The new system of a migration is part of the target, and is named already.
+    const Hint::Words new_host{"--to-host", flag.value};
+    return hosts || ns || (flag.name == "--host" && !std::ranges::search(arguments, new_host).empty());
+}
+
+Hint::Words missing_flags(const std::vector<TargetFlag>& flags, const Hint::Words& arguments) {
+    Hint::Words words;
+    for (const TargetFlag& flag : flags) {
+        if (is_superseded(flag, arguments)) continue;
+        words.push_back(flag.name);
+        if (!flag.value.empty()) words.push_back(flag.value);
+    }
+    return words;
+}
+
+std::vector<Option> all_options(const Command& command) {
+    Spec spec;
+    bind_command(command, spec);
+    TypedFlags typed;
+    std::vector<Option> options = spec.options;
+    for (FlagGroup& group : shared_flags(typed, command.uses, command.group))
+        std::ranges::move(group.options, std::back_inserter(options));
+    return options;
+}
+
+const Option* find_option(const std::vector<Option>& options, std::string_view name) {
+    const auto found = std::ranges::find_if(options, [&](const Option& option) {
+        const auto names = split(option.names, ',');
+        return std::ranges::find(names, name) != names.end();
+    });
+    return found == options.end() ? nullptr : &*found;
+}
+
+std::string render_kubectl(const Hint& hint, const Globals& globals) {
+    std::vector<TargetFlag> flags = target_flags(globals);
+    std::erase_if(flags, [](const TargetFlag& flag) {
+        return flag.name != "--context" && flag.name != "--kubeconfig" && !flag.name.starts_with("--as");
+    });
+    Hint::Words words = missing_flags(flags, hint.arguments());
+    for (const std::string_view word : split(hint.command(), ' ')) words.emplace_back(word);
+    words.insert(words.end(), hint.arguments().begin(), hint.arguments().end());
+    return "kubectl " + shell_line(words);
+}
+
+std::string render_redisctl(const Hint& hint, const Globals& globals, std::string_view program) {
+    const Command* command = find_command(all_commands(), hint.command());
+    std::vector<TargetFlag> flags;
+    if (const auto dir = std::ranges::find(globals.own_typed, "--dir");
+        command != nullptr && globals.own_typed.end() - dir > 1 && find_option(all_options(*command), "--dir"))
+        flags.push_back({"--dir", dir[1]});
+    if (command != nullptr && command->uses == Uses::target)
+        std::ranges::move(target_flags(globals), std::back_inserter(flags));
+    Hint::Words words = hint.arguments();
+    if (std::erase(words, not_repeatable) > 0)
+        return words.empty() ? "run it again" : "run it again with " + shell_line(words);
+    const Hint::Words added = missing_flags(flags, words);
+    words.insert(std::ranges::find(words, "--"), added.begin(), added.end());
+    return fmt::format("{} {}{}{}", program, hint.command(), words.empty() ? "" : " ", shell_line(words));
+}
+
+std::string render_again(const Hint& hint, const Command& running, const Globals& globals, std::string_view program) {
+    const Hint::Words& typed = globals.own_typed;
+    const std::vector<Option> options = all_options(running);
+    const Option* option = find_option(options, hint.arguments().front());
+    // The change that has this flag is a step of the running command.
+    if (option == nullptr) return shell_line(hint.arguments());
+    const bool repeatable = std::holds_alternative<std::vector<std::string>*>(option->target);
+    Hint::Words words = hint.arguments();
+    for (size_t i = 0; i < typed.size(); i++) {
+        if (repeatable || find_option(options, typed[i]) != option)
+            words.push_back(typed[i]);
+        else if (!option->value.empty())
+            i++;
+    }
+    return render_redisctl(Hint(running.name, words), globals, program);
+}
+
+}  // namespace
+
+std::string render_hint(const Hint& hint, const Command& running, const Globals& globals, std::string_view program) {
+    if (hint.kind() == Hint::Kind::kubectl) return render_kubectl(hint, globals);
+    if (hint.kind() == Hint::Kind::again) return render_again(hint, running, globals, program);
+    return render_redisctl(hint, globals, program);
+}
+
+}  // namespace redisctl::cli

@@ -1,0 +1,28 @@
+#include "base/hint.h"
+
+#include "base/shell_words.h"
+
+namespace redisctl {
+
+namespace {
+
+std::function<std::string(const Hint&)> hint_renderer;
+
+}  // namespace
+
+std::string Hint::text() const {
+    if (hint_renderer) return hint_renderer(*this);
+    if (kind_ == Kind::again) return shell_line(arguments_);
+    const std::string start = (kind_ == Kind::kubectl ? "kubectl " : "redisctl ") + command_;
+    return arguments_.empty() ? start : start + ' ' + shell_line(arguments_);
+}
+
+Hint::Renderer::Renderer(std::function<std::string(const Hint&)> render) {
+    hint_renderer = std::move(render);
+}
+
+Hint::Renderer::~Renderer() {
+    hint_renderer = nullptr;
+}
+
+}  // namespace redisctl

@@ -1,0 +1,128 @@
+#include "changes/executor/clients.h"
+
+#include "changes/plan/steps.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+namespace redisctl::changes {
+
+namespace {
+
+using redis::ConnectedClient;
+using Clients = std::vector<ConnectedClient>;
+
+constexpr Millis client_command_timeout{1'000};
+constexpr Millis hello_timeout{250};  // clients are held meanwhile; a later step repeats the hello
+constexpr Millis proxy_poll_interval{10};
+
+Words kill_command(const ConnectedClient& one) {
+    return {"CLIENT", "KILL", "ID", std::to_string(one.id)};
+}
+
+// CLIENT LIST, after `commands` in the same round trip.
+Result<Clients> list_after(InstanceClient& client, const std::string& node, std::vector<Words> commands) {
+    commands.push_back({"CLIENT", "LIST"});
+    TRY_ASSIGN(const std::vector<redis::Value> replies,
+               client.ask_one({node, std::move(commands)}, client_command_timeout));
+    return redis::read_client_list(replies.back());
+}
+
+// The demotion would answer it with UNBLOCKED (redis src/blocked.c disconnectAllBlockedClients).
+bool waits_to_pop(const ConnectedClient& one) {
+    static constexpr std::array<std::string_view, 9> commands{
+        "blmove", "blmpop", "blpop", "brpop", "brpoplpush", "bzmpop", "bzpopmax", "bzpopmin", "xreadgroup"};
+    return one.blocked && std::ranges::find(commands, one.command) != commands.end();
+}
+
+// A write that arrives between the demotion and the close is refused before the pause is considered (redis src/server.c
+// processCommand). A connection that is already held stays held.
+bool may_write_soon(const ConnectedClient& one) {
+    return one.is_application() && one.type == "normal" && !one.blocked && one.idle_seconds.value_or(0) <= 1;
+}
+
+// False if most Sentinels have not accepted the hello.
+bool announce_promotion(InstanceClient& client, const HandOver& over) {
+    std::vector<Ask> asks;
+    asks.reserve(over.behind.to.size());
+    for (const Send::To& to : over.behind.to) asks.push_back({to.node, to.commands});
+    if (asks.empty()) return true;
+    const std::vector<Answer> answers = client.ask(asks, Deadline::after(hello_timeout));
+    size_t sentinels = 0, accepted = 0;
+    for (size_t i = 0; i < asks.size(); i++) {
+        if (asks[i].node == over.to || asks[i].requests.front().front() != "PUBLISH") continue;
+        if (answers[i] && answers[i]->front().is_error()) return false;
+        sentinels++;
+        accepted += answers[i] ? 1 : 0;
+    }
+    return sentinels == 0 || 2 * accepted > sentinels;
+}
+
+// A proxy would send a client that is closed now back to the old master, until its next health check.
+void wait_for_proxy(InstanceClient& client, const HandOver& over) {
+    for (const Deadline end = Deadline::after(Millis(over.proxy_ms)); !end.passed();) {
+        const Result<Clients> clients = list_after(client, over.from, {});
+        if (!clients) return;
+        // A health check's own connection has not run a command yet, or it is gone.
+        const auto is_session = [](const ConnectedClient& one) {
+            return one.is_application() && one.command != "NULL";
+        };
+        if (std::ranges::none_of(*clients, is_session) || !client.pause(proxy_poll_interval)) return;
+    }
+}
+
+}  // namespace
+
+Result<void> close_connections(InstanceClient& client, const std::string& node,
+                               const std::function<bool(const ConnectedClient&)>& select) {
+    TRY_ASSIGN(const Clients clients, list_after(client, node, {}));
+    Ask kills{node, {}};
+    for (const ConnectedClient& one : clients)
+        if (select(one)) kills.requests.push_back(kill_command(one));
+    if (!kills.requests.empty()) TRY(client.ask_one(kills, client_command_timeout));
+    return {};
+}
+
+void close_connections_named(InstanceClient& client, const std::vector<std::string>& nodes, const std::string& name) {
+    std::vector<Ask> lists, kills;
+    lists.reserve(nodes.size());
+    for (const std::string& node : nodes) lists.push_back({node, {{"CLIENT", "LIST"}}});
+    const std::vector<Answer> answers = client.ask(lists, Deadline::after(client_command_timeout));
+    for (size_t i = 0; i < answers.size(); i++) {
+        if (!answers[i]) continue;
+        Ask ask{nodes[i], {}};
+        for (const ConnectedClient& one : redis::read_client_list(answers[i]->front()).value_or(Clients()))
+            if (one.name == name) ask.requests.push_back(kill_command(one));  // CLIENT KILL skips its own connection
+        if (!ask.requests.empty()) kills.push_back(std::move(ask));
+    }
+    if (!kills.empty()) (void)client.ask(kills, Deadline::after(client_command_timeout));
+}
+
+Result<std::vector<Words>> hold_clients(InstanceClient& client, const HandOver& over) {
+    const Deadline drained = Deadline::after(Millis(over.drain_ms));
+    TRY_ASSIGN(Clients clients, list_after(client, over.from, {pause_writes(Millis(over.pause_ms))}));
+    std::vector<Words> kills;
+    for (const ConnectedClient& one : clients)
+        if (waits_to_pop(one)) kills.push_back(kill_command(one));
+    // Those that are closed get the whole time, to reconnect and be held.
+    const bool reconnecting = !kills.empty();
+    for (Millis wait(2); !drained.passed() && (reconnecting || std::ranges::any_of(clients, may_write_soon));
+         wait *= 2) {
+        if (kills.empty() && !client.pause(std::min(wait, drained.left()))) break;
+        TRY_ASSIGN(clients, list_after(client, over.from, std::exchange(kills, {})));
+    }
+    // The pause does not hold a reader: closed earlier, it would block again.
+    for (const ConnectedClient& one : clients)
+        if (one.blocked && one.command == "xread") kills.push_back(kill_command(one));
+    return kills;
+}
+
+bool redirect_clients(InstanceClient& client, const HandOver& over) {
+    if (!announce_promotion(client, over) || over.pause_ms == 0) return false;
+    wait_for_proxy(client, over);
+    return client.ask_one({over.from, release_clients()}, client_command_timeout).has_value();
+}
+
+}  // namespace redisctl::changes

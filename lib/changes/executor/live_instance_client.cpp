@@ -1,0 +1,230 @@
+#include "changes/executor/live_instance_client.h"
+
+#include "base/reasons.h"
+#include "changes/executor/actions.h"
+#include "kube/changes.h"
+#include "kube/endpoints_watch.h"
+#include "kube/reads.h"
+#include "kube/request.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace redisctl::changes {
+
+namespace {
+
+constexpr Millis api_request{10'000};
+// TCP, TLS, a port-forward's handshake, CLIENT ID and the request itself.
+constexpr int round_trips_to_reconnect = 6;
+
+tl::unexpected<Error> no_kubernetes() {
+    return fail(ErrorCode::internal, "Kubernetes is not used here");
+}
+
+Error no_such(const std::string& node) {
+    return {ErrorCode::not_found, fmt::format("node {} does not exist any more", node), {}, {}, {}};
+}
+
+std::vector<kube::PatchOp> kube_ops(const std::vector<PatchOp>& ops) {
+    std::vector<kube::PatchOp> result;
+    result.reserve(ops.size());
+    for (const PatchOp& op : ops) result.push_back({op.op, op.path, op.value});
+    return result;
+}
+
+}  // namespace
+
+const fleet::Node* LiveInstanceClient::find(const std::string& name) const {
+    for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
+        for (const fleet::Node& node : *nodes)
+            if (node.name == name) return &node;
+    return nullptr;
+}
+
+Answer LiveInstanceClient::ask_through(const net::HostPort& address, const Ask& ask, Deadline deadline) {
+    const fleet::Node* node = find(ask.node);
+    if (!node) return fail(no_such(ask.node));
+    fleet::Node way = *node;
+    way.address = address;
+    const fleet::Call call{.node = &way, .requests = ask.requests, .alone = true};
+    return std::move(fleet_.exec(std::span(&call, 1), deadline).front().replies);
+}
+
+std::vector<Answer> LiveInstanceClient::ask(std::span<const Ask> asks, Deadline deadline) {
+    std::vector<fleet::Call> calls;
+    Micros round_trip{};
+    for (const Ask& ask : asks) {
+        const fleet::Node* node = find(ask.node);
+        // A plan of another day may name a node that is gone; one question then answers for all.
+        if (!node) return std::vector<Answer>(asks.size(), fail(no_such(ask.node)));
+        calls.push_back({node, ask.requests});
+        round_trip = std::max(round_trip, fleet_.round_trip(*node));
+    }
+    if (!deadline.is_never())
+        deadline = Deadline(std::max(deadline.at(), SteadyClock::now()) + round_trips_to_reconnect * round_trip);
+    std::vector<Answer> answers;
+    for (fleet::Outcome& outcome : fleet_.exec(calls, deadline)) answers.push_back(std::move(outcome.replies));
+    return answers;
+}
+
+std::vector<std::string> LiveInstanceClient::nodes_with_abandoned_changes() const {
+    std::vector<std::string> names;
+    for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
+        for (const fleet::Node& node : *nodes)
+            if (fleet_.has_abandoned_change(node)) names.push_back(node.name);
+    for (const auto& [kind, name] : abandoned_patches_)
+        names.push_back((kind == ObjectKind::service ? "Service " : "pod ") + name);
+    return names;
+}
+
+Result<fleet::HistoryPart> LiveInstanceClient::history(const std::string& name, const fleet::HistoryRange& range,
+                                                       Deadline deadline) {
+    const fleet::Node* node = find(name);
+    if (!node) return fail(no_such(name));
+    return fleet_.read_history(*node, range, deadline);
+}
+
+Result<std::string> LiveInstanceClient::save_all(const std::string& name, const std::string& folder) {
+    const fleet::Node* node = find(name);
+    if (!node) return fail(no_such(name));
+    if (!save_) return fail(ErrorCode::internal, "this command cannot save the data");
+    return save_(*node, folder);
+}
+
+Result<std::optional<redis::Login>> LiveInstanceClient::login(const std::string& name) {
+    const fleet::Node* node = find(name);
+    if (!node) return fail(no_such(name));
+    return fleet_.login(*node, Deadline::after(api_request));
+}
+
+Result<void> LiveInstanceClient::pause(Millis duration) {
+    return loop_.pause(Deadline::after(duration));
+}
+
+Result<void> LiveInstanceClient::check_lock() {
+    return lock_ ? lock_->check() : Result<void>{};
+}
+
+Result<kube::Service> LiveInstanceClient::service(const std::string& name) {
+    if (!client_) return no_kubernetes();
+    const Deadline deadline = Deadline::after(api_request);
+    return kube::await(*client_, kube::read_service(*client_, instance_.ns, name, deadline), deadline);
+}
+
+Result<kube::Pod> LiveInstanceClient::pod(const std::string& name) {
+    if (!client_) return no_kubernetes();
+    const Deadline deadline = Deadline::after(api_request);
+    return kube::await(*client_, kube::read_pod(*client_, instance_.ns, name, deadline), deadline);
+}
+
+Result<std::string> LiveInstanceClient::resource_version(ObjectKind kind, const std::string& name) {
+    if (kind == ObjectKind::pod)
+        return pod(name).map([](const kube::Pod& found) { return found.meta.resource_version; });
+    return service(name).map([](const kube::Service& found) { return found.meta.resource_version; });
+}
+
+// Any write changes the resourceVersion, which the abandoned patch tests.
+Result<void> LiveInstanceClient::invalidate_abandoned_patch(ObjectKind kind, const std::string& name) {
+    constexpr const char* marker = "redisctl.io/abandoned-patch";
+    if (!abandoned_patches_.contains({kind, name})) return {};
+    for (const bool add : {true, false}) {
+        if (kind == ObjectKind::service) {
+            TRY(annotate(name, {{marker, add ? "true" : ""}}));
+            continue;
+        }
+        const kube::PatchOp op{add ? "add" : "remove", kube::json_pointer({"metadata", "labels", marker}),
+                               add ? kube::json_text("true") : ""};
+        TRY(kube::guarded_patch(*client_, kube::resource::pods, instance_.ns, name, {op},
+                                Deadline::after(api_request)));
+    }
+    abandoned_patches_.erase({kind, name});
+    return {};
+}
+
+// A patch that a proxy delivers after its undo would pass its own tests again, so it also tests the resourceVersion.
+Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name, const std::vector<PatchOp>& ops) {
+    constexpr int most_attempts = 5;
+    if (!client_) return no_kubernetes();
+    TRY(invalidate_abandoned_patch(kind, name));
+    const kube::Resource& resource = kind == ObjectKind::service ? kube::resource::services : kube::resource::pods;
+    TRY_ASSIGN(std::string version, resource_version(kind, name));
+    for (int attempt = 1;; attempt++) {
+        std::vector<kube::PatchOp> guarded = kube_ops(ops);
+        guarded.insert(guarded.begin(), {"test", "/metadata/resourceVersion", kube::json_text(version)});
+        auto patched =
+            kube::guarded_patch(*client_, resource, instance_.ns, name, guarded, Deadline::after(api_request));
+        if (patched) return {};
+        Error& error = patched.error();
+        if (error.reason == kube::unknown_outcome) {
+            error.reason = uncertain;
+            abandoned_patches_.emplace(kind, name);
+        }
+        if (error.reason != reasons::patch_test || attempt == most_attempts) return fail(std::move(error));
+        // The kubelet's status updates change the version too.
+        const Result<std::string> current = resource_version(kind, name);
+        if (!current || *current == version) return fail(std::move(error));
+        version = *current;
+    }
+}
+
+Result<void> LiveInstanceClient::annotate(const std::string& name, const std::map<std::string, std::string>& values) {
+    if (!client_) return no_kubernetes();
+    TRY_ASSIGN(const kube::Service found, service(name));
+    std::vector<kube::PatchOp> ops;
+    // The object may have annotations that we do not read (kubectl's own), so the list is only made when it is missing.
+    const bool none_read = found.meta.annotations.empty();
+    for (const auto& [key, value] : values) {
+        const std::string path = kube::json_pointer({"metadata", "annotations", key});
+        if (!value.empty())
+            ops.push_back({"add", path, kube::json_text(value)});
+        else if (found.meta.annotations.contains(key))
+            ops.push_back({"remove", path, ""});
+    }
+    if (ops.empty()) return {};
+    const Deadline deadline = Deadline::after(api_request);
+    auto patched = kube::guarded_patch(*client_, kube::resource::services, instance_.ns, name, ops, deadline);
+    if (!patched && none_read && patched.error().reason == reasons::patch_test) {
+        ops.insert(ops.begin(), {"add", "/metadata/annotations", "{}"});
+        patched = kube::guarded_patch(*client_, kube::resource::services, instance_.ns, name, ops, deadline);
+    }
+    TRY(patched);
+    return {};
+}
+
+Result<std::vector<kube::EndpointSlice>> LiveInstanceClient::endpoints(const std::string& name) {
+    if (!client_) return no_kubernetes();
+    const Deadline deadline = Deadline::after(api_request);
+    TRY_ASSIGN(auto page,
+               kube::await(*client_, kube::read_endpoint_slices_of(*client_, instance_.ns, name, deadline), deadline));
+    return std::move(page.items);
+}
+
+Result<void> LiveInstanceClient::await_endpoints(
+    const std::string& name, const std::function<bool(const std::vector<kube::EndpointSlice>&)>& predicate,
+    Deadline deadline) {
+    if (!client_) return no_kubernetes();
+    return kube::await_endpoints(*client_, instance_.ns, name, predicate, deadline);
+}
+
+Result<void> LiveInstanceClient::delete_pod(const std::string& name, const std::string& uid) {
+    if (!client_) return no_kubernetes();
+    return kube::delete_pod(*client_, instance_.ns, name, uid, Deadline::after(api_request));
+}
+
+Result<void> LiveInstanceClient::lead_operator(const LeadOperator& lead) {
+    const fleet::Node* node = find(lead.node);
+    kube::Client* client = node ? fleet_.client_of(*node) : client_;
+    if (!client) return no_kubernetes();
+    const std::string path = kube::json_pointer({"spec", "bootstrapNode"});
+    const kube::PatchOp op =
+        lead.host.empty() ? kube::PatchOp{"remove", path, ""} : kube::PatchOp{"add", path, bootstrap_node(lead)};
+    const auto patched = kube::guarded_patch(*client, kube::resource::redis_failovers, lead.ns, lead.failover, {op},
+                                             Deadline::after(api_request));
+    // There was none to remove.
+    if (patched || (lead.host.empty() && patched.error().code == ErrorCode::conflict)) return {};
+    return fail(patched.error());
+}
+
+}  // namespace redisctl::changes

@@ -1,0 +1,110 @@
+#include "changes/executor/passwords.h"
+
+#include "base/text.h"
+#include "redis/reply_error.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+
+namespace redisctl::changes {
+
+namespace {
+
+Holds not_known(const Error& error) {
+    return {Truth::unknown, error.message};
+}
+Holds holds_if(bool good, std::string otherwise) {
+    return good ? Holds{Truth::yes, {}} : Holds{Truth::no, std::move(otherwise)};
+}
+
+bool is_given(const PasswordAt& at) {
+    return !at.node.empty() || !at.secret.empty() || !at.file.empty();
+}
+
+}  // namespace
+
+Result<Send> with_password(InstanceClient& world, const SendPassword& send) {
+    TRY_ASSIGN(const Secret password, world.password(send.password));
+    if (is_given(send.spared)) {
+        TRY_ASSIGN(const Secret spared, world.password(send.spared));
+        if (spared == password)
+            return fail(Error{ErrorCode::refused,
+                              "redisctl logs in with the password that is to be removed",
+                              {},
+                              "use the other one: --password-file FILE",
+                              "PASSWORD_IN_USE"});
+    }
+    Send filled{send.to};
+    for (Send::To& to : filled.to)
+        for (Words& words : to.commands)
+            for (std::string& word : words)
+                if (const size_t at = word.find(SendPassword::blank); at != word.npos)
+                    word.replace(at, SendPassword::blank.size(), password.reveal());
+    return filled;
+}
+
+// A line of ACL LIST is "user NAME RULE…", and ACL SETUSER takes these rules as they are (redis src/acl.c
+// ACLDescribeUser).
+Result<Send> with_rules(InstanceClient& world, const CopyUsers& copy, Deadline deadline) {
+    const Ask ask{copy.from, {{"ACL", "LIST"}}};
+    const std::vector<Answer> answers = world.ask(std::span(&ask, 1), deadline);
+    TRY(answers[0]);
+    const redis::Value& list = answers[0]->front();
+    if (list.is_error()) return fail(redis::reply_error(list, "ACL LIST"));
+    std::vector<Words> commands;
+    for (const redis::Value& line : list.elements) {
+        const std::vector<std::string_view> words = split(line.text, ' ');
+        if (words.size() < 2 || std::ranges::find(copy.users, words[1]) == copy.users.end()) continue;
+        Words& command = commands.emplace_back(Words{"ACL", "SETUSER", std::string(words[1]), "reset"});
+        for (const std::string_view rule : std::span(words).subspan(2)) command.emplace_back(rule);
+        command.insert(command.end(), copy.more_rules.begin(), copy.more_rules.end());
+    }
+    Send send;
+    if (!commands.empty())
+        for (const std::string& node : copy.to) send.to.push_back({node, commands});
+    return send;
+}
+
+Holds holds(InstanceClient& world, const PasswordKept& condition) {
+    const Result<Secret> password = world.password(condition.password);
+    if (!password && password.error().code != ErrorCode::not_found) return not_known(password.error());
+    return holds_if(password.has_value() == condition.kept,
+                    password ? "the new password is still kept" : password.error().message);
+}
+
+Holds holds(InstanceClient& world, const SamePassword& condition) {
+    const Result<Secret> one = world.password(condition.one), other = world.password(condition.other);
+    if (!one) return not_known(one.error());
+    if (!other) return not_known(other.error());
+    const PasswordAt& at = condition.one;
+    return holds_if(*one == *other, fmt::format("{} has another password", at.node.empty() ? at.secret : at.node));
+}
+
+Holds holds(InstanceClient& world, const LogsIn& condition, Deadline deadline) {
+    const Result<Secret> password = world.password(condition.password);
+    if (!password) return not_known(password.error());
+    const Answer answer = world.ask_as({condition.node, {{"PING"}}}, {"", *password, false}, deadline);
+    if (!answer && answer.error().code != ErrorCode::unauthenticated) return not_known(answer.error());
+    return holds_if(answer.has_value() == condition.accepted,
+                    fmt::format("{} {} the new password", condition.node, answer ? "still accepts" : "rejects"));
+}
+
+Holds holds(InstanceClient& world, const OnePassword& condition, Deadline deadline) {
+    const Ask ask{condition.node, {{"ACL", "GETUSER", "default"}}};
+    const std::vector<Answer> answers = world.ask(std::span(&ask, 1), deadline);
+    if (!answers[0]) return not_known(answers[0].error());
+    const Result<size_t> count = count_passwords(answers[0]->front());
+    if (!count) return not_known(count.error());
+    return holds_if(*count == 1, fmt::format("{} accepts {} passwords", condition.node, *count));
+}
+
+Result<size_t> count_passwords(const redis::Value& reply) {
+    if (reply.is_error()) return fail(redis::reply_error(reply, "ACL GETUSER"));
+    for (size_t i = 0; i + 1 < reply.elements.size(); i += 2)
+        if (reply.elements[i].text == "passwords") return reply.elements[i + 1].elements.size();
+    return fail(ErrorCode::protocol, "ACL GETUSER does not tell the passwords");
+}
+
+}  // namespace redisctl::changes

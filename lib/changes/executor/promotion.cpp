@@ -1,0 +1,128 @@
+#include "changes/executor/promotion.h"
+
+#include "base/interrupt.h"
+#include "changes/executor/actions.h"
+#include "changes/executor/clients.h"
+#include "changes/executor/conditions.h"
+#include "changes/plan/steps.h"
+#include "fleet/fleet.h"
+#include "redis/sentinel_view.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace redisctl::changes {
+
+namespace {
+
+constexpr Millis promotion_probe_timeout{500}, promotion_probe_interval{100};
+constexpr Millis promotion_wait{15'000};  // then the watchdog continues
+
+class PromotionCheck {
+  public:
+    PromotionCheck(InstanceClient& client, const Plan& plan)
+        : client_(client), plan_(plan), failover_(sentinel_failover_of(plan)) {}
+
+    // Errors: who does not answer; conflict, if another node was promoted.
+    Result<bool> observe() {
+        Result<void> stopped = failover_ != nullptr ? cancel_sentinel_failover() : Result<void>{};
+        const bool coordinated = failover_ != nullptr && failover_->coordinated;
+        // The Sentinel's own FAILOVER may still be on its way to the old master.
+        if (stopped && coordinated) stopped = close_promoters(client_, plan_.from);
+        if (stopped && (failover_ == nullptr || coordinated) && old_master_never_left()) return false;
+        const Result<void> closed = stopped ? close_promoters(client_, plan_.to) : stopped;
+        std::vector<std::string> nodes{plan_.to};
+        if (failover_ != nullptr) nodes.insert(nodes.end(), failover_->others.begin(), failover_->others.end());
+        const auto views = look_at(client_, nodes, Deadline::after(promotion_probe_timeout));
+        for (const std::string& node : nodes) {
+            const Result<redis::NodeView>& view = views.at(node);
+            if (!view || view->role != redis::Role::master) continue;
+            if (node == plan_.to) return true;
+            return fail(ErrorCode::conflict, fmt::format("{} was promoted instead", node));
+        }
+        TRY(stopped);
+        if (const Result<redis::NodeView>& target = views.at(plan_.to); !target)
+            return fleet::is_refused(target.error()) ? Result<bool>(false) : fail(target.error());
+        if (!closed && closed.error().code != ErrorCode::forbidden) return fail(closed.error());
+        return false;
+    }
+
+    // The target acknowledges once a second, so a lag of 1 s shows that it still follows. If it is promoted, the old
+    // master is one replica short and refuses writes by itself.
+    bool relax_fence(const std::function<void()>& before_writes) {
+        if (failover_ == nullptr || failover_->coordinated) return false;
+        const std::optional<redis::NodeView> old = old_master();
+        if (!old || std::ranges::none_of(old->replicas, [&](const redis::AttachedReplica& line) {
+                return is_address_of(plan_, plan_.to, line.host, line.port) && line.lag_seconds.value_or(2) <= 1;
+            }))
+            return false;
+        before_writes();
+        const Words require_all = config_set("min-replicas-to-write", std::to_string(old->replicas.size()));
+        return client_.ask_one({plan_.from, {require_all, {"CLIENT", "UNPAUSE"}}}, promotion_probe_timeout).has_value();
+    }
+
+  private:
+    std::optional<redis::NodeView> old_master() {
+        const auto views = look_at(client_, std::span(&plan_.from, 1), Deadline::after(promotion_probe_timeout));
+        const Result<redis::NodeView>& view = views.at(plan_.from);
+        return view && view->role == redis::Role::master ? std::optional(*view) : std::nullopt;
+    }
+
+    // FAILOVER demotes the old master before it contacts the target, and an abort after that changes the replication
+    // ID. So an unchanged ID shows that the target was never told.
+    bool old_master_never_left() {
+        const std::optional<redis::NodeView> old = old_master();
+        return old && old->replid == plan_.baseline.replid && old->failover_state == "no-failover";
+    }
+
+    // SENTINEL RESET ends a failover in progress, and keeps the settings (redis src/sentinel.c sentinelResetMaster).
+    Result<void> cancel_sentinel_failover() {
+        const Answer answer = client_.ask_one({failover_->sentinel, {{"SENTINEL", "MASTER", failover_->master}}},
+                                              promotion_probe_timeout);
+        // A forced failover ends with the process of its Sentinel.
+        if (!answer) return fleet::is_refused(answer.error()) ? Result<void>{} : fail(answer.error());
+        TRY_ASSIGN(const redis::SentinelMaster master, redis::parse_sentinel_master(answer->front()));
+        if (master.failover_state == "reconf_slaves" || master.failover_state == "update_config" ||
+            is_address_of(plan_, plan_.to, master.host, master.port.value_or(0)))
+            return fail(ErrorCode::timeout, fmt::format("Sentinel {} reports a promotion", failover_->sentinel));
+        if (redis::has_flag(master.flags, "failover_in_progress"))
+            TRY(client_.ask_one({failover_->sentinel, {{"SENTINEL", "RESET", failover_->master}}},
+                                promotion_probe_timeout));
+        return {};
+    }
+
+    InstanceClient& client_;
+    const Plan& plan_;
+    const SentinelFailover* failover_;
+};
+
+}  // namespace
+
+Result<bool> was_promoted(InstanceClient& client, const Plan& plan, const std::function<void()>& before_writes) {
+    // REPLICAOF NO ONE is sent by redisctl itself, which knows whether it was.
+    if (plan.from.empty() || plan.mode != Mode::planned || std::holds_alternative<Promote>(commit_step(plan)->action))
+        return false;
+    PromotionCheck check(client, plan);
+    const Deadline end = Deadline::after(promotion_wait);
+    for (bool relaxed = false;;) {
+        Result<bool> promoted = check.observe();
+        if (promoted) return promoted;
+        const bool final = promoted.error().code == ErrorCode::conflict;
+        if (!final && !relaxed) relaxed = check.relax_fence(before_writes);
+        if (!final && !end.passed() && interrupt::count() == 0 && client.pause(promotion_probe_interval)) continue;
+        return fail(Error{ErrorCode::timeout, fmt::format("it is unknown whether {} was promoted", plan.to),
+                          fmt::format("{}; until that is known, {} accepts {}", promoted.error().message, plan.from,
+                                      relaxed ? "writes only while all its replicas follow" : "no writes"),
+                          "redisctl resume", std::string(uncertain)});
+    }
+}
+
+Result<void> close_promoters(InstanceClient& client, const std::string& node) {
+    return close_connections(client, node, [](const redis::ConnectedClient& one) {
+        return one.type == "normal" &&
+               (one.name.starts_with("sentinel-") || (one.name.empty() && one.command == "replconf"));
+    });
+}
+
+}  // namespace redisctl::changes

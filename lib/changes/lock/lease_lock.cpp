@@ -1,0 +1,227 @@
+#include "changes/lock/lease_lock.h"
+
+#include "base/interrupt.h"
+#include "base/reasons.h"
+#include "base/text.h"
+#include "kube/request.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace redisctl::changes {
+
+namespace {
+
+constexpr const char* operation_annotation = "redisctl.io/operation";
+constexpr Millis one_request{2'000};
+constexpr Millis look_again{1'000};
+constexpr size_t max_object_name = 253;
+constexpr int max_conflicts = 5;
+
+Deadline soon() {
+    return Deadline::after(one_request);
+}
+
+std::string note_of(const kube::Lease& lease) {
+    const auto found = lease.meta.annotations.find(operation_annotation);
+    return found == lease.meta.annotations.end() ? std::string() : found->second;
+}
+
+void set_note(kube::Lease& lease, const std::string& note) {
+    if (note.empty())
+        lease.meta.annotations.erase(operation_annotation);
+    else
+        lease.meta.annotations[operation_annotation] = note;
+}
+
+// The Lease may have been written, or not: only a look can tell.
+bool must_look(const Error& error) {
+    return error.code == ErrorCode::conflict || error.reason == kube::unknown_outcome;
+}
+
+Result<std::optional<kube::Lease>> look(kube::Client& client, const std::string& ns, const std::string& name,
+                                        Deadline deadline) {
+    auto reading = kube::read_lease(client, ns, name, deadline);
+    Result<kube::Lease> lease = kube::await(client, reading, Deadline::never());
+    if (lease) return std::optional(std::move(*lease));
+    if (lease.error().code == ErrorCode::not_found) return std::nullopt;
+    return fail(std::move(lease).error());
+}
+
+Millis duration_of(const kube::Lease& lease) {
+    return lease.duration_seconds > 0 ? Millis(1000 * lease.duration_seconds) : lock_lifetime;
+}
+
+Error held(const std::string& instance, const kube::Lease& lease) {
+    return {ErrorCode::refused, fmt::format("another change of {} is running", printable(instance)),
+            fmt::format("{} has held the lock since {}, renewed {}", printable(lease.holder), printable(lease.acquired),
+                        printable(lease.renewed)),
+            fmt::format("redisctl history; if its process was killed, the lock is free after {} s",
+                        duration_of(lease).count() / 1000),
+            reasons::locked};
+}
+
+}  // namespace
+
+std::string LeaseLock::lease_name(const std::string& instance) {
+    std::string name = "redisctl-";
+    for (const char c : lower(instance)) name += (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ? c : '-';
+    name.resize(std::min(name.size(), max_object_name));
+    return name.substr(0, name.find_last_not_of('-') + 1);
+}
+
+bool LeaseLock::may_have_expired(const kube::Lease& lease) {
+    constexpr Millis rounding{2'000};
+    const std::optional<int64_t> renewed = parse_rfc3339(lease.renewed), now = parse_rfc3339(rfc3339_now());
+    if (!renewed || !now) return true;
+    const Millis age(1000 * (*now - *renewed));
+    return age > duration_of(lease) || age < -rounding;
+}
+
+bool LeaseLock::has_note(const kube::Lease& lease) {
+    return !note_of(lease).empty();
+}
+
+Result<std::optional<LockHolder>> LeaseLock::peek(kube::Client& client, const std::string& ns,
+                                                  const std::string& instance, Deadline deadline) {
+    TRY_ASSIGN(const std::optional<kube::Lease> lease, look(client, ns, lease_name(instance), deadline));
+    if (!lease) return std::nullopt;
+    return LockHolder{lease->holder, lease->acquired, lease->renewed, note_of(*lease)};
+}
+
+Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, const std::string& ns,
+                                                      const std::string& instance, const std::string& holder,
+                                                      const Takeover& takeover) {
+    const std::string name = lease_name(instance);
+    const TimePoint began = SteadyClock::now();
+    TimePoint seen_at = began;
+    std::string seen_version;
+    int versions = 0;
+    bool told = false;
+    for (int conflicts = 0;;) {
+        TRY_ASSIGN(const std::optional<kube::Lease> found, look(client, ns, name, Deadline::never()));
+        const TimePoint asked = SteadyClock::now();
+        // Only when a request that we sent was done without our hearing of it.
+        if (found && found->holder == holder)
+            return std::unique_ptr<LeaseLock>(new LeaseLock(client, *found, instance, began));
+        if (found && found->holder + found->renewed != seen_version) {
+            seen_version = found->holder + found->renewed;
+            seen_at = asked;
+            versions++;
+        }
+        const bool held_by_other = found && !found->holder.empty() && !takeover.has_ended(found->holder);
+        if (held_by_other && asked - seen_at < duration_of(*found)) {
+            const bool is_watched = takeover.wait && (takeover.any || (may_have_expired(*found) && !has_note(*found)));
+            // A renewal shows that its holder runs; with `any` it may still release the Lease in time.
+            const bool lives = versions > 1 && (!takeover.any || asked - began >= duration_of(*found));
+            if (!is_watched || lives) return fail(held(instance, *found));
+            if (!std::exchange(told, true)) takeover.wait(found->holder);
+            TRY(client.loop().pause(Deadline::after(look_again).earlier(Deadline(seen_at + duration_of(*found)))));
+            continue;
+        }
+        kube::Lease next = found.value_or(kube::Lease{});
+        next.meta.name = name;
+        next.meta.ns = ns;
+        next.meta.labels["app.kubernetes.io/managed-by"] = "redisctl";
+        next.transitions += found ? 1 : 0;
+        next.holder = holder;
+        next.duration_seconds = lock_lifetime.count() / 1000;
+        next.acquired = next.renewed = rfc3339_micros_now();
+        Result<kube::Lease> taken = found ? kube::update_lease(client, next, Deadline::never())
+                                          : kube::create_lease(client, next, Deadline::never());
+        if (taken) return std::unique_ptr<LeaseLock>(new LeaseLock(client, std::move(*taken), instance, asked));
+        if (!must_look(taken.error()) || ++conflicts == max_conflicts) return fail(std::move(taken).error());
+    }
+}
+
+LeaseLock::LeaseLock(kube::Client& client, kube::Lease lease, std::string instance, TimePoint asked)
+    : client_(client),
+      lease_(std::move(lease)),
+      instance_(std::move(instance)),
+      holder_(lease_.holder),
+      sent_(asked),
+      renewed_(asked),
+      renew_at_(asked + lock_renewal_period) {
+    client_.loop().add(*this);
+}
+
+LeaseLock::~LeaseLock() {
+    lease_.holder.clear();
+    write_now();
+    client_.loop().remove(*this);
+}
+
+void LeaseLock::start_write() {
+    sent_ = SteadyClock::now();
+    lease_.renewed = rfc3339_micros_now();
+    is_reading_ = false;
+    request_ = kube::start_lease_update(client_, lease_, soon(), *this);
+}
+
+// A conflict is no loss yet: another program may only have added a label. The Lease is ours while it names us.
+void LeaseLock::take_answer(Result<kube::Lease> answer) {
+    if (!answer && answer.error().code == ErrorCode::not_found) {
+        lost_ = lock_lost(instance_, "its Lease was deleted");
+    } else if (!answer && !is_reading_ && !is_retry_ && must_look(answer.error())) {
+        is_reading_ = true;
+        request_ = kube::start_lease_read(client_, lease_, soon(), *this);
+    } else if (!answer) {
+        failure_ = std::move(answer).error();
+        renew_at_ = Deadline::after(look_again);
+    } else if (!is_reading_) {
+        lease_.meta.resource_version = answer->meta.resource_version;
+        failure_.reset();
+        renewed_ = sent_;
+        renew_at_ = Deadline(sent_ + lock_renewal_period);
+    } else if (answer->holder != holder_) {
+        lost_ = lock_lost(instance_, answer->holder.empty() ? std::string("another program released it")
+                                                            : fmt::format("{} holds it", printable(answer->holder)));
+    } else {
+        const std::string note = note_of(lease_);
+        lease_.meta = std::move(answer->meta);
+        set_note(lease_, note);
+        is_retry_ = true;
+        start_write();
+    }
+}
+
+void LeaseLock::advance() {
+    if (request_ && request_->done()) {
+        const std::unique_ptr<kube::Request> done = std::move(request_);
+        take_answer(done->result() ? kube::parse_lease(done->body()) : fail(done->result().error()));
+    }
+    if (request_ || lost_ || !renew_at_.passed()) return;
+    is_retry_ = false;
+    start_write();
+}
+
+// Each request has its own deadline. One that is under way was sent with the state of before.
+void LeaseLock::write_now() {
+    const interrupt::Patience to_the_end(std::numeric_limits<int>::max());
+    const auto is_idle = [this] { return request_ == nullptr; };
+    renew_at_ = Deadline::never();
+    (void)client_.loop().run(is_idle, Deadline::never());
+    if (lost_) return;
+    is_retry_ = false;
+    start_write();
+    (void)client_.loop().run(is_idle, Deadline::never());
+}
+
+Result<void> LeaseLock::check() {
+    const auto has_time_left = [this] { return SteadyClock::now() - renewed_ < 2 * lock_lifetime / 3; };
+    // While the API server fails, a step that blocks writes must not wait for it again.
+    if (!lost_ && (failure_ ? !has_time_left() : SteadyClock::now() - renewed_ > lock_confirmed_for)) write_now();
+    if (lost_) return fail(*lost_);
+    return failure_ && !has_time_left() ? fail(*failure_) : Result<void>{};
+}
+
+void LeaseLock::note(const std::string& plan) {
+    if (plan == note_of(lease_)) return;
+    set_note(lease_, plan);
+    write_now();
+}
+
+}  // namespace redisctl::changes

@@ -1,0 +1,72 @@
+// The lock of an instance on Kubernetes: a Lease beside it, which colleagues on other machines see too. Its rules are
+// those of client-go's leader election: whether a holder is dead is judged by our own clock only, never by the times
+// that the Lease carries. A Lease cannot fence Redis.
+#pragma once
+
+#include "base/result.h"
+#include "base/time.h"
+#include "changes/lock/lock.h"
+#include "kube/client.h"
+#include "kube/lease.h"
+#include "kube/request.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace redisctl::changes {
+
+// Who holds the lock of an instance, and what for.
+struct LockHolder {
+    std::string holder;          // "user@host/pid/operation"; empty: it is free
+    std::string since, renewed;  // RFC 3339, by the holder's clock
+    std::string essence;         // what note() left; outlives the holder when the change was not finished
+};
+
+class LeaseLock final : public Lock, private net::Task {
+  public:
+    // `holder` must be unique to this operation. A free Lease, or that of an ended holder, is taken at once; what the
+    // last holder noted stays until the next note(). Errors: refused (LOCKED), naming the holder; those of the API.
+    static Result<std::unique_ptr<LeaseLock>> acquire(kube::Client& client, const std::string& ns,
+                                                      const std::string& instance, const std::string& holder,
+                                                      const Takeover& takeover);
+    // Its renewal time is too old or in the future. Either its holder has vanished or its clock differs from ours; only
+    // watching it tells which.
+    static bool may_have_expired(const kube::Lease& lease);
+    // Its holder noted a plan that `resume` can finish.
+    static bool has_note(const kube::Lease& lease);
+    // Who holds it; nullopt when nobody ever did.
+    static Result<std::optional<LockHolder>> peek(kube::Client& client, const std::string& ns,
+                                                  const std::string& instance, Deadline deadline);
+    // "redisctl-<instance>", as an object may be called.
+    static std::string lease_name(const std::string& instance);
+
+    // Empties the holder, also after a signal; the note stays. If that fails, the Lease expires.
+    ~LeaseLock() override;
+
+    // A renewal that fails is no error while a third of the lifetime is left.
+    Result<void> check() override;
+    // The annotation redisctl.io/operation. If the request fails, the next renewal writes it.
+    void note(const std::string& plan) override;
+
+  private:
+    LeaseLock(kube::Client& client, kube::Lease lease, std::string instance, TimePoint asked);
+    void advance() override;
+    net::Interest interest() const override { return {}; }
+    Deadline deadline() const override { return request_ || lost_ ? Deadline::never() : renew_at_; }
+
+    void start_write();
+    void take_answer(Result<kube::Lease> answer);
+    void write_now();
+
+    kube::Client& client_;
+    kube::Lease lease_;  // as it is to be
+    const std::string instance_, holder_;
+    std::unique_ptr<kube::Request> request_;
+    bool is_reading_ = false, is_retry_ = false;
+    TimePoint sent_, renewed_;  // of the last write, and of the last one that succeeded
+    Deadline renew_at_;
+    std::optional<Error> failure_, lost_;
+};
+
+}  // namespace redisctl::changes

@@ -1,0 +1,31 @@
+#include "changes/lock/lock.h"
+
+#include "base/reasons.h"
+#include "base/text.h"
+
+#include <fmt/core.h>
+
+#include <array>
+#include <utility>
+
+#include <unistd.h>
+
+namespace redisctl::changes {
+
+std::string holder_identity(const Environment& environment, const std::string& operation) {
+    std::array<char, 256> host{};
+    ::gethostname(host.data(), host.size() - 1);
+    const std::string user = environment("USER").value_or(environment("LOGNAME").value_or(std::to_string(::getuid())));
+    return fmt::format("{}@{}/{}/{}", user, host.data(), ::getpid(), operation);
+}
+
+std::string operation_of_holder(const std::string& holder) {
+    return holder.substr(holder.rfind('/') + 1);
+}
+
+Error lock_lost(const std::string& instance, std::string why) {
+    return {ErrorCode::conflict, fmt::format("the lock of {} was lost", printable(instance)), std::move(why),
+            "redisctl history", reasons::lock_lost};
+}
+
+}  // namespace redisctl::changes

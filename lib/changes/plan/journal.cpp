@@ -1,0 +1,290 @@
+#include "changes/plan/journal.h"
+
+#include "base/interrupt.h"
+#include "base/json_values.h"
+#include "base/reasons.h"
+#include "base/text.h"
+#include "base/time.h"
+#include "changes/lock/lock.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <random>
+#include <thread>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace redisctl::changes {
+
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+Error cannot_write(const std::string& path, int number) {
+    return Error{ErrorCode::refused, fmt::format("the journal {} cannot be written", path), std::strerror(number),
+                 "free disk space, or use another folder: XDG_STATE_HOME=/var/tmp redisctl …", "JOURNAL"};
+}
+
+struct flock whole_file() {
+    struct flock lock {};
+    lock.l_type = F_WRLCK;
+    lock.l_whence = SEEK_SET;
+    return lock;
+}
+
+// Of this open file, so that it goes with the process, and with nothing less. A file system without locks has it that
+// nobody is known to have ended.
+Result<void> lock_file(const Fd& file, const std::string& operation) {
+    struct flock lock = whole_file();
+    if (::fcntl(file.get(), F_OFD_SETLK, &lock) == 0) return {};
+    return fail(Error{ErrorCode::refused, fmt::format("operation {} is still running", operation),
+                      errno == EAGAIN || errno == EACCES ? "the process that began or resumed it is still running"
+                                                         : std::strerror(errno),
+                      "redisctl history", reasons::locked});
+}
+
+bool is_locked(const std::string& path) {
+    const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    struct flock lock = whole_file();
+    return file && ::fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+// The entry of a new file is on disk only when its folder is.
+void sync_folder(const std::string& folder) {
+    const Fd fd(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (fd) ::fsync(fd.get());
+}
+
+}  // namespace
+
+std::string new_operation() {
+    std::random_device random;
+    return fmt::format("{:08x}{:04x}", random(), random() & 0xffffu);
+}
+
+std::string journal_folder(const Environment& environment) {
+    return state_directory(environment) + "/ops";
+}
+
+std::string journal_path(const Environment& environment, const std::string& operation) {
+    return fmt::format("{}/{}.jsonl", journal_folder(environment), operation);
+}
+
+Result<Journal> Journal::create(const Environment& environment, const std::string& operation, const Plan& plan,
+                                const std::string& goes_on_by) {
+    const std::string folder = journal_folder(environment);
+    const std::string path = journal_path(environment, operation);
+    std::error_code failed;
+    std::filesystem::create_directories(folder, failed);
+    if (failed) return fail(cannot_write(path, failed.value()));
+    Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600));
+    if (!file) return fail(cannot_write(path, errno));
+    TRY(lock_file(file, operation));
+    Journal journal(std::move(file), path, operation);
+    const std::string holder = holder_identity(environment, operation);
+    Json first{{"record", "plan"}, {"operation", operation}, {"holder", holder}, {"plan", to_json(plan)}};
+    if (!goes_on_by.empty()) first["goesOnBy"] = goes_on_by;
+    if (const Result<void> written = journal.append(std::move(first), true); !written) {
+        ::unlink(path.c_str());
+        return fail(written.error());
+    }
+    sync_folder(folder);
+    return journal;
+}
+
+Result<Journal> Journal::reopen(const Environment& environment, const std::string& path, const std::string& operation) {
+    constexpr Millis patience{15'000}, tries_again{100};
+    Fd file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
+    if (!file) return fail(cannot_write(path, errno));
+    // The guardian of a killed run may be at it, which ends it by itself.
+    const Deadline end = Deadline::after(patience);
+    for (Result<void> locked = lock_file(file, operation); !locked; locked = lock_file(file, operation)) {
+        if (end.passed() || interrupt::wanted()) return fail(std::move(locked).error());
+        std::this_thread::sleep_for(tries_again);
+    }
+    // One of those that go on by their own command is taken up again behind its end.
+    if (const Result<Recorded> now = read_journal(path);
+        now && now->ended && (now->goes_on_by.empty() || now->outcome != "incomplete")) {
+        Error finished = is_finished(*now);
+        finished.reason = ended_meanwhile;
+        return fail(std::move(finished));
+    }
+    Journal journal(std::move(file), path, operation);
+    TRY(journal.append({{"record", "resumed"}, {"holder", holder_identity(environment, operation)}}, true));
+    return journal;
+}
+
+Result<void> Journal::append(Json record, bool on_disk) {
+    record["at"] = rfc3339_now();
+    // A line that was cut off must not swallow this one.
+    const std::string line = "\n" + record.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+    size_t written = 0;
+    while (written < line.size()) {
+        const ssize_t n = ::write(file_.get(), line.data() + written, line.size() - written);
+        if (n < 0 && errno == EINTR) continue;
+        if (n < 0) return fail(cannot_write(path_, errno));
+        written += static_cast<size_t>(n);
+    }
+    if (on_disk && ::fdatasync(file_.get()) != 0) return fail(cannot_write(path_, errno));
+    return {};
+}
+
+Result<void> Journal::intend(const std::string& step, bool undo) {
+    return append({{"record", undo ? "undo" : "intent"}, {"step", step}}, true);
+}
+
+void Journal::note(const Json& record) {
+    (void)append(record, false);
+}
+
+Result<void> Journal::keep(const Json& record) {
+    return append(record, true);
+}
+
+Result<void> Journal::end(const Json& result) {
+    return append({{"record", "end"}, {"result", result}}, true);
+}
+
+Result<std::vector<Json>> read_records(const std::string& path) {
+    std::ifstream file(path);
+    if (!file) return fail(ErrorCode::not_found, fmt::format("the journal {} does not exist", path));
+    std::vector<Json> records;
+    for (std::string line; std::getline(file, line);) {
+        if (line.empty()) continue;
+        if (Json record = Json::parse(line, nullptr, false); record.is_object()) records.push_back(std::move(record));
+    }
+    return records;
+}
+
+namespace {
+
+// Whose it is, as far as that can be read.
+Plan remains_of(const Json& json) {
+    Plan plan;
+    if (!json.is_object()) return plan;
+    plan.command = text_at(json, "command");
+    plan.instance = text_at(json, "instance");
+    plan.ns = text_at(json, "namespace");
+    plan.context = text_at(json, "context");
+    plan.from = text_at(json, "from");
+    plan.to = text_at(json, "to");
+    return plan;
+}
+
+bool names_saved_data(const Json& record) {
+    if (record.contains("undoneBy")) return true;
+    if (!record.contains("result") || !record["result"].contains("unshared")) return false;
+    return std::ranges::any_of(record["result"]["unshared"],
+                               [](const Json& one) { return !text_at(one, "file").empty(); });
+}
+
+Error cannot_read(const std::string& path, const std::string& operation, const std::string& why) {
+    return {ErrorCode::protocol, fmt::format("the journal {} cannot be read", path), why,
+            fmt::format("redisctl abort {} --forget", operation), "UNREADABLE"};
+}
+
+}  // namespace
+
+Result<Recorded> read_damaged_journal(const std::string& path) {
+    TRY_ASSIGN(const std::vector<Json> records, read_records(path));
+    Recorded recorded;
+    recorded.path = path;
+    recorded.operation = std::filesystem::path(path).stem();
+    recorded.unreadable = cannot_read(path, recorded.operation, "it has no plan");
+    for (const Json& record : records) {
+        const std::string kind = text_at(record, "record");
+        if (record.contains("undoneBy")) recorded.undone_by = text_at(record, "undoneBy");
+        recorded.names_saved_data = recorded.names_saved_data || names_saved_data(record);
+        if (record.contains("holder")) recorded.holders.insert(text_at(record, "holder"));
+        if (kind == "plan" && record.contains("plan")) {
+            recorded.started = text_at(record, "at");
+            recorded.goes_on_by = text_at(record, "goesOnBy");
+            Result<Plan> plan = plan_from_json(record["plan"]);
+            if (plan) {
+                recorded.plan = std::move(*plan);
+                recorded.unreadable.reset();
+            } else {
+                recorded.plan = remains_of(record["plan"]);
+                recorded.unreadable->cause = plan.error().cause;
+            }
+        } else if (kind == "intent") {
+            recorded.last_step = text_at(record, "step");
+            recorded.intended.insert(recorded.last_step);
+        } else if (kind == "reading") {
+            // One without an offset withdraws the last: the old master has accepted writes since.
+            recorded.final_offset.reset();
+            if (record.contains("finalOffset")) recorded.final_offset = integer_at(record, "finalOffset");
+        } else if (kind == "place") {
+            recorded.place = {static_cast<uint64_t>(integer_at(record, "done")),
+                              static_cast<uint64_t>(integer_at(record, "of"))};
+        } else if (kind == "end") {
+            recorded.ended = true;
+            recorded.ended_at = text_at(record, "at");
+            if (!record.contains("result")) continue;
+            recorded.outcome = text_at(record["result"], "outcome");
+            if (record["result"].contains("forgotten")) recorded.goes_on_by.clear();
+            // A Sentinel may have promoted another one than was planned.
+            if (const std::string to = text_at(record["result"], "to"); !to.empty()) recorded.plan.to = to;
+        } else if (kind == "resumed") {
+            recorded.ended = false;
+        }
+    }
+    recorded.running = is_locked(path);
+    // The plan comes first, and is on the disk before anything is done: without a byte nothing was.
+    std::error_code failed;
+    if (std::filesystem::file_size(path, failed) == 0) recorded.ended = true;
+    recorded.written = std::filesystem::last_write_time(path, failed).time_since_epoch().count();
+    return recorded;
+}
+
+Result<Recorded> read_journal(const std::string& path) {
+    TRY_ASSIGN(Recorded recorded, read_damaged_journal(path));
+    if (recorded.unreadable) return fail(std::move(*recorded.unreadable));
+    return recorded;
+}
+
+bool is_left(const Recorded& recorded) {
+    if (recorded.running) return false;
+    return !recorded.ended || (!recorded.goes_on_by.empty() && recorded.outcome == "incomplete");
+}
+
+bool has_ended_harmlessly(const Environment& environment, const std::string& holder) {
+    const Result<Recorded> recorded = read_damaged_journal(journal_path(environment, operation_of_holder(holder)));
+    return recorded && recorded->holders.contains(holder) && !recorded->running &&
+           (recorded->ended || !recorded->goes_on_by.empty());
+}
+
+bool restores_keys(std::string_view command) {
+    return command == "restore rdb" || command == "restore aof" || command == "restore all" ||
+           command == "snapshot restore";
+}
+
+Error is_finished(const Recorded& recorded) {
+    return {ErrorCode::refused,
+            fmt::format("operation {} is finished: {}", recorded.operation, recorded.outcome),
+            {},
+            "redisctl history",
+            {}};
+}
+
+bool concerns(const Recorded& recorded, const SystemId& system) {
+    const bool anybodys = recorded.unreadable && recorded.plan.instance.empty();
+    return anybodys || same_system(system_of(recorded.plan), system);
+}
+
+bool made_master(const Recorded& recorded, const std::string& node) {
+    if (recorded.ended || recorded.unreadable || node.empty()) return false;
+    const Plan& plan = recorded.plan;
+    return (plan.to == node || std::ranges::find(plan.instead, node, &Plan::to) != plan.instead.end()) &&
+           std::ranges::any_of(plan.steps,
+                               [&](const Step& step) { return step.commits && recorded.intended.contains(step.id); });
+}
+
+}  // namespace redisctl::changes

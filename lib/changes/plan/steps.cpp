@@ -1,0 +1,116 @@
+#include "changes/plan/steps.h"
+
+#include "base/text.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace redisctl::changes {
+
+namespace {
+
+constexpr int64_t api_patience_ms = 10'000;
+
+}  // namespace
+
+Words config_set(std::string name, std::string value) {
+    return {"CONFIG", "SET", std::move(name), std::move(value)};
+}
+
+Words replicaof(const std::string& host, int64_t port) {
+    return {"REPLICAOF", host, std::to_string(port)};
+}
+
+Words pause_writes(Millis longest) {
+    return {"CLIENT", "PAUSE", std::to_string(longest.count()), "WRITE"};
+}
+
+std::vector<Words> close_clients() {
+    return {{"CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes"}, {"CLIENT", "KILL", "TYPE", "pubsub"}};
+}
+
+std::vector<Words> release_clients() {
+    std::vector<Words> commands = close_clients();
+    commands.push_back({"CLIENT", "UNPAUSE"});
+    return commands;
+}
+
+std::vector<Words> fence(const SwitchNode& master) {
+    std::vector<Words> commands;
+    if (master.min_replicas_lag == "0") commands.push_back(config_set("min-replicas-max-lag", "10"));
+    commands.push_back(config_set("min-replicas-to-write", fence_value));
+    return commands;
+}
+
+std::vector<Words> require_all_replicas(const SwitchNode& master) {
+    std::vector<Words> commands = fence(master);
+    commands.back().back() =
+        std::to_string(std::max(master.online_replicas, parse_int(master.min_replicas).value_or(0)));
+    return commands;
+}
+
+std::vector<Words> unfence(const SwitchNode& master) {
+    return unfence(master, master.min_replicas);
+}
+
+std::vector<Words> unfence(const SwitchNode& master, const std::string& min_replicas) {
+    std::vector<Words> commands{config_set("min-replicas-to-write", min_replicas)};
+    if (master.min_replicas_lag == "0") commands.push_back(config_set("min-replicas-max-lag", "0"));
+    return commands;
+}
+
+Send send_to(const std::string& node, std::vector<Words> commands) {
+    return Send{{{node, std::move(commands)}}};
+}
+
+Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Action action) {
+    Step step;
+    step.id = std::move(id);
+    step.why = std::move(why);
+    step.node = std::move(node);
+    step.action = std::move(action);
+    return plan.steps.emplace_back(std::move(step));
+}
+
+Step& add_yes(Plan& plan, std::string id, std::string why, const std::string& node, const char* setting) {
+    Step& step = add_step(plan, std::move(id), std::move(why), node, send_to(node, {config_set(setting, "yes")}));
+    step.already = step.after = {SettingIs{node, setting, "yes"}};
+    step.undo = {send_to(node, {config_set(setting, "no")})};
+    step.undone = {SettingIs{node, setting, "no"}};
+    return step;
+}
+
+Step& add_route(Plan& plan, const MovedService& service, const std::string& target) {
+    Step& step = add_step(plan, "route-" + service.name,
+                          fmt::format("Route new connections through Service {} to {}.", service.name, target), "",
+                          PatchSelector{service.name, service.from, service.to});
+    step.already = step.after = {SelectorIs{service.name, service.to}};
+    step.before = step.undone = {SelectorIs{service.name, service.from}};
+    step.undo = {PatchSelector{service.name, service.to, service.from}};
+    step.patience_ms = api_patience_ms;
+    return step;
+}
+
+std::string drift_text(const std::string& pod, const std::string& home, const std::string& operation) {
+    return fmt::format("{} instead of {}, since operation {}", pod, home, operation);
+}
+
+void add_drift(Plan& plan, const std::string& service, const std::string& says) {
+    Step& step = add_step(plan, "annotate-" + service,
+                          says.empty() ? "Remove the note that the master is not on the chart's default pod."
+                                       : "Annotate the Service: the master is not on the chart's default pod.",
+                          "", Annotate{service, {{drift_annotation, says}}});
+    step.already = step.after = {AnnotationIs{service, drift_annotation, says}};
+    step.essential = false;
+}
+
+void add_endpoints(Plan& plan, const std::string& service, const std::string& pod, int64_t settle_ms) {
+    Step& step =
+        add_step(plan, "endpoints-" + service, fmt::format("Wait until Service {} routes to the new master.", service),
+                 "", AwaitEndpoints{service, pod, settle_ms});
+    step.after = {EndpointsAre{service, pod}};
+    step.patience_ms = api_patience_ms;
+}
+
+}  // namespace redisctl::changes

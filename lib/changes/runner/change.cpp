@@ -1,0 +1,266 @@
+#include "changes/runner/change.h"
+
+#include "changes/runner/instance_lock.h"
+#include "changes/runner/new_findings.h"
+#include "changes/runner/plan_run.h"
+#include "changes/runner/unfinished.h"
+#include "changes/runner/watchdog.h"
+#include "session/journal_directory.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace redisctl::changes {
+
+namespace {
+
+OperationResult result_for(const std::string& operation, const Plan& plan) {
+    OperationResult result;
+    result.operation = operation;
+    result.command = plan.command;
+    result.instance = plan.instance;
+    result.ns = plan.ns;
+    result.mode = plan.mode;
+    result.engine = plan.engine;
+    result.from = plan.from;
+    result.to = plan.to;
+    result.replica = plan.replica;
+    return result;
+}
+
+// Without its redisctl a fence refuses writes for ever, and Sentinels that were not notified undo the switch.
+bool needs_watchdog(const Plan& plan) {
+    return plan.mode == Mode::planned && !plan.from.empty() && commit_step(plan) != nullptr;
+}
+
+}  // namespace
+
+// In the order in which they are acquired.
+struct Change::Held {
+    std::vector<Journal> superseded;
+    std::optional<Watchdog> watchdog;
+    std::optional<Journal> journal;
+    std::unique_ptr<Lock> own_lock;
+    Lock* lock = nullptr;
+};
+
+Change::Change(Context& context, std::string command, ChangeObserver& observer, TaskRun* parent)
+    : context_(context), observer_(observer), parent_(parent), id_(new_operation()) {
+    result_.command = std::move(command);
+    // Other changes wait for connections that are named after an operation.
+    context_.begin_operation(is_dry_run() ? "dry-run" : parent_ != nullptr ? parent_->operation() : id_);
+}
+
+void Change::resume(Recorded recorded, Continue how) {
+    id_ = recorded.operation;
+    result_ = result_for(id_, recorded.plan);
+    resumed_ = std::move(recorded);
+    how_ = how;
+    if (!is_dry_run()) context_.begin_operation(id_);
+}
+
+void Change::examined(const fleet::Instance& instance, const topology::Picture& picture) {
+    instance_ = instance;
+    before_ = picture;
+    result_.instance = picture.name;
+    result_.ns = picture.ns;
+}
+
+Plan Change::empty_plan() const {
+    Plan plan;
+    plan.command = command();
+    plan.instance = before_.name;
+    plan.ns = before_.ns;
+    plan.context = context_.kube_context();
+    plan.system = before_.system;
+    plan.master = before_.master;
+    for (const topology::NodePicture& node : before_.nodes) plan.others.push_back(node.name);
+    return plan;
+}
+
+OperationResult Change::nothing_to_do() const {
+    OperationResult result = result_;
+    result.report.outcome = Outcome::noop;
+    result.lost_bytes = 0;
+    return result;
+}
+
+OperationResult Change::refuse(const Error& why) const {
+    OperationResult result = nothing_to_do();
+    result.report.outcome = Outcome::refused;
+    result.report.errors.push_back(why);
+    return result;
+}
+
+Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector<Task>& tasks) {
+    if (!resumed_) plan.context = context_.kube_context();
+    result_ = result_for(id_, plan);
+    // The checks of a stored plan passed when it started.
+    const bool is_stored = resumed_ && tasks.empty();
+    if (!is_stored || is_dry_run()) TRY(observer_.planned({plan, tasks, proposal.about, proposal.baseline}));
+    if (!is_stored && std::ranges::any_of(plan.checks, refuses))
+        return refuse(refused_by(context_, proposal.what.empty() ? command() : proposal.what, plan.checks));
+    if (is_dry_run()) return Ended();
+
+    Held held;
+    Result<void> ready = confirm(plan, proposal);
+    if (ready) ready = acquire(plan, proposal, !tasks.empty(), held);
+    if (!ready && resumed_ && ready.error().reason == ended_meanwhile) {
+        TRY_ASSIGN(const Recorded ended, read_journal(resumed_->path));
+        return ended_by_another(ended, how_);
+    }
+    if (!ready) return refuse(ready.error());
+
+    bool is_over = true;
+    if (tasks.empty()) {
+        const StepsEnded ended = run_plan_steps(
+            {context_, observer_, instance_, *held.lock, *held.journal, resumed_, how_, proposal.abandoned}, plan,
+            result_);
+        is_over = ended.is_over;
+        if (held.watchdog && ended.needs_watchdog) {
+            held.watchdog->take_over();
+            context_.messages().note("the background process of this change continues it: redisctl history");
+        }
+    } else {
+        const std::vector<Error> warnings = std::move(result_.report.warnings);
+        TaskRun run(context_.loop(), *held.lock, held.journal ? &*held.journal : nullptr, observer_, id_);
+        result_.report = run.run_all(tasks);
+        result_.report.warnings.insert(result_.report.warnings.begin(), warnings.begin(), warnings.end());
+        result_.lost_bytes = 0;
+    }
+    check_findings(plan, proposal);
+    if (proposal.describe) proposal.describe(result_);
+
+    // If the process is killed between the two, a resume finds the work done; in the other order nobody could lock.
+    if (is_over && tasks.empty()) held.lock->note("");
+    held.own_lock.reset();
+    if (!is_over || !held.journal) return result_;
+    nlohmann::ordered_json document = result_document(result_);
+    // Tasks that were continued in vain are as unfinished as before.
+    if (resumed_ && result_.report.outcome == Outcome::refused && !tasks.empty())
+        document["outcome"] = outcome_name(Outcome::incomplete);
+    if (const Result<void> ended = held.journal->end(document); !ended)
+        result_.report.warnings.push_back(ended.error());
+    for (Journal& one : held.superseded) (void)one.end({{"outcome", "incomplete"}, {"clearedBy", id_}});
+    if (parent_ == nullptr) prune_journals(context_.environment());
+    return result_;
+}
+
+Result<void> Change::confirm(const Plan& plan, const Proposal& proposal) {
+    if (proposal.refusal) return fail(*proposal.refusal);
+    if (!resumed_ || plan.steps.empty()) {
+        std::set<std::string> ignored;
+        for (const Recorded& one : proposal.supersedes) ignored.insert(one.operation);
+        if (parent_ != nullptr) ignored.insert(parent_->operation());
+        TRY(none_unfinished(context_.environment(), plan, ignored));
+    }
+    return observer_.agree(plan.instance, proposal.consent);
+}
+
+// Journals come before the lock: the watchdog of a killed run may hold both, and is waited for at the journal.
+Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held) {
+    const Environment& environment = context_.environment();
+    std::set<std::string> taken_over;
+    for (const Recorded& one : proposal.supersedes) {
+        Result<Journal> journal = Journal::reopen(environment, one.path, one.operation);
+        if (!journal && journal.error().reason != ended_meanwhile) return fail(std::move(journal).error());
+        if (journal) held.superseded.push_back(std::move(*journal));
+        taken_over.insert(one.holders.begin(), one.holders.end());
+    }
+    if (needs_watchdog(plan) && !Watchdog::is_one(environment)) {
+        TRY_ASSIGN(Watchdog watchdog, Watchdog::start(context_, id_));
+        held.watchdog.emplace(std::move(watchdog));
+    }
+    if (resumed_) {
+        TRY_ASSIGN(held.journal, Journal::reopen(environment, resumed_->path, id_));
+        taken_over.insert(resumed_->holders.begin(), resumed_->holders.end());
+    }
+    if (parent_ == nullptr) {
+        Takeover takeover =
+            takeover_for(context_, std::move(taken_over), proposal.abandoned ? proposal.abandoned->operation() : "");
+        takeover.any = resumed_ || plan.mode == Mode::emergency;
+        TRY_ASSIGN(held.own_lock, lock_instance(context_, instance_, plan, id_, takeover,
+                                                {proposal.lock_is_optional, proposal.writes_lock_key}));
+    }
+    held.lock = parent_ == nullptr ? held.own_lock.get() : &parent_->lock();
+    if (!held.journal) TRY(open_journal(plan, proposal, has_tasks, held));
+    if (held.journal) result_.journal = held.journal->path();
+    // Tasks leave nothing that another machine could resume, and must not erase the plan of an unfinished change.
+    if (!has_tasks) held.lock->note(essence_of(plan, id_));
+    return {};
+}
+
+// Steps need their journal to be undone. Tasks can do without, as on a read-only file system.
+Result<void> Change::open_journal(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held) {
+    std::string continue_with = proposal.continue_with;
+    if (has_tasks && continue_with.empty()) continue_with = context_.line_with(context_.globals().typed);
+    Result<Journal> journal = Journal::create(context_.environment(), id_, plan, continue_with);
+    if (!journal && !has_tasks) return fail(std::move(journal).error());
+    if (journal) {
+        held.journal = std::move(*journal);
+    } else {
+        journal.error().message += ": this change is missing from the history, and cannot be resumed";
+        result_.report.warnings.push_back(journal.error());
+    }
+    return {};
+}
+
+void Change::check_findings(const Plan& plan, const Proposal& proposal) {
+    Report& report = result_.report;
+    if (report.outcome != Outcome::done || !proposal.checks_findings) return;
+    if (parent_ != nullptr || observer_.keeps_watching()) return;
+    std::vector<std::string_view> expected = proposal.expected_findings;
+    // The plan of a switch announces it.
+    if (!plan.to.empty()) expected.emplace_back("HOME_DRIFT");
+    // Promoting the last replica leaves none to fail over to; the dead master is the cause.
+    if (plan.mode == Mode::emergency) expected.emplace_back("SENTINEL_CANNOT_FAIL_OVER");
+    const Result<std::vector<Finding>> found = await_new_findings(context_, before_, expected);
+    if (!found) {
+        if (found.error().code != ErrorCode::interrupted)
+            report.warnings.push_back({found.error().code, "the state after the change could not be read",
+                                       found.error().message, "redisctl status", "NOT_OBSERVED"});
+        return;
+    }
+    for (const Finding& finding : *found) {
+        report.outcome = Outcome::incomplete;
+        report.errors.push_back({ErrorCode::conflict, finding.message, "this critical finding is new since the change",
+                                 finding.hint.empty() ? "redisctl status" : finding.hint, finding.code});
+        result_.new_findings.push_back(report.errors.back());
+    }
+}
+
+Error refused_by(const Context& context, std::string_view what, const std::vector<Check>& checks) {
+    Error error{ErrorCode::refused, fmt::format("{} is refused by: ", what), "", "", "CHECK_FAILED"};
+    std::set<std::string> named;
+    bool overridable = true;
+    std::vector<std::string> overrides;
+    for (const Check& check : checks) {
+        if (!refuses(check)) continue;
+        overridable = overridable && check.overridable;
+        if (!named.contains(check.name)) overrides.insert(overrides.end(), {"--override", check.name});
+        // One name may stand for several nodes.
+        if (named.insert(check.name).second) error.message += (named.size() > 1 ? ", " : "") + check.name;
+        error.cause += fmt::format("{}{}{}{}: {}, required: {}", error.cause.empty() ? "" : "; ", check.name,
+                                   check.node.empty() ? "" : " of ", check.node, check.value, check.limit);
+        if (error.hint.empty()) error.hint = check.hint;
+    }
+    if (overridable && !overrides.empty())
+        error.hint += (error.hint.empty() ? "" : "\n") + context.line_with(overrides);
+    return error;
+}
+
+Result<Ended> ended_by_another(const Recorded& recorded, Continue how) {
+    const Outcome wanted = how == Continue::forward ? Outcome::done : Outcome::rolled_back;
+    if (recorded.outcome != outcome_name(wanted)) return fail(is_finished(recorded));
+    OperationResult result = result_for(recorded.operation, recorded.plan);
+    result.journal = recorded.path;
+    result.report.outcome = wanted;
+    result.achieved = {fmt::format("operation {} was already ended by another redisctl", recorded.operation)};
+    return result;
+}
+
+}  // namespace redisctl::changes

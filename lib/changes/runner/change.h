@@ -1,0 +1,113 @@
+// The life cycle of every change: show the plan, refuse on a failed check, ask for consent, take the lock, write the
+// journal, run the steps, look for new findings, release. A command supplies only its checks and its steps.
+#pragma once
+
+#include "base/result.h"
+#include "changes/executor/switch_record.h"
+#include "changes/lock/lock.h"
+#include "changes/plan/journal.h"
+#include "changes/plan/plan.h"
+#include "changes/runner/documents.h"
+#include "changes/runner/observer.h"
+#include "changes/runner/task.h"
+#include "changes/runner/task_run.h"
+#include "session/context.h"
+#include "topology/picture.h"
+
+#include <nlohmann/json.hpp>
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace redisctl::changes {
+
+// How a change ended; nullopt: it was a dry run.
+using Ended = std::optional<OperationResult>;
+
+// What the runner must know besides the plan.
+struct Proposal {
+    std::string what = {};  // "the switch", as a refusal names it; empty: the command
+    Consent consent = {};
+    std::optional<Error> refusal = {};  // a reason besides the checks, which does not stop a dry run
+    std::string about = {};             // for the plan's heading: "dump.rdb -> redis-0"
+    nlohmann::ordered_json baseline = {};
+
+    // Runs unlocked, with a note, if the user may not write Leases.
+    bool lock_is_optional = false;
+    // False where the lock's key would be saved or counted with the user's data.
+    bool writes_lock_key = true;
+    // Unfinished changes that this one cleans up after. Their journals are closed with it.
+    std::vector<Recorded> supersedes = {};
+    // A switch whose process has vanished: its connections are killed and its lock is taken over.
+    std::optional<SwitchRecord> abandoned = {};
+
+    // Critical findings that are the intended result; any other new one makes the outcome incomplete.
+    std::vector<std::string_view> expected_findings = {};
+    bool checks_findings = true;
+
+    // For tasks: the command line that continues them; empty: the line as it was typed.
+    std::string continue_with = {};
+    // For tasks: completes the result before it is written to the journal.
+    std::function<void(OperationResult&)> describe = {};
+};
+
+// What a change does with the steps of an operation that a killed run left.
+enum class Continue : uint8_t { fresh, forward, backward };
+
+class Change {
+  public:
+    // Call it before the instance is examined: it names the connections. `parent`: the running tasks of a larger change
+    // that this one is a step of, and whose lock it shares. All must outlive it.
+    Change(Context& context, std::string command, ChangeObserver& observer, TaskRun* parent = nullptr);
+
+    const std::string& id() const { return id_; }
+    const std::string& command() const { return result_.command; }
+    bool is_dry_run() const { return observer_.is_dry_run(); }
+
+    // Continues a recorded operation under its ID and in its journal.
+    void resume(Recorded recorded, Continue how = Continue::forward);
+
+    // The instance and its state before the change. Call it before any of the following.
+    void examined(const fleet::Instance& instance, const topology::Picture& picture);
+    // A plan without steps, for tasks.
+    Plan empty_plan() const;
+
+    // What refuse() and nothing_to_do() report.
+    OperationResult& result() { return result_; }
+    OperationResult refuse(const Error& why) const;
+    OperationResult nothing_to_do() const;
+
+    // Runs the tasks, or without any the plan's own steps. What goes wrong is in the result.
+    // Errors: those of the output.
+    Result<Ended> run(Plan plan, const Proposal& proposal, const std::vector<Task>& tasks = {});
+
+  private:
+    struct Held;
+    Result<void> confirm(const Plan& plan, const Proposal& proposal);
+    Result<void> acquire(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held);
+    Result<void> open_journal(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held);
+    void check_findings(const Plan& plan, const Proposal& proposal);
+
+    Context& context_;
+    ChangeObserver& observer_;
+    TaskRun* parent_;
+    std::string id_;
+    std::optional<Recorded> resumed_;
+    Continue how_ = Continue::fresh;
+    fleet::Instance instance_;
+    topology::Picture before_;
+    OperationResult result_;
+};
+
+// "WHAT is refused by: …" with each refusing check named once. The cause lists every node; the hint is the first one.
+Error refused_by(const Context& context, std::string_view what, const std::vector<Check>& checks);
+
+// The result of an operation that was to be finished or undone, and that its watchdog or another user has ended.
+// Errors: it ended the other way.
+Result<Ended> ended_by_another(const Recorded& recorded, Continue how);
+
+}  // namespace redisctl::changes

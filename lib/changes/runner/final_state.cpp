@@ -1,0 +1,126 @@
+#include "changes/runner/final_state.h"
+
+#include "base/reasons.h"
+#include "changes/executor/conditions.h"
+#include "changes/executor/switch_record.h"
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace redisctl::changes {
+
+namespace {
+
+constexpr Millis final_probe_timeout{1'000}, final_probe_interval{100};
+constexpr Millis contradiction_lasts{2'000}, silence_lasts{10'000};
+
+// What directs clients to the expected master: most Sentinels, and the Services that the plan moves.
+std::vector<Condition> routes_to(const Plan& plan, const std::string& master) {
+    std::vector<Condition> conditions;
+    std::map<std::string, std::vector<std::string>> sentinels;  // by the master's name in Sentinel
+    std::map<std::string, std::map<std::string, std::string>> selectors;
+    for (const Step& step : plan.steps) {
+        if (const auto* tell = std::get_if<TellSentinels>(&step.action))
+            for (const TellSentinels::Word& word : tell->words)
+                if (std::ranges::count(sentinels[tell->master], word.sentinel) == 0)
+                    sentinels[tell->master].push_back(word.sentinel);
+        // A Service that is patched twice ends with the last selector, and returns to the first.
+        if (const auto* patch = std::get_if<PatchSelector>(&step.action))
+            if (master == plan.to || !selectors.contains(patch->service))
+                selectors[patch->service] = master == plan.to ? patch->to : patch->from;
+        if (const auto* endpoints = std::get_if<AwaitEndpoints>(&step.action); endpoints && master == plan.to)
+            conditions.emplace_back(EndpointsAre{endpoints->service, endpoints->pod});
+    }
+    for (const auto& [service, selector] : selectors) conditions.emplace_back(SelectorIs{service, selector});
+    for (const auto& [name, names] : sentinels)
+        conditions.emplace_back(SentinelsName{names, name, master, std::ssize(names) / 2 + 1});
+    return conditions;
+}
+
+// Steps after the promotion that restore a temporary setting, or notify the Sentinels.
+bool is_urgent(const Step& step) {
+    return std::holds_alternative<TellSentinels>(step.action) ||
+           std::ranges::any_of(step.after, [](const Condition& condition) {
+               const auto* setting = std::get_if<SettingIs>(&condition);
+               return setting != nullptr && std::ranges::count(temporary_setting_names(), setting->name) > 0;
+           });
+}
+
+struct Observation {
+    Truth truth = Truth::yes;
+    Error error;
+};
+
+Observation observe_once(InstanceClient& client, const Plan& plan, const std::string& expected) {
+    const bool emergency = plan.mode == Mode::emergency;
+    std::vector<std::string> nodes{plan.to}, masters;
+    if (!plan.from.empty()) nodes.push_back(plan.from);
+    nodes.insert(nodes.end(), plan.others.begin(), plan.others.end());
+    const auto views = look_at(client, nodes, Deadline::after(final_probe_timeout));
+    for (const auto& [node, view] : views)
+        // A failed master that is still loading accepts no writes, and the result warns of its return.
+        if (view && view->role == redis::Role::master && !(emergency && node == plan.from && view->loading == true))
+            masters.push_back(node);
+    if (masters.size() > 1) {
+        std::ranges::stable_partition(masters, [&](const std::string& node) { return node == plan.from; });
+        return {Truth::no,
+                {ErrorCode::conflict, fmt::format("{} are both masters", fmt::join(masters, " and ")),
+                 "the old master was restarted as a master, or something else promoted a node", "redisctl heal",
+                 "TWO_MASTERS"}};
+    }
+    if (const auto& view = views.at(expected); !view && masters.empty())
+        return {Truth::unknown,
+                {ErrorCode::timeout, fmt::format("it is unknown whether {} is the master", expected),
+                 view.error().message, "redisctl status", std::string(uncertain)}};
+    if (masters.empty() || masters.front() != expected)
+        return {
+            Truth::no,
+            {ErrorCode::conflict,
+             masters.empty() ? "no node is a master" : fmt::format("{} is the master", masters.front()),
+             fmt::format("{} should be the master, but it was restarted, or something else changed its role", expected),
+             masters.empty() ? "redisctl heal" : "redisctl status", "NO_MASTER"}};
+    const Holds routes = all_hold(client, plan, routes_to(plan, expected), Deadline::after(final_probe_timeout));
+    if (routes.truth == Truth::yes) return {};
+    if (routes.truth == Truth::no)
+        return {Truth::no,
+                {ErrorCode::conflict, fmt::format("clients are not directed to the master {}", expected), routes.found,
+                 "redisctl status", "OTHER_MASTER"}};
+    return {Truth::unknown,
+            {ErrorCode::timeout, fmt::format("it is unknown whether clients are directed to {}", expected),
+             routes.found, "redisctl status", std::string(uncertain)}};
+}
+
+}  // namespace
+
+FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report& report) {
+    FinalState state;
+    const bool undone = report.outcome == Outcome::rolled_back && plan.mode == Mode::planned;
+    if (report.outcome == Outcome::refused || (!report.committed && !undone)) return state;
+    const bool claimed = undone || report.outcome == Outcome::done;
+    const std::string& expected = report.committed ? plan.to : plan.from;
+    const TimePoint began = SteadyClock::now();
+    Observation seen = observe_once(client, plan, expected);
+    while (claimed && seen.truth != Truth::yes &&
+           SteadyClock::now() - began < (seen.truth == Truth::no ? contradiction_lasts : silence_lasts) &&
+           client.pause(final_probe_interval))
+        seen = observe_once(client, plan, expected);
+
+    state.confirmed = seen.truth == Truth::yes;
+    state.two_masters = seen.error.reason == reasons::two_masters;
+    state.urgent = std::ranges::any_of(report.steps, [&](const StepReport& done) {
+        const auto step = std::ranges::find(plan.steps, done.id, &Step::id);
+        return done.status == StepStatus::failed && step != plan.steps.end() && step->essential && is_urgent(*step);
+    });
+    if (state.two_masters)
+        report.errors.insert(report.errors.begin(), std::move(seen.error));
+    else if (!state.confirmed && claimed)
+        report.errors.push_back(std::move(seen.error));
+    else
+        return state;
+    report.outcome = seen.truth == Truth::no ? Outcome::incomplete : Outcome::unknown;
+    return state;
+}
+
+}  // namespace redisctl::changes

@@ -1,0 +1,123 @@
+#include "changes/runner/instance_lock.h"
+
+#include "base/text.h"
+#include "changes/lock/host_lock.h"
+#include "changes/lock/lease_lock.h"
+#include "changes/plan/journal.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace redisctl::changes {
+
+namespace {
+
+// The locks of an instance and of the other instance of its migration; none if the user may not write Leases.
+class LockSet final : public Lock {
+  public:
+    Result<void> check() override {
+        for (const auto& lock : locks) TRY(lock->check());
+        return {};
+    }
+    // The last one is that of the instance where the operation is resumed.
+    void note(const std::string& plan) override {
+        if (!locks.empty()) locks.back()->note(plan);
+    }
+
+    std::vector<std::unique_ptr<Lock>> locks;
+};
+
+HostLockRequest host_lock_request(Context& context, const fleet::Instance& instance, const Plan& plan) {
+    constexpr int round_trips_to_log_in = 6;
+    HostLockRequest request;
+    request.instance = plan.instance;
+    request.connect = [&context](const fleet::Node& node) { return context.pipeline(node, {}); };
+    Micros slowest(0);
+    for (const fleet::Node& node : instance.nodes) {
+        const Micros round_trip = context.fleet().round_trip(node);
+        // A node that has never answered would only delay the change.
+        if (round_trip > Micros(0)) request.nodes.push_back(node);
+        slowest = std::max(slowest, round_trip);
+    }
+    request.timeout += std::chrono::ceil<Millis>(round_trips_to_log_in * slowest);
+    // Of two masters the key goes to the one that stays.
+    std::ranges::stable_partition(request.nodes, [&](const fleet::Node& node) {
+        return node.name == plan.from || node.name == plan.to || node.name == plan.master;
+    });
+    return request;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Lock>> lock_instance(Context& context, const fleet::Instance& instance, const Plan& plan,
+                                            const std::string& operation, const Takeover& takeover,
+                                            LockOptions options) {
+    const std::string holder = holder_identity(context.environment(), operation);
+    auto set = std::make_unique<LockSet>();
+    // A holder whose first Lease has expired is not waited for again at the second.
+    const auto expired = std::make_shared<std::string>();
+    Takeover both = takeover;
+    both.wait = [expired, wait = takeover.wait](const std::string& other) { wait(*expired = other); };
+    // The other instance is locked first, so that a refusal there leaves nothing on this one's Lease.
+    const auto other = std::ranges::find_if(instance.nodes, &fleet::Node::of_other_system);
+    if (kube::Client* client = other == instance.nodes.end() ? nullptr : context.fleet().client_of(*other)) {
+        TRY_ASSIGN(set->locks.emplace_back(),
+                   LeaseLock::acquire(*client, other->ns, instance.other_system, holder, both));
+        both.has_ended = [ended = *expired, has_ended = takeover.has_ended](const std::string& one) {
+            return one == ended || has_ended(one);
+        };
+    }
+    if (context.client() == nullptr) {
+        HostLockRequest request = host_lock_request(context, instance, plan);
+        request.holder = holder;
+        request.with_key = options.writes_key;
+        TRY_ASSIGN(set->locks.emplace_back(),
+                   acquire_host_lock(context.loop(), context.environment(), std::move(request), both));
+        return set;
+    }
+    auto lease = LeaseLock::acquire(*context.client(), plan.ns, plan.instance, holder, both);
+    if (!lease && (!options.is_optional || lease.error().code != ErrorCode::forbidden)) return fail(lease.error());
+    if (lease)
+        set->locks.push_back(std::move(*lease));
+    else
+        context.messages().note(fmt::format("{} is not locked, so others can change it at the same time: {}",
+                                            plan.full_name(), printable(lease.error().message)));
+    return set;
+}
+
+Takeover takeover_for(Context& context, std::set<std::string> holders, std::string operation) {
+    Takeover takeover;
+    takeover.has_ended = [&context, holders = std::move(holders),
+                          operation = std::move(operation)](const std::string& holder) {
+        return holders.contains(holder) || (!operation.empty() && operation_of_holder(holder) == operation) ||
+               has_ended_harmlessly(context.environment(), holder);
+    };
+    takeover.wait = [&context](const std::string& holder) {
+        context.messages().note(fmt::format("{} holds the lock; waiting up to {} s to see whether it is still running",
+                                            printable(holder), lock_lifetime.count() / 1000));
+    };
+    return takeover;
+}
+
+}  // namespace redisctl::changes
+
+namespace redisctl::changes {
+
+std::string essence_of(const Plan& plan, const std::string& operation) {
+    nlohmann::ordered_json whole = to_json(plan);
+    whole.erase("instead");  // an annotation holds 256 KiB
+    return nlohmann::ordered_json{{"operation", operation}, {"plan", std::move(whole)}}.dump();
+}
+
+Result<std::optional<Noted>> read_essence(const std::string& essence) {
+    const auto note = nlohmann::ordered_json::parse(essence, nullptr, false);
+    if (!note.is_object() || !note.contains("plan") || !note.contains("operation") || !note["operation"].is_string())
+        return std::nullopt;
+    TRY_ASSIGN(Plan plan, plan_from_json(note["plan"]));
+    return Noted{note["operation"], std::move(plan)};
+}
+
+}  // namespace redisctl::changes

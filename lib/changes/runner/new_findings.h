@@ -1,0 +1,23 @@
+// The last step of every change: the same observation as `status`, compared with the one before the change.
+#pragma once
+
+#include "base/finding.h"
+#include "base/result.h"
+#include "session/context.h"
+#include "topology/picture.h"
+
+#include <string_view>
+#include <vector>
+
+namespace redisctl::changes {
+
+// The critical findings of `after` that `before` lacks. A node that did not answer before has no new ones.
+std::vector<Finding> new_critical_findings(const topology::Picture& before, const topology::Picture& after,
+                                           const std::vector<std::string_view>& expected);
+
+// Observes the instance until it has none, for some seconds: Sentinels and endpoints follow a change with a delay.
+// Errors: those of the observation.
+Result<std::vector<Finding>> await_new_findings(Context& context, const topology::Picture& before,
+                                                const std::vector<std::string_view>& expected);
+
+}  // namespace redisctl::changes

@@ -1,0 +1,58 @@
+// The user's side of a change: it shows the plan, asks for consent and reports progress. The code that does the work
+// prints nothing. For a command the observer is the terminal (report/console.h).
+#pragma once
+
+#include "base/result.h"
+#include "changes/executor/executor.h"
+#include "changes/runner/documents.h"
+
+#include <string>
+
+namespace redisctl::changes {
+
+struct Consent {
+    std::string warning = {};  // what can be lost, as a sentence; then the instance's name is asked for
+    bool is_implied = false;   // the change only saves data, so typing the command is enough
+};
+
+// By default it shows nothing and agrees to everything.
+class ChangeObserver {
+  public:
+    virtual ~ChangeObserver() = default;
+
+    // The plan is all that is wanted.
+    virtual bool is_dry_run() const { return false; }
+    // It keeps observing the instance, so a change need not look for new findings at its end.
+    virtual bool keeps_watching() const { return false; }
+
+    // Errors: those of the output.
+    virtual Result<void> planned(const ShownPlan&) { return {}; }
+    // Errors: refused; interrupted.
+    virtual Result<void> agree(const std::string& /*instance*/, const Consent&) { return {}; }
+    // Before each step. Errors: refused (NOT_CONFIRMED); interrupted.
+    virtual Result<void> may_go_on(const std::string& /*step*/) { return {}; }
+
+    // `what` describes a step that has just started.
+    virtual void step(const std::string& /*operation*/, int /*seq*/, const StepReport&, const std::string& /*what*/) {}
+    virtual void progress(const std::string& /*text*/) {}
+    // A change that was a step of this one has ended.
+    virtual Result<void> part_ended(const OperationResult&) { return {}; }
+};
+
+// For a change that is a step of a larger one, whose consent covers it.
+class PartObserver : public ChangeObserver {
+  public:
+    explicit PartObserver(ChangeObserver& whole) : whole_(whole) {}
+
+    Result<void> planned(const ShownPlan& plan) override { return whole_.planned(plan); }
+    void step(const std::string& operation, int seq, const StepReport& report, const std::string& what) override {
+        whole_.step(operation, seq, report, what);
+    }
+    void progress(const std::string& text) override { whole_.progress(text); }
+    Result<void> part_ended(const OperationResult& part) override { return whole_.part_ended(part); }
+
+  private:
+    ChangeObserver& whole_;
+};
+
+}  // namespace redisctl::changes

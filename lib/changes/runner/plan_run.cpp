@@ -1,0 +1,219 @@
+#include "changes/runner/plan_run.h"
+
+#include "backup/backup_save.h"
+#include "base/interrupt.h"
+#include "base/reasons.h"
+#include "changes/executor/clients.h"
+#include "changes/executor/divergent_writes.h"
+#include "changes/executor/live_instance_client.h"
+#include "changes/runner/final_state.h"
+#include "changes/runner/other_choice.h"
+#include "changes/runner/proof.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <set>
+#include <utility>
+
+namespace redisctl::changes {
+
+namespace {
+
+// Passes the executor's steps on to the change's observer.
+class StepReporter final : public Observer {
+  public:
+    StepReporter(ChangeObserver& observer, std::string operation)
+        : observer_(observer), operation_(std::move(operation)) {}
+
+    void on(const Step& step, const StepReport& report) override {
+        const std::optional<Millis> longest = longest_wait(step);
+        std::string what;
+        if (report.status == StepStatus::started)
+            what = longest ? fmt::format("{} (up to {} s): {}", step.id, (longest->count() + 999) / 1000, step.why)
+                           : fmt::format("{}: {}", step.id, step.why);
+        observer_.step(operation_, ++seq_, report, what);
+        if (step.commits && report.status == StepStatus::done && after_commit) after_commit();
+    }
+
+    bool may_go_on(const Step& step) override {
+        std::string what = fmt::format("{}: {}", step.id, step.why);
+        for (const std::string& line : lines_of(step.action)) what += "\n  " + line;
+        return observer_.may_go_on(what).has_value();
+    }
+
+    std::function<void()> after_commit;
+
+  private:
+    ChangeObserver& observer_;
+    const std::string operation_;
+    int seq_ = 0;
+};
+
+// The time is a measurement only if writes were seen blocked shortly before they were seen accepted.
+void measure_outage(const Readings& readings, OperationResult& result) {
+    constexpr Millis resolution{100};
+    if (!readings.window_opened || !readings.first_write) return;
+    result.outage_ms = std::chrono::ceil<Millis>(*readings.first_write - *readings.window_opened).count();
+    result.outage_is_bound =
+        *readings.first_write - readings.last_blocked.value_or(*readings.window_opened) > resolution;
+}
+
+std::string kept_of(const DivergentWrites& one) {
+    const std::string kept = one.file.empty() ? "not saved: " + one.reason
+                             : saved_all(one) ? "saved with all data of that node in " + one.file
+                                              : "saved in " + one.file;
+    return fmt::format("{} that only {} had, {}", amount_of(one), one.node, kept);
+}
+
+// Without a switch, the loss is the divergent writes of the demoted masters, read after they were fenced.
+void count_given_up(const Plan& plan, OperationResult& result) {
+    for (const DivergentWrites& planned : plan.unshared) {
+        const auto& saved = result.report.readings.saved;
+        const auto read = std::find_if(saved.begin(), saved.end(),
+                                       [&](const DivergentWrites& one) { return one.node == planned.node; });
+        const DivergentWrites& one = read == saved.end() ? planned : *read;
+        if (one.writes == 0) continue;
+        result.lost_bytes =
+            result.lost_bytes && one.bytes ? std::optional(*result.lost_bytes + *one.bytes) : std::nullopt;
+        result.lost_reason += (result.lost_reason.empty() ? "" : "; ") + kept_of(one);
+    }
+}
+
+// No other node knows the old master any more, so on plain hosts the line has to name it.
+std::string heal_with_all_nodes(const Plan& plan) {
+    std::string line = "redisctl heal";
+    if (!plan.ns.empty()) return line;
+    line += fmt::format(" --host {} --host {}", plan.from, plan.to);
+    for (const std::string& node : plan.others) line += " --host " + node;
+    return line;
+}
+
+void measure(InstanceClient& client, const Plan& plan, const FinalState& state, OperationResult& result) {
+    const Report& report = result.report;
+    measure_outage(report.readings, result);
+    const bool emergency = plan.mode == Mode::emergency;
+    const bool planned_switch = !plan.engine.empty() && !emergency;
+    if (planned_switch && !report.committed && report.outcome != Outcome::refused && !state.confirmed) {
+        result.lost_reason = fmt::format("it is not confirmed that {} has stayed the only master", plan.from);
+        return;
+    }
+    // The dead master's pod is gone, so its last offset cannot be read.
+    if (report.committed && plan.from.empty() && emergency && plan.unshared.empty()) {
+        result.lost_reason = plan.loss_reason;
+        result.resyncs = resyncs_since(client, plan);
+        return;
+    }
+    if (!report.committed || plan.from.empty()) {
+        if (report.outcome != Outcome::unknown) result.lost_bytes = 0;
+        if (report.committed) {
+            count_given_up(plan, result);
+            result.resyncs = resyncs_since(client, plan);
+        }
+        return;
+    }
+    result.proof = prove(client, plan, report.readings);
+    result.resyncs = result.proof->resyncs;
+    result.lost_bytes = result.proof->lost_bytes();
+    if (!result.lost_bytes)
+        result.lost_reason = !plan.loss_reason.empty() ? plan.loss_reason
+                                                       : "the last offset of the old master is unknown, because it "
+                                                         "does not follow the new one by a partial resync";
+    for (const DivergentWrites& one : report.readings.saved)
+        if (one.writes != 0) result.lost_reason = kept_of(one);
+    if (planned_switch && !state.confirmed && report.outcome != Outcome::refused && result.lost_bytes == 0) {
+        result.lost_bytes.reset();
+        result.lost_reason = state.two_masters
+                                 ? "two masters accept writes"
+                                 : fmt::format("it is not confirmed that {} is the master for all clients", plan.to);
+    }
+    if (emergency && result.proof->resyncs[plan.from] == Resync::none)
+        result.report.warnings.push_back(
+            Error{ErrorCode::refused, fmt::format("{} may be a second master when it comes back", plan.from),
+                  plan.sentinels.empty()
+                      ? "its own configuration decides its role, and two masters must not both accept writes"
+                      : "the Sentinels demote it after about 10 s, and writes that it accepts until then are lost",
+                  plan.sentinels.empty() ? heal_with_all_nodes(plan) : "redisctl status", reasons::old_master_away});
+}
+
+std::vector<std::string> achieved_by(const Plan& plan, const Report& report) {
+    std::vector<std::string> sentences;
+    for (const Step& step : plan.steps)
+        for (const StepReport& done : report.steps)
+            if (done.id == step.id && done.status == StepStatus::done && !step.achieved.empty())
+                sentences.push_back(step.achieved);
+    return sentences;
+}
+
+// Every step succeeded, but the master is not the node that the user named.
+void report_other_choice(const Plan& plan, OperationResult& result) {
+    if (plan.wanted.empty() || plan.wanted == plan.to || result.report.outcome != Outcome::done) return;
+    result.report.outcome = Outcome::incomplete;
+    result.report.errors.push_back(Error{ErrorCode::conflict,
+                                         fmt::format("the Sentinel promoted {}, not {}", plan.to, plan.wanted),
+                                         "something changed replica-priority, which kept the Sentinel from choosing it",
+                                         "redisctl switchover --promote " + plan.wanted, "OTHER_MASTER"});
+}
+
+std::vector<std::string> names_in(const fleet::Instance& instance) {
+    std::vector<std::string> names;
+    for (const std::vector<fleet::Node>* nodes : {&instance.nodes, &instance.sentinels})
+        for (const fleet::Node& node : *nodes) names.push_back(node.name);
+    return names;
+}
+
+}  // namespace
+
+StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& result) {
+    Context& context = run.context;
+    LiveInstanceClient client(context.loop(), context.fleet(), run.instance, context.client());
+    client.save_by([&](const fleet::Node& node, const std::string& folder) {
+        return save_all_of(context, run.instance, node, folder);
+    });
+    client.hold(&run.lock);
+    const std::string connection = context.connection_name();
+    // A command that an earlier run has sent must not arrive in the middle of this one.
+    if (run.resumed || run.abandoned)
+        close_connections_named(client, names_in(run.instance), run.abandoned ? run.abandoned->connection : connection);
+
+    // The first signal stops at the next safe point; the second leaves, and the journal says where.
+    const interrupt::Patience patience(2);
+    const bool is_switch = !plan.engine.empty(), is_emergency = plan.mode == Mode::emergency;
+    const std::string first_record_holder = is_emergency ? plan.to : plan.from;
+    StepReporter reporter(run.observer, result.operation);
+    if (is_switch && !run.resumed) {
+        store_switch_record(client, first_record_holder, plan, connection);
+        // What was written on a replica reaches the others only when it is written again on the new master.
+        if (is_emergency) reporter.after_commit = [&] { store_switch_record(client, plan.to, plan, connection); };
+    }
+    const std::set<std::string> begun = run.resumed ? run.resumed->intended : std::set<std::string>{};
+    Report& report = result.report;
+    report = run.how == Continue::backward
+                 ? undo(client, run.journal, reporter, plan, begun)
+                 : execute_with_choice(client, run.journal, reporter, plan, begun,
+                                       run.resumed ? run.resumed->final_offset : std::nullopt);
+    result.to = plan.to;
+    // If every step is undone, nothing is left to do, whatever else has happened to the instance.
+    const bool undone = report.outcome == Outcome::rolled_back;
+    const FinalState state = is_switch ? observe_final_state(client, plan, report) : FinalState();
+    measure(client, plan, state, result);
+    result.achieved = achieved_by(plan, report);
+
+    const bool abort_came_late = run.how == Continue::backward && report.committed;
+    if (!undone && (abort_came_late || report.outcome == Outcome::incomplete || report.outcome == Outcome::unknown))
+        return {false, interrupt::count() > 1 || !report.committed || state.urgent};
+
+    const interrupt::Patience to_the_end(3);
+    const std::string& record_holder = report.committed ? plan.to : first_record_holder;
+    if (is_switch) remove_switch_record(client, record_holder, connection);
+    if (is_switch && is_emergency && record_holder != first_record_holder)
+        remove_switch_record(client, first_record_holder, connection);
+    if (run.abandoned && report.outcome == Outcome::done)
+        (void)client.ask_one({plan.to, {{"DEL", switch_record_key}}}, Millis(1'000));
+    report_other_choice(plan, result);
+    return {true, false};
+}
+
+}  // namespace redisctl::changes

@@ -1,0 +1,29 @@
+// Runs the stored steps of a plan under a lock and a journal, and measures what they cost.
+#pragma once
+
+#include "changes/runner/change.h"
+
+#include <optional>
+
+namespace redisctl::changes {
+
+struct PlanRun {
+    Context& context;
+    ChangeObserver& observer;
+    const fleet::Instance& instance;
+    Lock& lock;
+    Journal& journal;
+    const std::optional<Recorded>& resumed;
+    Continue how;
+    const std::optional<SwitchRecord>& abandoned;
+};
+
+struct StepsEnded {
+    bool is_over = false;         // nothing is left for resume or abort
+    bool needs_watchdog = false;  // what is left cannot wait for the user
+};
+
+// `plan` is replaced if a Sentinel promotes another replica than the planned one.
+StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& result);
+
+}  // namespace redisctl::changes

@@ -1,0 +1,33 @@
+// A step that is code, for changes whose work depends on what they find. A dry run shows the same list that is run.
+// Unlike an operations/plan.h step it cannot be stored, so an interrupted change is continued by its own command.
+#pragma once
+
+#include "base/result.h"
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace redisctl::changes {
+
+class TaskRun;
+
+struct Task {
+    enum class Kind : uint8_t {
+        changes,   // the lock is checked and the intent is written to the journal first
+        reads,     // changes nothing
+        finishes,  // runs without a question once the change has started, also after a failure or a signal
+    };
+
+    std::string id, why;
+    std::vector<std::string> lines = {};  // what is sent
+    std::string node = {};                // empty: none, or several
+    Kind kind = Kind::changes;
+    bool no_return = false;
+    std::function<Result<void>(TaskRun&)> run = {};
+    // If this task or a later one fails. The change is rolled back if every task that changed something has one.
+    std::function<Result<void>()> undo = {};
+};
+
+}  // namespace redisctl::changes

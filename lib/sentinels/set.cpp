@@ -1,0 +1,110 @@
+#include "sentinels/set.h"
+
+#include "base/text.h"
+#include "topology/findings.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace redisctl::sentinels {
+
+namespace {
+
+using topology::SentinelPicture;
+
+bool is_time(std::string_view name) {
+    return name == "down-after-milliseconds" || name == "failover-timeout";
+}
+
+// "down-after-milliseconds" → "downAfterMilliseconds", as Helm values are written.
+std::string as_value_name(std::string_view name) {
+    std::string out;
+    for (size_t i = 0; i < name.size(); i++)
+        if (name[i] == '-' && i + 1 < name.size())
+            out += static_cast<char>(name[++i] - 'a' + 'A');
+        else
+            out += name[i];
+    return out;
+}
+
+std::string who_sets_it_back(const topology::Picture& picture, std::string_view name) {
+    if (picture.traits().has_operator())
+        return fmt::format(
+            "the operator sets {} back within 30 s where spec.sentinel.customConfig of the RedisFailover "
+            "names it: change it there too",
+            name);
+    if (const std::string_view values = picture.traits().sentinel_values; !values.empty())
+        return fmt::format("a Sentinel's pod that restarts reads the chart's values again: set {}.{} there too", values,
+                           as_value_name(name));
+    if (!picture.ns.empty())
+        return "a Sentinel's pod that restarts may read its first configuration again: change it there too";
+    return {};
+}
+
+}  // namespace
+
+const std::vector<std::string>& sentinel_setting_names() {
+    static const std::vector<std::string> names{"down-after-milliseconds", "failover-timeout", "parallel-syncs",
+                                                "quorum"};
+    return names;
+}
+
+Result<SentinelSetting> read_sentinel_setting(const std::string& name, const std::string& value) {
+    std::optional<int64_t> number = parse_int(value);
+    if (!number && is_time(name)) {
+        TRY_ASSIGN(const Millis duration, parse_duration(value));
+        number = duration.count();
+    }
+    if (!number || *number < 1)
+        return fail(ErrorCode::usage, fmt::format("invalid value '{}' for {}", printable(value), name),
+                    is_time(name) ? "it takes milliseconds, or a duration such as 5s" : "it takes a number from 1 on",
+                    fmt::format("redisctl sentinel set {} {}", name, is_time(name) ? "5s" : "1"));
+    return SentinelSetting{name, std::to_string(*number)};
+}
+
+bool is_set_everywhere(const CouncilFacts& facts, const SentinelSetting& setting) {
+    return std::ranges::all_of(facts.picture.sentinels, [&](const SentinelPicture& sentinel) {
+        if (!sentinel.master) return false;
+        SentinelValues before;
+        return to_change(*sentinel.master, {{setting.name, setting.value}}, before).empty();
+    });
+}
+
+std::vector<Check> set_checks(const CouncilFacts& facts, const SentinelSetting& setting) {
+    std::vector<Check> checks;
+    check_calm(facts, checks);
+    std::vector<std::string> others;
+    for (size_t i = 0; i < facts.picture.sentinels.size(); i++)
+        if (!facts.council.members[i].on_master) others.push_back(facts.picture.sentinels[i].name);
+    checks.push_back(sentinel_check(
+        "sentinels", "", others.empty(),
+        others.empty() ? fmt::format("all {} watch it", facts.picture.sentinels.size())
+                       : "these do not watch it, or do not answer: " + topology::some_of(others),
+        "every Sentinel answers and watches the master: all take the setting, or none", "redisctl sentinel check"));
+    if (setting.name == "quorum") {
+        const size_t count = facts.picture.sentinels.size();
+        checks.push_back(sentinel_check("quorum", "",
+                                        parse_int(setting.value).value_or(0) <= static_cast<int64_t>(count),
+                                        fmt::format("{} of {} Sentinels", setting.value, count),
+                                        "no more than there are Sentinels: else no failover begins",
+                                        fmt::format("redisctl sentinel set quorum {}", count / 2 + 1)));
+    }
+    return checks;
+}
+
+Plan plan_set(const CouncilFacts& facts, const SentinelSetting& setting) {
+    Plan plan = begin_sentinel_plan(facts, "sentinel set");
+    for (const SentinelPicture& sentinel : facts.picture.sentinels) {
+        if (!sentinel.master) continue;
+        SentinelValues before;
+        const SentinelValues set = to_change(*sentinel.master, {{setting.name, setting.value}}, before);
+        if (!set.empty()) add_settings_step(plan, sentinel, set, before);
+    }
+    if (const std::string note = who_sets_it_back(facts.picture, setting.name); !note.empty())
+        plan.notes.push_back(note);
+    return plan;
+}
+
+}  // namespace redisctl::sentinels
