@@ -147,7 +147,7 @@ class Snapshot(unittest.TestCase):
         self.cluster.on("GET", "/apis/snapshot.storage.k8s.io/", no_group, for_ever=True)
         error = self.refusal("NO_SNAPSHOT_API")
         self.assertEqual(error["message"], "this cluster has no VolumeSnapshots")
-        self.assertRegex(error["hint"], r"^redisctl backup rdb --kubeconfig \S+ --via port-forward works without them$")
+        self.assertRegex(error["hint"], r"^to back up without them: redisctl backup rdb --kubeconfig \S+ --via port-forward$")
         self.assertEqual(self.ask("list", "--json", code=6).document["errors"][0]["code"], "NO_SNAPSHOT_API")
 
     def test_a_volume_that_no_csi_driver_made(self):
