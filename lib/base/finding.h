@@ -17,6 +17,7 @@ struct Finding {
     std::string instance;  // "default/redis"; the bare name without Kubernetes
     std::string node;      // empty when it is about the instance
     std::string message, hint;
+    std::string hint_command = {};  // if the hint is one redisctl command: its name
 };
 
 // Else as they were.

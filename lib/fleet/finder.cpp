@@ -36,7 +36,7 @@ Result<std::optional<std::string>> name_meant(const Inventory& inventory, const 
     const std::string there_are = fmt::format("there are: {}", fmt::join(meant, ", "));
     if (named.empty())
         return fail(ErrorCode::not_found, fmt::format("several instances have '{}' in their names", selection.instance),
-                    there_are, fmt::format("--instance {}", meant.front()));
+                    there_are, Hint::again("--instance", meant.front()));
     return fail(ErrorCode::not_found, fmt::format("instance {} is in more than one namespace", selection.instance),
                 there_are, "choose the namespace with -n");
 }
@@ -61,8 +61,8 @@ Result<void> select_instance(Inventory& inventory, const Selection& selection,
         return fail(ErrorCode::not_found, fmt::format("no Redis found in {}", place),
                     fmt::format("there is no pod behind Service {}: it may be scaled to 0, or its pods cannot be made",
                                 fmt::join(services, ", ")),
-                    selection.ns.empty() ? "kubectl get statefulsets,deployments -A"
-                                         : "kubectl get statefulsets,deployments -n " + selection.ns);
+                    selection.ns.empty() ? Hint::kubectl("get statefulsets,deployments", "-A")
+                                         : Hint::kubectl("get statefulsets,deployments", "-n", selection.ns));
     if (names.empty())
         return fail(ErrorCode::not_found, fmt::format("no Redis found in {}", place), {},
                     selection.ns.empty() ? "for plain hosts use --host HOST:PORT"
@@ -73,7 +73,7 @@ Result<void> select_instance(Inventory& inventory, const Selection& selection,
     if (!meant) {
         const std::string near = nearest(selection.instance, names).value_or(names.front());
         return fail(ErrorCode::not_found, fmt::format("no instance {} in {}", selection.instance, place),
-                    fmt::format("there are: {}", fmt::join(names, ", ")), fmt::format("--instance {}", near));
+                    fmt::format("there are: {}", fmt::join(names, ", ")), Hint::again("--instance", near));
     }
     const auto others = std::stable_partition(inventory.instances.begin(), inventory.instances.end(),
                                               [&](const Instance& instance) { return instance.full_name() == *meant; });

@@ -11,11 +11,11 @@ namespace redisctl::fleet {
 
 namespace {
 
-Error not_running(const kube::Pod& pod, const std::string& what, std::string_view command) {
+Error not_running(const kube::Pod& pod, const std::string& what, const Hint& command = Hint::kubectl("describe pod")) {
     return Error{ErrorCode::unreachable,
                  fmt::format("pod {}/{} {}", pod.meta.ns, pod.meta.name, what),
                  {},
-                 fmt::format("kubectl {} -n {} {}", command, pod.meta.ns, pod.meta.name),
+                 command.with("-n", pod.meta.ns, pod.meta.name),
                  reasons::not_running};
 }
 
@@ -40,22 +40,21 @@ std::optional<Error> why_not_running(const kube::Pod& pod, const Process& proces
     const auto* own = status_of(pod, container.name);
     if (pod.phase == "Pending") {
         if (!pod.start.unscheduled.empty())
-            return not_running(pod, "is not scheduled: " + printable(pod.start.unscheduled), "describe pod");
+            return not_running(pod, "is not scheduled: " + printable(pod.start.unscheduled));
         for (const kube::PodStart::Init& one : pod.start.init)
             if (one.failed())
                 return not_running(pod,
                                    fmt::format("does not start: its init container {} fails{}", one.name,
                                                one.exit_code ? fmt::format(" with exit code {}", *one.exit_code)
                                                              : fmt::format(" ({})", printable(one.waiting))),
-                                   fmt::format("logs -c {}", one.name));
+                                   Hint::kubectl("logs", "-c", one.name));
     }
     if (pod.phase != "Running") {
         auto reason = waiting_reason(pod, own);
         auto phase = pod.phase.empty() ? std::string("in an unknown phase") : pod.phase;
-        return not_running(pod, reason.empty() ? "is " + phase : fmt::format("is {}: {}", phase, reason),
-                           "describe pod");
+        return not_running(pod, reason.empty() ? "is " + phase : fmt::format("is {}: {}", phase, reason));
     }
-    auto logs = fmt::format("logs -c {} --previous", container.name);
+    const Hint logs = Hint::kubectl("logs", "-c", container.name, "--previous");
     if (own != nullptr && !own->running) {
         if (own->waiting_reason == "CrashLoopBackOff")
             return not_running(pod,
@@ -63,18 +62,16 @@ std::optional<Error> why_not_running(const kube::Pod& pod, const Process& proces
                                            container.name, own->restarts),
                                logs);
         if (!own->waiting_reason.empty())
-            return not_running(pod, fmt::format("does not run container {}: {}", container.name, own->waiting_reason),
-                               "describe pod");
+            return not_running(pod, fmt::format("does not run container {}: {}", container.name, own->waiting_reason));
         return not_running(pod, fmt::format("has ended its container {}", container.name), logs);
     }
     if (process.asleep) {
         auto error = not_running(
-            pod, fmt::format("is in diagnostic mode: container {} only sleeps and runs no server", container.name),
-            "describe pod");
+            pod, fmt::format("is in diagnostic mode: container {} only sleeps and runs no server", container.name));
         error.reason = reasons::diagnostic_mode;
         return error;
     }
-    if (pod.ip.empty()) return not_running(pod, "has no IP yet", "describe pod");
+    if (pod.ip.empty()) return not_running(pod, "has no IP yet");
     return std::nullopt;
 }
 

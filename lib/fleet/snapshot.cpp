@@ -46,11 +46,11 @@ Result<void> check(const Node& node, const ReplicationAnswers& answers, bool rdb
         return fail(Error{ErrorCode::server,
                           fmt::format("{} is loading its data", node.name),
                           {},
-                          "redisctl wait --for healthy",
+                          Hint("wait", "--for", "healthy"),
                           reasons::loading});
     if (view.role == redis::Role::replica && view.link_up != true)
         return fail(Error{ErrorCode::conflict, fmt::format("{} is a replica without a link to its master", node.name),
-                          "it cannot send its data, which may also be outdated", "redisctl status", "NO_LINK"});
+                          "it cannot send its data, which may also be outdated", Hint("status"), "NO_LINK"});
     if (!rdb_only && !answers.not_harmless.empty())
         return fail(Error{ErrorCode::refused,
                           fmt::format("cannot ask {} for its data", node.name),

@@ -226,7 +226,7 @@ std::vector<Check> start_checks(const StartFacts& start) {
     Checks out;
     const failover::Facts& facts = start.facts;
     const NodeFacts &source = *facts.find(start.sides.source), &target = *facts.find(start.sides.target);
-    Verdicts(out, "source-master", start.sides.source, "the master of its system", "redisctl heal")
+    Verdicts(out, "source-master", start.sides.source, "the master of its system", Hint("heal"))
         .good_if(source.view->role == redis::Role::master, std::string(redis::role_name(source.view->role)));
     check_loading("source-loading", start.sides.source, source, out);
     check_cluster_mode(facts, out);
@@ -244,7 +244,7 @@ std::vector<Check> start_checks(const StartFacts& start) {
 
     Checks pair;
     const failover::SwitchOptions options;
-    check_pair({facts, options, start.sides.target, source, target}, pair);
+    failover::check_pair({facts, options, start.sides.target, source, target}, pair);
     only_tell(pair);
     for (Check& check : pair)
         if (check.name == failover::check_names::maxmemory_policy || check.name == failover::check_names::settings)

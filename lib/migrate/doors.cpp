@@ -3,6 +3,7 @@
 #include "kube/reads.h"
 #include "kube/request.h"
 #include "migrate/checks.h"
+#include "migrate/joined_instance.h"
 #include "migrate/passage.h"
 #include "net/own_address.h"
 #include "session/node_container.h"
@@ -44,8 +45,8 @@ Result<std::unique_ptr<Doors>> Doors::open(Context& context, const failover::Fac
     const fleet::Node &source = facts.instance.nodes[*facts.index_of(sides.source)],
                       &target = facts.instance.nodes[*facts.index_of(sides.target)];
     auto doors = std::make_unique<Doors>();
-    TRY(doors->add(context, target, source, fleet::door_to_old, needs_translation(facts, sides)));
-    TRY(doors->add(context, source, target, fleet::door_to_new, false));
+    TRY(doors->add(context, target, source, relay_port_to_old, needs_translation(facts, sides)));
+    TRY(doors->add(context, source, target, relay_port_to_new, false));
     return doors;
 }
 
@@ -58,9 +59,9 @@ Result<void> Doors::add(Context& context, const fleet::Node& beside, const fleet
     fleet::Dialer& dialer = context.dialer();
     if (kube::Client* client = dialer.client_of(beside)) {
         TRY_ASSIGN(std::vector<std::string> containers, containers_of(*client, beside));
-        door.in_pod = std::make_unique<fleet::PodDoor>(
-            dialer, *client, fleet::DoorPlace{beside.ns, beside.pod, std::move(containers), port}, leads_to,
-            context.tls(leads_to), passage, connected_in);
+        door.in_pod =
+            std::make_unique<PodRelay>(dialer, *client, PodPort{beside.ns, beside.pod, std::move(containers), port},
+                                       leads_to, context.tls(leads_to), passage, connected_in);
         return {};
     }
     TRY_ASSIGN(const net::Route route, net::route_to(beside.address));

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "base/result.h"
-#include "fleet/pod_door.h"
 #include "fleet/relay.h"
 #include "health/facts.h"
+#include "migrate/pod_relay.h"
 #include "migrate/sides.h"
 #include "net/endpoint.h"
 #include "session/context.h"
@@ -37,7 +37,7 @@ class Doors {
   private:
     struct Door {
         State state;
-        std::unique_ptr<fleet::PodDoor> in_pod;
+        std::unique_ptr<PodRelay> in_pod;
         std::unique_ptr<fleet::Relay> here;
     };
 

@@ -18,6 +18,7 @@
 #include "migrate/doors.h"
 #include "migrate/history.h"
 #include "migrate/inherited.h"
+#include "migrate/joined_instance.h"
 #include "migrate/lacking.h"
 #include "migrate/led_systems.h"
 #include "migrate/logins.h"
@@ -129,7 +130,7 @@ class Migration {
                 {ErrorCode::refused, "a system of an operator cannot move through a relay",
                  "the operator lets all of its nodes follow the other system, and the relay leads only one",
                  options_.relayed ? "let the two systems reach each other, and omit --link"
-                                  : "stop the writers, and restore a backup there: redisctl backup rdb",
+                                  : "stop the writers, and restore a backup there: " + Hint("backup rdb"),
                  "LED"});
         const failover::NodeFacts& target = *facts.find(sides_.target);
         // A start that was killed while redisctl passed the copy on leaves it so.
@@ -153,7 +154,7 @@ class Migration {
         std::unique_ptr<Translation> translation;
         std::optional<Error> untranslated;
         if (options_.relayed) {
-            TRY_ASSIGN(start_.door, door_beside(node(sides_.target), fleet::door_to_old));
+            TRY_ASSIGN(start_.door, door_beside(node(sides_.target), relay_port_to_old));
         } else if (translated) {
             auto begun = Translation::start(context_, node(sides_.source), node(sides_.target));
             if (begun)
@@ -261,7 +262,7 @@ class Migration {
         const bool promotes_led = promotes && is_led(facts, sides_.target);
         input.old_ones_left_out = sides_.door || is_led(facts, sides_.source) || promotes_led;
         if (sides_.door) {
-            TRY_ASSIGN(input.door, door_beside(node(from), input.back ? fleet::door_to_old : fleet::door_to_new));
+            TRY_ASSIGN(input.door, door_beside(node(from), input.back ? relay_port_to_old : relay_port_to_new));
             if (input.back) input.councils.old_ones = told_to_forget(facts, history_, switch_command);
         }
         TRY_ASSIGN(input.routes, routes_to(node(to)));
@@ -274,7 +275,7 @@ class Migration {
         // The start's journal has their settings, and is on another machine.
         if (!input.back && !is_led(facts, to) && input.councils.new_ones.empty() &&
             std::ranges::any_of(facts.instance.sentinels, &fleet::Node::of_other_system))
-            input.next.push_back("its Sentinels do not watch it yet: redisctl status " + input.target_flags);
+            input.next.push_back("its Sentinels do not watch it yet: " + Hint("status", input.target_flags));
         return input;
     }
 

@@ -94,9 +94,9 @@ class MovePlanner {
         cast.services = input_.routes.ahead;
         cast.home.clear();
         cast.notes.insert(cast.notes.end(), input_.routes.notes.begin(), input_.routes.notes.end());
-        cast.notes.push_back(fmt::format("{} have to connect to {} from then on{}: redisctl uri {}",
-                                         cast.services.empty() ? "clients" : "all other clients", to_,
-                                         input_.other_password ? ", with its password" : "", input_.target_flags));
+        cast.notes.push_back(fmt::format(
+            "{} have to connect to {} from then on{}: {}", cast.services.empty() ? "clients" : "all other clients", to_,
+            input_.other_password ? ", with its password" : "", Hint("uri", input_.target_flags)));
         if (!input_.back && councils_meet())
             cast.notes.emplace_back(
                 "the Sentinels of both systems then watch one master, and may lack a majority: finish soon");

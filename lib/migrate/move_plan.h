@@ -19,7 +19,7 @@ namespace redisctl::migrate {
 struct MoveInput {
     std::string operation;
     std::string target;                 // follows facts.master, and takes its place
-    std::string target_flags;           // that name its system
+    Hint::Words target_flags;           // that name its system
     bool back = false;                  // it is the old system's
     Lending lending = Lending::none;    // to facts.master, which follows then
     bool other_password = false;        // clients need another one at the target

@@ -1,7 +1,5 @@
 #include "migrate/places.h"
 
-#include "base/shell_words.h"
-
 #include <utility>
 #include <vector>
 
@@ -9,14 +7,14 @@ namespace redisctl::migrate {
 
 namespace {
 
-std::string flags_of(const fleet::OtherSystem& system) {
+Hint::Words flags_of(const fleet::OtherSystem& system) {
     std::vector<std::string> words;
     for (const auto& [flag, value] : {std::pair{"--to-context", &system.context},
                                       {"--to-kubeconfig", &system.kubeconfig},
                                       {"--to-namespace", &system.ns},
                                       {"--to-instance", &system.instance}})
         if (!value->empty()) words.insert(words.end(), {flag, *value});
-    return shell_line(words);
+    return words;
 }
 
 }  // namespace
@@ -33,7 +31,8 @@ Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
     if (!hosts.empty()) places.target = hosts.front();
     if (context.globals().without_kubernetes()) {
         if (context.globals().hosts.empty())
-            return fail(ErrorCode::usage, "migrate needs a server of the old system", {}, "--host HOST:PORT");
+            return fail(ErrorCode::usage, "migrate needs a server of the old system", {},
+                        Hint::again("--host", "HOST:PORT"));
         places.source = context.globals().hosts.front();
         if (places.target) {
             TRY_ASSIGN(const std::vector<net::HostPort> sentinels, target.sentinel_addresses());
@@ -46,15 +45,15 @@ Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
     return places;
 }
 
-std::string flags_to(Context& context, const fleet::Instance& instance, const fleet::Node& node) {
-    if (node.pod.empty()) return "--host " + node.name;
+Hint::Words flags_to(Context& context, const fleet::Instance& instance, const fleet::Node& node) {
+    if (node.pod.empty()) return {"--host", node.name};
     std::vector<std::string> words{"-n", node.ns, "--instance",
                                    node.of_other_system ? instance.other_system : instance.name};
     if (const fleet::OtherSystem& other = context.other_system(); node.of_other_system && !other.in_same_cluster()) {
         words.insert(words.end(), {"--context", context.fleet().client_of(node)->config().context});
         if (!other.kubeconfig.empty()) words.insert(words.end(), {"--kubeconfig", other.kubeconfig});
     }
-    return shell_line(words);
+    return words;
 }
 
 }  // namespace redisctl::migrate

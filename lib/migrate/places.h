@@ -13,13 +13,13 @@ namespace redisctl::migrate {
 
 struct Places {
     std::optional<net::HostPort> source, target;  // nullopt: in Kubernetes, where all nodes of a system are known
-    std::string to_instance;  // "--to-namespace new --to-instance valkey"; empty: the new system has hosts
+    Hint::Words to_instance;  // "--to-namespace new --to-instance valkey"; empty: the new system has hosts
 };
 
 // Before Context::find(), which then finds both systems. Errors: usage.
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target);
 
 // The flags that lead any command to the system of this node: "--host db1:6379", "-n shop --instance redis".
-std::string flags_to(Context& context, const fleet::Instance& instance, const fleet::Node& node);
+Hint::Words flags_to(Context& context, const fleet::Instance& instance, const fleet::Node& node);
 
 }  // namespace redisctl::migrate

@@ -35,7 +35,7 @@ class Progressing {
         return facts_.picture.nodes[*facts_.index_of(node)];
     }
 
-    std::string flags_for(const std::string& node) const {
+    Hint::Words flags_for(const std::string& node) const {
         return flags_to(context_, facts_.instance, node_named(facts_, node));
     }
 
@@ -134,7 +134,7 @@ class Progressing {
         find("MIGRATION_DIVERGED", Severity::critical, progress_.follower,
              fmt::format("{} did not know {} commands of {}, and lacks what they wrote", progress_.follower,
                          *progress_.refused_commands, master()),
-             progress_.sides.stage == Stage::follows ? progress_.sides.line("cancel") : "");
+             progress_.sides.stage == Stage::follows ? progress_.sides.line("cancel").text() : "");
         return true;
     }
 
@@ -143,7 +143,7 @@ class Progressing {
             find("MIGRATION_LINK_DOWN", Severity::critical, progress_.follower,
                  fmt::format("{} has no link to {}", progress_.follower, master()),
                  progress_.sides.door ? progress_.sides.line("relay")
-                                      : "redisctl replication-info " + flags_for(progress_.follower));
+                                      : Hint("replication-info", flags_for(progress_.follower)));
         return progress_.link_up && !progress_.copying;
     }
 
@@ -153,7 +153,7 @@ class Progressing {
         if (left == 0) return false;
         find("MIGRATION_CLIENTS_LEFT", Severity::warning, old,
              fmt::format("{} clients are still connected to {}, which refuses their writes", left, old),
-             "redisctl clients " + flags_for(old));
+             Hint("clients", flags_for(old)));
         return true;
     }
 

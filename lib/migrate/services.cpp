@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "kube/managed_by.h"
+#include "migrate/joined_instance.h"
 #include "topology/services.h"
 
 #include <fmt/format.h>
@@ -14,7 +15,6 @@
 namespace redisctl::migrate {
 
 using namespace failover;
-using fleet::migrated_annotation;
 
 namespace {
 

@@ -1,5 +1,6 @@
 #include "migrate/sides.h"
 
+#include "migrate/joined_instance.h"
 #include "redis/node_view.h"
 #include "session/reported_nodes.h"
 
@@ -68,7 +69,7 @@ Result<std::string> top_of(const Facts& facts, bool other_system) {
     return fail(
         Error{ErrorCode::refused, fmt::format("the {} system has no single master", other_system ? "new" : "old"),
               masters.empty() ? "its nodes follow each other" : fmt::format("masters: {}", fmt::join(masters, ", ")),
-              "redisctl status", "SPLIT_BRAIN"});
+              Hint("status"), "SPLIT_BRAIN"});
 }
 
 // One that stands in both systems has two names.
@@ -83,9 +84,9 @@ std::string_view stage_name(Stage stage) {
     return stage == Stage::apart ? "apart" : stage == Stage::follows ? "follows" : "moved";
 }
 
-std::string Sides::line(std::string_view verb) const {
-    return fmt::format("redisctl migrate {}{} {}", verb, from_hosts ? " --host " + source : "",
-                       to_instance.empty() ? "--to-host " + target : to_instance);
+Hint Sides::line(std::string_view verb) const {
+    return Hint(fmt::format("migrate {}", verb), from_hosts ? Hint::Words{"--host", source} : Hint::Words(),
+                to_instance.empty() ? Hint::Words{"--to-host", target} : to_instance);
 }
 
 const fleet::Node& node_named(const Facts& facts, const std::string& name) {
@@ -137,7 +138,7 @@ Result<Sides> sides_of(const Facts& facts, const Places& places) {
     }
     const auto door_of = [&](const std::string& node) -> std::optional<net::HostPort> {
         const redis::NodeView& view = *facts.view_of(node);
-        if (!fleet::is_door(view.master_port.value_or(0))) return std::nullopt;
+        if (!is_relay_port(view.master_port.value_or(0))) return std::nullopt;
         return net::HostPort{view.master_host, static_cast<uint16_t>(*view.master_port)};
     };
     if (to_up.back() == from) {
@@ -152,7 +153,7 @@ Result<Sides> sides_of(const Facts& facts, const Places& places) {
     }
     return fail(Error{ErrorCode::refused, fmt::format("{} and {} are both replicas of {}", from, to, up.back()),
                       "once a migration has begun the master has to be named, as the old one or as the new one",
-                      fmt::format("--host {}", up.back()), "BOTH_REPLICAS"});
+                      Hint::again("--host", up.back()), "BOTH_REPLICAS"});
 }
 
 }  // namespace redisctl::migrate

@@ -23,13 +23,13 @@ struct Sides {
     Stage stage = Stage::apart;
 
     bool from_hosts = true;   // the source is named by its host; else the command line has it already
-    std::string to_instance;  // as of Places
+    Hint::Words to_instance;  // as of Places
 
     // Where who follows finds the other one, when that is a port of redisctl (doors.h).
     std::optional<net::HostPort> door = {};
 
     // "redisctl migrate VERB" with both, to paste.
-    std::string line(std::string_view verb) const;
+    Hint line(std::string_view verb) const;
 };
 
 const fleet::Node& node_named(const failover::Facts& facts, const std::string& name);

@@ -31,8 +31,7 @@ Result<Asked> ask_each(Context& context, fleet::Found found, const std::vector<s
         add(instance.nodes);
         if (sentinels == Sentinels::asked) add(instance.sentinels);
     }
-    if (calls.empty())
-        return fail(ErrorCode::not_found, "no Redis found", "only Sentinels were found", "redisctl pods");
+    if (calls.empty()) return fail(ErrorCode::not_found, "no Redis found", "only Sentinels were found", Hint("pods"));
     std::vector<fleet::Outcome> outcomes = context.ask(calls);
     for (size_t i = 0; i < outcomes.size(); i++) {
         asked.nodes[i].replies = std::move(outcomes[i].replies);

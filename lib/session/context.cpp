@@ -36,7 +36,7 @@ Result<fleet::GivenLogin> given_login(const PasswordFlags& flags, const Environm
         const size_t colon = flags.secret.find(':');
         if (colon == 0 || colon == std::string::npos || colon + 1 == flags.secret.size())
             return fail(ErrorCode::usage, fmt::format("'{}' is not a NAME:KEY of a Secret", flags.secret), {},
-                        "--password-secret redis:redis-password");
+                        Hint::again("--password-secret", "redis:redis-password"));
         login.secret = fleet::SecretRef{flags.secret.substr(0, colon), flags.secret.substr(colon + 1),
                                         "flag --password-secret", false};
     }
@@ -98,6 +98,7 @@ Context::Context(std::string_view command, Globals globals, output::Output& outp
 Context::Context(std::string_view command, Globals globals, const Context& beside)
     : Context(command, std::move(globals), beside.output_, beside.environment_) {
     tracks_changes_ = beside.tracks_changes_;
+    join_systems = beside.join_systems;
 }
 
 output::Messages& Context::messages() {

@@ -11,6 +11,7 @@
 #include "fleet/pipeline.h"
 #include "output/messages.h"
 #include "session/globals.h"
+#include "topology/join.h"
 
 #include <memory>
 #include <optional>
@@ -36,7 +37,7 @@ class Context {
     output::Output& output() { return output_; }  // the answer: for commands, what works for them returns values
     output::Messages& messages();                 // what happens meanwhile, and how far it is
     const Environment& environment() const { return environment_; }
-    // The command as it was typed, with more flags: a line to paste. Its target is added when it is printed.
+    // The command as it was typed, with more flags: a line to paste.
     Hint line_with(const std::vector<std::string>& more) const;
 
     // The target as instances. Reads the kubeconfig and lists, or takes the hosts; passwords given by flags are read
@@ -56,7 +57,12 @@ class Context {
     // Before find(): how long silent nodes are waited for, unless --timeout says it.
     void answer_within(Millis timeout) { globals_.timeout = globals_.timeout.value_or(timeout); }
 
-    // Before find(): the second system of a migration, which look() makes one with the target.
+    // How look() makes one instance of the target and a second system. cli/run sets it.
+    using JoinSystems = Result<void> (*)(const Context&, std::vector<fleet::Instance>&,
+                                         std::vector<topology::Answers>&);
+    JoinSystems join_systems = nullptr;
+
+    // Before find(): a second system, which look() joins with the target.
     // Nothing is given in it where both are plain hosts (add_hosts).
     void add_system(fleet::OtherSystem other);
     bool has_two_systems() const { return two_systems_; }

@@ -47,7 +47,7 @@ Finding partial_restore_finding(const changes::Recorded& one, const topology::Pi
             fmt::format("{} {} was interrupted{}: the instance has only a part of the backup", one.plan.command,
                         one.operation,
                         one.place ? fmt::format(" after {} of {} keys", one.place->done, one.place->of) : ""),
-            fmt::format("{}\nto keep the data as it is: redisctl abort {} --forget", one.goes_on_by, one.operation)};
+            fmt::format("{}\nto keep the data as it is: {}", one.goes_on_by, Hint("abort", one.operation, "--forget"))};
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ void add_left_changes(Context& context, Look& seen) {
                      fmt::format("{} {} is running{}: the state shown here will change, and no other change can start",
                                  one.plan.command, one.operation,
                                  one.last_step.empty() ? "" : ", at step " + one.last_step),
-                     "redisctl wait --for healthy"});
+                     Hint("wait", "--for", "healthy")});
                 continue;
             }
             if (one.unreadable) {
@@ -88,7 +88,7 @@ void add_left_changes(Context& context, Look& seen) {
                 picture.findings.push_back({"CHANGE_UNFINISHED", Severity::critical, picture.full_name(), "",
                                             fmt::format("{} {} was interrupted when {}, its new master, went down",
                                                         one.plan.command, one.operation, dead),
-                                            "redisctl failover --accept-data-loss"});
+                                            Hint("failover", "--accept-data-loss")});
                 continue;
             }
             findings.push_back(
@@ -96,7 +96,7 @@ void add_left_changes(Context& context, Look& seen) {
                  fmt::format("{} {} was interrupted {}: no other change can start, and writes may be refused",
                              one.plan.command, one.operation,
                              one.last_step.empty() ? "at the start" : "at step " + one.last_step),
-                 fmt::format("redisctl resume {}", one.operation)});
+                 Hint("resume", one.operation)});
         }
         if (findings.empty()) {
             findings = leftover_findings(context, seen.found.inventory.instances[i], picture);
@@ -106,9 +106,7 @@ void add_left_changes(Context& context, Look& seen) {
         }
         // The rest may follow from it, and no other change can begin: one way on is enough.
         for (Finding& other : picture.findings)
-            if (other.code != "CHANGE_UNFINISHED" &&
-                (other.hint.starts_with("redisctl failover") || other.hint.starts_with("redisctl heal")))
-                other.hint.clear();
+            if (other.hint_command == "failover" || other.hint_command == "heal") other.hint.clear();
         picture.findings.insert(picture.findings.begin(), findings.begin(), findings.end());
         topology::judge(picture);
     }

@@ -7,16 +7,13 @@
 #include "session/refused_writes.h"
 #include "session/reported_nodes.h"
 #include "session/views.h"
-#include "topology/addresses.h"
 #include "topology/findings.h"
 #include "topology/join.h"
-#include "topology/services.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 
 namespace redisctl {
@@ -70,76 +67,6 @@ void adopt_sentinels(fleet::Inventory& inventory, std::vector<Views>& views) {
     }
 }
 
-// Who follows the other system through redisctl names a port of its own. Behind that stands the other one's master, or,
-// when that follows too, who follows.
-void call_by_doors(fleet::Instance& instance, const Views& views) {
-    const auto behind_door = [&](size_t i) {
-        const Result<redis::NodeView>& view = views.nodes[i];
-        return view && view->role == redis::Role::replica && fleet::is_door(view->master_port.value_or(0));
-    };
-    const auto top_of = [&](bool other) -> std::optional<size_t> {
-        std::optional<size_t> master, follower;
-        for (size_t i = 0; i < instance.nodes.size(); i++) {
-            if (instance.nodes[i].of_other_system != other || !views.nodes[i]) continue;
-            if (behind_door(i)) follower = i;
-            if (views.nodes[i]->role != redis::Role::master) continue;
-            if (master) return std::nullopt;
-            master = i;
-        }
-        return master ? master : follower;
-    };
-    for (size_t i = 0; i < instance.nodes.size(); i++) {
-        if (!behind_door(i)) continue;
-        const redis::NodeView& view = *views.nodes[i];
-        const std::string& host =
-            topology::is_loopback(view.master_host) ? instance.nodes[i].address.host : view.master_host;
-        if (const auto top = top_of(!instance.nodes[i].of_other_system))
-            instance.nodes[*top].aliases.push_back({host, static_cast<uint16_t>(*view.master_port)});
-    }
-}
-
-std::vector<kube::Service> movable_services(const fleet::Instance& old, const topology::Picture& picture,
-                                            const fleet::Instance& other) {
-    std::vector<kube::Service> movable;
-    for (const topology::ServicePicture& seen : picture.services) {
-        const kube::Service& service =
-            *std::ranges::find(old.services, seen.name, [](const kube::Service& one) { return one.meta.name; });
-        const bool to_master = seen.type == "master" || (seen.type == "all" && old.nodes.size() == 1);
-        // Pods have their names by a headless one.
-        if (to_master && service.cluster_ip != "None" && !topology::sentinel_port(service)) movable.push_back(service);
-    }
-    for (const kube::Service& service : other.services)
-        if (service.meta.annotations.contains(fleet::migrated_annotation)) movable.push_back(service);
-    return movable;
-}
-
-// Makes the two systems of a migration one.
-Result<void> join_other(const Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
-    const auto first_other = std::ranges::find_if(instances, fleet::is_other);
-    const auto own = static_cast<size_t>(first_other - instances.begin());
-    if (instances.size() > own + 1) {
-        std::vector<std::string> names;
-        for (size_t i = own; i < instances.size(); i++) names.push_back(instances[i].name);
-        return fail(
-            ErrorCode::not_found, fmt::format("found {} new systems, but a migration leads to one", names.size()),
-            fmt::format("there are: {}", fmt::join(names, ", ")), fmt::format("--to-instance {}", names.front()));
-    }
-    if (own == 1) {
-        const bool in_one_cluster = !instances[0].ns.empty() && context.other_system().in_same_cluster();
-        if (in_one_cluster && instances[0].ns == instances[1].ns)
-            instances[0].movable_services =
-                movable_services(instances[0], picture_of(context, instances[0], views[0]), instances[1]);
-        fleet::join_systems(instances[0], std::move(instances[1]), in_one_cluster);
-        std::ranges::move(views[1].nodes, std::back_inserter(views[0].nodes));
-        std::ranges::move(views[1].sentinels, std::back_inserter(views[0].sentinels));
-        call_by_doors(instances[0], views[0]);
-    }
-    // Of several old systems one has to be chosen first.
-    instances.resize(own);
-    views.resize(own);
-    return {};
-}
-
 }  // namespace
 
 topology::Picture picture_of(const Context& context, const fleet::Instance& instance, const Views& views) {
@@ -155,7 +82,7 @@ Result<Look> look(Context& context, LookFor what) {
     ask_views(context, instances, views);
     if (context.in_kubernetes() || context.other_system().in_kubernetes())
         adopt_sentinels(result.found.inventory, views);
-    if (context.other_system().given()) TRY(join_other(context, instances, views));
+    if (context.other_system().given()) TRY(context.join_systems(context, instances, views));
     if (!context.in_kubernetes()) TRY(ask_reported_nodes(context, instances, views));
     ask_for_refused_writes(context, instances, views, what == LookFor::everything);
     for (size_t i = 0; i < instances.size(); i++)
@@ -181,7 +108,7 @@ Result<Look> look_at_one(Context& context, std::string_view why) {
     if (instances.size() == 1) return seen;
     if (instances.empty())
         return fail(ErrorCode::not_found, "no Redis was found", "its pods are being replaced, or were deleted",
-                    "redisctl events");
+                    Hint("events"));
     std::vector<std::string> names;
     names.reserve(instances.size());
     for (const fleet::Instance& instance : instances) names.push_back(instance.full_name());
@@ -192,7 +119,7 @@ Result<Look> look_at_one(Context& context, std::string_view why) {
     }
     return fail(ErrorCode::not_found, fmt::format("found {} instances, but {}", instances.size(), why),
                 fmt::format("there are: {}", fmt::join(names, ", ")),
-                fmt::format("--instance {}", instances.front().name));
+                Hint::again("--instance", instances.front().name));
 }
 
 }  // namespace redisctl

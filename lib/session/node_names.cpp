@@ -11,7 +11,7 @@ Error unknown_node(const std::string& name, const std::vector<std::string>& know
     return {ErrorCode::not_found,
             fmt::format("no node called {}", printable(name)),
             known.empty() ? "no Redis node was found" : fmt::format("there are: {}", fmt::join(known, ", ")),
-            nearest(name, known).value_or("redisctl status"),
+            nearest(name, known).value_or(Hint("status")),
             {}};
 }
 

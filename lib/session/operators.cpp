@@ -55,7 +55,7 @@ Result<std::vector<kube::Pod>> operator_pods(Context& context) {
     TRY_ASSIGN(const auto page, kube::await(client, kube::read_operator_deployments(client, deadline), deadline));
     if (page.items.empty())
         return fail(ErrorCode::not_found, "no operator was found", "no Deployment is called redis-operator",
-                    "kubectl get deployments -A");
+                    Hint::kubectl("get deployments", "-A"));
     std::vector<kube::Pod> found;
     for (const kube::Deployment& deployment : page.items) {
         TRY_ASSIGN(std::vector<kube::Pod> pods,

@@ -49,10 +49,10 @@ Result<std::vector<net::HostPort>> named_by_sentinels(const fleet::Instance& ins
     for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
     if (wanted.empty())
         return fail(ErrorCode::not_found, "the Sentinels monitor more than one master", "there are: " + list,
-                    fmt::format("--master-name {}", *names.begin()));
+                    Hint::again("--master-name", *names.begin()));
     if (!names.contains(wanted))
         return fail(ErrorCode::not_found, fmt::format("no Sentinel monitors a master called {}", wanted),
-                    "there are: " + list, fmt::format("--master-name {}", *names.begin()));
+                    "there are: " + list, Hint::again("--master-name", *names.begin()));
     return addresses;
 }
 

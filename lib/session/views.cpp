@@ -52,7 +52,7 @@ Result<redis::NodeView> node_view(const fleet::Outcome& outcome, const fleet::No
     return fail(Error{ErrorCode::protocol,
                       fmt::format("{} is a Sentinel, not a Redis", node.name),
                       {},
-                      node.pod.empty() ? fmt::format("--sentinel {}", node.name) : std::string(),
+                      node.pod.empty() ? Hint::again("--sentinel", node.name).text() : std::string(),
                       "SENTINEL"});
 }
 

@@ -75,7 +75,7 @@ class Judgement {
             out_.add(Severity::critical, "SENTINEL_DEAD_ADDRESS", sentinel.name,
                      fmt::format("Sentinel {} names {} as the master, but nothing answers there", sentinel.name,
                                  member.watches),
-                     member.on_master ? out_.command("status") : sync());
+                     member.on_master ? out_.command("status").text() : sync());
         // From where it was reached its loopback is ours.
         if (is_loopback(master.host) && !is_loopback(instance_.sentinels[i].address.host))
             out_.add(Severity::critical, "SENTINEL_LOOPBACK", sentinel.name,
@@ -210,7 +210,7 @@ class Judgement {
             out_.add(
                 Severity::critical, "SENTINEL_QUORUM", "",
                 fmt::format("the quorum is {}, but there are only {} Sentinels: it is never reached", highest, seats),
-                out_.command(fmt::format("sentinel set quorum {}", majority)));
+                out_.command("sentinel set", "quorum", majority));
         else if (seats > 1 && lowest < majority)
             out_.add(Severity::info, "SENTINEL_QUORUM", "",
                      fmt::format("the quorum is {}, below the majority of {} Sentinels: {} can report the master down, "
@@ -288,8 +288,8 @@ class Judgement {
         for (const auto& one : council_.obstacles) reasons += (reasons.empty() ? "" : "; ") + one;
         const NodePicture* barred = barred_by_priority(picture_);
         out_.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "", "Sentinel cannot fail over right now: " + reasons,
-                 out_.command(barred ? fmt::format("config set replica-priority 100 --node {}", barred->name)
-                                     : "sentinel check"));
+                 barred ? out_.command("config set", "replica-priority", 100, "--node", barred->name)
+                        : out_.command("sentinel check"));
     }
 
     const NodePicture* node(const std::string& name) const {

@@ -14,13 +14,12 @@ void Findings::add(Severity severity, std::string code, std::string node, std::s
         {std::move(code), severity, picture_.full_name(), std::move(node), std::move(message), std::move(hint)});
 }
 
-std::string Findings::command(std::string_view subcommand) const {
-    // Plain hosts were typed, and what is printed repeats them.
-    if (instance_.ns.empty()) return fmt::format("redisctl {}", subcommand);
-    return fmt::format("redisctl {} -n {} --instance {}", subcommand, instance_.ns, instance_.name);
+void Findings::add(Severity severity, std::string code, std::string node, std::string message, const Hint& hint) {
+    add(severity, std::move(code), std::move(node), std::move(message), hint.text());
+    list_.back().hint_command = hint.command();
 }
 
-std::string Findings::cure_or(std::string_view subcommand) const {
+Hint Findings::cure_or(std::string_view subcommand) const {
     // Under Sentinels it does what they are about to do, at once and with what would be lost saved before.
     const bool has_master = std::ranges::any_of(
         picture_.nodes, [](const NodePicture& node) { return node.view && node.view->role == redis::Role::master; });
@@ -30,11 +29,7 @@ std::string Findings::cure_or(std::string_view subcommand) const {
 
 std::string Findings::look_at(const fleet::Node& node) const {
     return node.pod.empty() ? std::string()
-                            : fmt::format("kubectl logs -n {} {} --all-containers --tail=50", node.ns, node.pod);
-}
-
-std::string Findings::kubectl(std::string_view arguments) const {
-    return instance_.ns.empty() ? std::string() : fmt::format("kubectl {} -n {}", arguments, instance_.ns);
+                            : Hint::kubectl("logs", "-n", node.ns, node.pod, "--all-containers", "--tail=50").text();
 }
 
 std::vector<Finding> Findings::take() {

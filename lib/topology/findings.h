@@ -2,9 +2,11 @@
 #pragma once
 
 #include "base/finding.h"
+#include "base/hint.h"
 #include "topology/graph.h"
 #include "topology/picture.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -16,14 +18,24 @@ class Findings {
     Findings(const fleet::Instance& instance, const Picture& picture) : instance_(instance), picture_(picture) {}
 
     void add(Severity severity, std::string code, std::string node, std::string message, std::string hint = {});
-    // "redisctl role -n default --instance redis"; what was typed is added when it is printed
-    std::string command(std::string_view subcommand) const;
+    void add(Severity severity, std::string code, std::string node, std::string message, const Hint& hint);
+    // A command for this instance: "redisctl role -n default --instance redis".
+    template <typename... Arguments>
+    Hint command(std::string_view name, const Arguments&... arguments) const {
+        Hint::Words words = Hint(name, arguments...).arguments();
+        if (!instance_.ns.empty())
+            words.insert(std::ranges::find(words, "--"), {"-n", instance_.ns, "--instance", instance_.name});
+        return Hint(name, words);
+    }
     // `redisctl heal` where it repairs roles, else the subcommand that shows them.
-    std::string cure_or(std::string_view subcommand) const;
+    Hint cure_or(std::string_view subcommand) const;
     // Where to look for one node's reason: kubectl logs; empty without Kubernetes
     std::string look_at(const fleet::Node& node) const;
     // "kubectl get pods -n default -L isMaster"; empty without Kubernetes
-    std::string kubectl(std::string_view arguments) const;
+    template <typename... Arguments>
+    std::string kubectl(std::string_view verb, const Arguments&... arguments) const {
+        return instance_.ns.empty() ? std::string() : Hint::kubectl(verb, arguments..., "-n", instance_.ns).text();
+    }
     // Critical first, else as added.
     std::vector<Finding> take();
 

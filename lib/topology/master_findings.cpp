@@ -98,14 +98,14 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
                         "no node is a master: redisctl made {} follow nobody, in a change that is not finished, or by "
                         "`migrate finish`",
                         parked->name),
-                    out.command("failover --accept-data-loss"));
+                    out.command("failover", "--accept-data-loss"));
             return;
         }
         if (!dead.empty()) {
             out.add(Severity::critical, "NO_MASTER", "",
                     fmt::format("the master {} does not answer{}, and no other node is a master: every write fails",
                                 dead, lost_since(picture)),
-                    out.command("failover --accept-data-loss"));
+                    out.command("failover", "--accept-data-loss"));
             return;
         }
         auto message =
@@ -114,7 +114,7 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
             : !silent.empty() ? fmt::format("no node that answered is a master; no answer from {}", some_of(silent))
                               : std::string("no node is a master: every write is refused");
         out.add(Severity::critical, "NO_MASTER", "", std::move(message),
-                leaving.empty() ? out.cure_or("failover") : out.command("failover --dry-run"));
+                leaving.empty() ? out.cure_or("failover") : out.command("failover", "--dry-run"));
     }
     if (masters.size() == 1 && picture.nodes.size() == 1 &&
         picture.nodes.front().view->connected_replicas.value_or(0) == 0)
@@ -143,7 +143,7 @@ void find_about_master(Findings& out, const fleet::Instance& instance, const Pic
         out.add(Severity::warning, "CLUSTER_MODE", "",
                 "this is a Redis Cluster: it has a master for each part of the keys, and redisctl does not judge or "
                 "change it",
-                out.command("info cluster"));
+                out.command("info", "cluster"));
         return;
     }
     auto masters = masters_of(picture, graph);

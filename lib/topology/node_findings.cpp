@@ -54,12 +54,12 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
     std::string hint = error.hint.empty() ? out.look_at(node) : error.hint;
     if (error.reason == "BUSY")
         hint = "wait for it; if it never ends and has written nothing: " +
-               out.command(fmt::format("exec --node {} -- SCRIPT KILL", name));
+               out.command("exec", "--node", name, "--", "SCRIPT", "KILL");
     // As long as the replicas still have their links, nobody else says that the master may be dead.
     if (is_gone(error) && std::ranges::any_of(picture.nodes, [&](const NodePicture& other) {
             return other.view && other.view->link_up == true && other.master_node == name;
         }))
-        hint += "\nif it stays silent: " + out.command("failover --accept-data-loss");
+        hint += "\nif it stays silent: " + out.command("failover", "--accept-data-loss");
     if (hint.empty() && is_gone(error))
         hint = picture.sentinels.empty()
                    ? fmt::format("start it again; if it is gone for good, leave out --host {}", name)
@@ -70,7 +70,8 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
 void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& node, const Picture& picture) {
     const std::string& word = node.view->refuses_writes;
     if (word.empty()) return;
-    std::string why, way_out;
+    std::string why;
+    std::optional<Hint> fix;
     if (word == "PAUSED") {
         return out.add(
             Severity::critical, "WRITES_REFUSED", node.name,
@@ -84,25 +85,25 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
                    !other.view->save_failed;
         });
         why = "it cannot save; check its disk and its log";
-        way_out = another_saves ? out.command("failover") : out.look_at(asked);
+        if (another_saves) fix = out.command("failover");
     } else if (word == "OOM") {
         why = "its memory is full, and it can evict no keys";
         // A pod's server tells the memory of its machine, not the limit of its container.
-        way_out =
-            out.command(asked.pod.empty() && node.view->larger_maxmemory > 0
-                            ? fmt::format("config set maxmemory {} --node {}", node.view->larger_maxmemory, node.name)
-                            : "info memory");
+        fix = asked.pod.empty() && node.view->larger_maxmemory > 0
+                  ? out.command("config set", "maxmemory", node.view->larger_maxmemory, "--node", node.name)
+                  : out.command("info", "memory");
     } else if (node.view->wanted_replicas >= redis::fencing_minimum) {
         why = "an interrupted change left the writes blocked";
-        way_out = out.command("heal");
+        fix = out.command("heal");
     } else {
         const int64_t follow = node.view->good_replicas.value_or(0);
         why = fmt::format("min-replicas-to-write needs {1} replicas, and only {0} follow closely enough", follow,
                           node.view->wanted_replicas);
-        way_out = out.command(fmt::format("config set min-replicas-to-write {} --node {}", follow, node.name));
+        fix = out.command("config set", "min-replicas-to-write", follow, "--node", node.name);
     }
-    out.add(Severity::critical, "WRITES_REFUSED", node.name,
-            fmt::format("{} refuses every write with {}: {}", node.name, word, why), std::move(way_out));
+    std::string message = fmt::format("{} refuses every write with {}: {}", node.name, word, why);
+    if (fix) return out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), *fix);
+    out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), out.look_at(asked));
 }
 
 // `master`: whom it follows, where that is a node of ours.
@@ -119,7 +120,7 @@ void about_link(Findings& out, const fleet::Node& asked, const NodePicture& node
     auto since = view.link_down_seconds ? fmt::format(" for {} s", *view.link_down_seconds) : std::string();
     out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name,
             fmt::format("{} has no link to its master {}{}", node.name, master_text(node), since),
-            master && master->view ? out.command("resync-replica " + node.name) : out.look_at(asked));
+            master && master->view ? out.command("resync-replica", node.name).text() : out.look_at(asked));
 }
 
 void about_history(Findings& out, const NodePicture& node, const NodePicture* top) {
@@ -142,7 +143,7 @@ void about_history(Findings& out, const NodePicture& node, const NodePicture* to
 
 void about_label(Findings& out, const fleet::Instance& instance, const NodePicture& node,
                  const std::vector<WrongLabel>& wrong) {
-    const std::string hint = out.command("label sync --dry-run");
+    const Hint hint = out.command("label sync", "--dry-run");
     const auto master = says_master(node.role_label);
     if (master && node.view->role != Role::unknown && *master != (node.view->role == Role::master))
         out.add(Severity::warning, "ROLE_LABEL_MISMATCH", node.name,
@@ -191,7 +192,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         if (graph.first[i] != i) {
             out.add(Severity::warning, "SAME_PROCESS", node.name,
                     fmt::format("{} and {} are the same process", picture.nodes[graph.first[i]].name, node.name),
-                    out.command("info server"));
+                    out.command("info", "server"));
             continue;
         }
         if (!view.version.empty()) versions.try_emplace(view.server + " " + view.version, node.name);
@@ -203,11 +204,11 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                     fmt::format("{} is loading its data after a restart; its replicas may have newer data, which they "
                                 "lose when it has finished",
                                 node.name),
-                    out.command("failover --accept-data-loss"));
+                    out.command("failover", "--accept-data-loss"));
         else if (view.loading == true)
             out.add(view.role == Role::master ? Severity::critical : Severity::warning, "LOADING", node.name,
                     fmt::format("{} is loading its data and serves no commands yet", node.name),
-                    out.command("info persistence"));
+                    out.command("info", "persistence"));
         if (!view.failover_state.empty() && view.failover_state != "no-failover")
             out.add(Severity::warning, "FAILOVER_IN_PROGRESS", node.name,
                     fmt::format("{} is in the middle of a failover: {}", node.name, view.failover_state),
@@ -222,7 +223,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                     fmt::format("{} is a replica that accepts writes: they are never replicated and are lost with its "
                                 "next full copy",
                                 node.name),
-                    out.command(fmt::format("config set replica-read-only yes --node {}", node.name)));
+                    out.command("config set", "replica-read-only", "yes", "--node", node.name));
         const auto& followed = graph.master[i];
         if (followed && picture.nodes[*followed].view && picture.nodes[*followed].view->role == Role::replica &&
             circling.count(i) == 0)
@@ -234,7 +235,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
             out.add(Severity::critical, "MASTER_TERMINATING", node.name,
                     fmt::format("{} follows {}, which is being deleted{}", node.name, leaving.name,
                                 view.link_up == true ? " but still answers" : ""),
-                    out.command("failover --dry-run"));
+                    out.command("failover", "--dry-run"));
         } else if (const fleet::Stranger* stranger = instance.stranger_over(node.name)) {
             out.add(Severity::critical, "ORPHAN", node.name,
                     fmt::format("{} follows {}, which belongs to another system: {}", node.name, stranger->node.name,
@@ -264,12 +265,12 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                     fmt::format("{} is a master with its own history, but the Sentinels list it as a replica: within "
                                 "about 10 s they make it one, and its own data is lost",
                                 stranger.node.name),
-                    fmt::format("redisctl status --host {}", stranger.node.name));
+                    Hint("status", "--host", stranger.node.name));
         else if (stranger.named)
             out.add(
                 Severity::warning, "OTHER_SYSTEM", stranger.node.name,
                 fmt::format("{} belongs to another system and is not changed: {}", stranger.node.name, stranger.why),
-                fmt::format("redisctl status --host {}", stranger.node.name));
+                Hint("status", "--host", stranger.node.name));
 
     if (versions.size() > 1) {
         std::string list;

@@ -1,5 +1,6 @@
 #include "topology/operator.h"
 
+#include "base/shell_words.h"
 #include "kube/resource.h"
 #include "topology/findings.h"
 
@@ -40,7 +41,7 @@ void about_counts(Findings& out, const fleet::Instance& instance, const kube::Fa
             fmt::format(
                 "the RedisFailover specifies {} {}, but there are {}: until they match, the operator repairs nothing",
                 wanted, what, there),
-            out.kubectl("get pods -o wide"));
+            out.kubectl("get pods", "-o", "wide"));
     };
     compare(spec.redis, instance.nodes.size(), "Redis pods");
     if (!spec.bootstrapping() || spec.bootstrap_sentinels)
@@ -100,13 +101,13 @@ void add_operator(Picture& picture, const Result<std::vector<kube::Deployment>>&
         out.add(
             Severity::info, "OPERATOR_UNKNOWN", "",
             "it is unknown whether the operator runs: no Deployment is called redis-operator, but it may run elsewhere",
-            "kubectl get deployments -A");
+            Hint::kubectl("get deployments", "-A"));
     } else if (const kube::Deployment& found = deployments->front(); found.ready_replicas == 0) {
         out.add(Severity::warning, "OPERATOR_NOT_READY", "",
                 fmt::format("the operator is down (0 of {} pods of Deployment {}/{} are ready): nothing is repaired, "
                             "and no label is set",
                             found.replicas, found.meta.ns, found.meta.name),
-                fmt::format("kubectl describe deployment {} -n {}", found.meta.name, found.meta.ns));
+                Hint::kubectl("describe deployment", found.meta.name, "-n", found.meta.ns));
     }
     put(picture, out);
 }
@@ -135,8 +136,8 @@ void add_operator_rights(Picture& picture, const kube::Deployment& deployment,
     out.add(Severity::warning, "OPERATOR_FORBIDDEN", "",
             fmt::format("Kubernetes forbids the operator what it needs ({}): it cannot repair this system",
                         some_of(denied)),
-            fmt::format("kubectl get clusterrolebindings -o wide | grep {}/{}", deployment.meta.ns,
-                        deployment.service_account));
+            Hint::kubectl("get clusterrolebindings", "-o", "wide") +
+                (" | grep " + shell_word(deployment.meta.ns + "/" + deployment.service_account)));
     put(picture, out);
 }
 

@@ -58,7 +58,7 @@ void about_sentinels(Findings& out, const Picture& picture) {
     if (const NodePicture* barred = answered > 0 ? barred_by_priority(picture) : nullptr)
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
                 "no replica can take over when the master fails: all have replica-priority 0",
-                out.command(fmt::format("config set replica-priority 100 --node {}", barred->name)));
+                out.command("config set", "replica-priority", 100, "--node", barred->name));
     const auto answers_as_replica = [](const NodePicture& node) {
         return node.view && node.view->role == redis::Role::replica;
     };
@@ -96,11 +96,10 @@ void find_about_surroundings(Findings& out, const fleet::Instance& instance, con
         auto fault = fault_of(service, picture);
         if (!fault) continue;
         const bool unready = service.ready.empty() && !service.not_ready.empty();
-        std::string hint =
-            led_astray.contains(service.name) ? out.command("label sync")
-            : unready
-                ? out.kubectl("describe pod " + service.not_ready.front())
-                : out.kubectl(fmt::format("get endpointslices -l kubernetes.io/service-name={} -o wide", service.name));
+        std::string hint = led_astray.contains(service.name) ? out.command("label sync").text()
+                           : unready                         ? out.kubectl("describe pod", service.not_ready.front())
+                                                             : out.kubectl("get endpointslices", "-l",
+                                                                           "kubernetes.io/service-name=" + service.name, "-o", "wide");
         out.add(fault->severity, std::move(fault->code), "", std::move(fault->message), std::move(hint));
     }
 }

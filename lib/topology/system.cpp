@@ -218,7 +218,7 @@ bool decided_elsewhere(std::string_view system) {
 
 std::string way_to_one_master(std::string_view system) {
     return traits_of(system).roles_by == RolesBy::chance ? "scale to 1, or install the chart with replication"
-                                                         : "redisctl heal";
+                                                         : Hint("heal").text();
 }
 
 }  // namespace redisctl::topology
