@@ -33,6 +33,7 @@ function(redisctl_python_test name layer label)
   endif()
 endfunction()
 
+redisctl_test_program(parse_hints support/parse_hints.cpp)
 add_subdirectory(unit)
 add_subdirectory(fuzz)
 add_subdirectory(kube)

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import command_coverage
+import hints
 from failures import ProcessTimeout, setting_up
 from program import REDISCTL, Answer, environment, redisctl
 from servers import Server, eventually
@@ -127,6 +128,7 @@ class Running:
         if late:
             raise ProcessTimeout(f"did not end within {seconds} s\n{answer}")
         command_coverage.record(self.arguments, answer.code, answer.out)
+        hints.record(self.arguments, answer.code, answer.out, answer.err)
         return answer
 
     def __enter__(self) -> "Running":

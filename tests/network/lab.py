@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import command_coverage
+import hints
 import versions
 from clients import MASTER_NAME, Writers, ask, connect, port_of
 from failures import SetupError
@@ -121,6 +122,7 @@ class Run:
                         " ".join(["redisctl", *self.arguments]))
         assert ended, f"did not end within {LONGEST_RUN} s\n{answer}"
         command_coverage.record(self.arguments, answer.code, answer.out)
+        hints.record(self.arguments, answer.code, answer.out, answer.err)
         return answer
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import command_coverage
+import hints
 from failures import ProcessTimeout
 
 REDISCTL = Path(os.environ.get("REDISCTL") or Path(__file__).resolve().parents[2] / "build" / "release" / "redisctl").absolute()
@@ -57,4 +58,5 @@ def redisctl(*arguments, env: dict = None, input: str = None, interrupt_after: f
         out, err = process.communicate()
         raise ProcessTimeout(f"did not end within {HARD_TIMEOUT} s: {command}\n{(out or '')[-2000:]}\n{err[-2000:]}") from None
     command_coverage.record(words[1:], process.returncode, out or "")
+    hints.record(words[1:], process.returncode, out or "", err)
     return Answer(process.returncode, out or "", err, time.monotonic() - since, command)

@@ -42,5 +42,8 @@ run_label() { # label
 }
 
 summarize() { # options of tests/count…
-    [ -z "$outermost" ] || { say "finished"; tests/count "$@" "$REDISCTL_TEST_RESULTS"; }
+    [ -n "$outermost" ] || return 0
+    [ ! -e "$REDISCTL_TEST_RESULTS/hints.log" ] || check hints python3 tests/support/hints.py build/release
+    say "finished"
+    tests/count "$@" "$REDISCTL_TEST_RESULTS"
 }

@@ -16,6 +16,7 @@ from .kubectl import KUBECONFIG
 from .systems import FOLDER
 
 sys.path.append(str(ROOT / "tests" / "support"))
+import hints  # noqa: E402
 import memory  # noqa: E402
 from failures import ProcessTimeout  # noqa: E402
 
@@ -64,6 +65,7 @@ def finish(process: subprocess.Popen, since: float, timeout: float = 60) -> Answ
         process.kill()
         out, err = process.communicate()
         raise ProcessTimeout(f"did not end within {timeout} s: {command}\n{out[-2000:]}\n{err[-2000:]}") from None
+    hints.record(process.args[1:], process.returncode, out or "", err or "")
     return Answer(command, process.returncode, out, err, time.monotonic() - since)
 
 
