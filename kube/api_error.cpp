@@ -56,7 +56,8 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
     switch (http_status) {
         case 401:
             return {ErrorCode::unauthenticated, "the API server does not accept the credentials", said,
-                    "check whether the token or certificate has expired: kubectl auth whoami", "UNAUTHORIZED"};
+                    "check whether the token or certificate has expired: " + Hint::kubectl("auth whoami"),
+                    "UNAUTHORIZED"};
         case 403: {
             // RBAC's words are `User "jane" cannot …`; quotas, admission and a namespace on its way say 403 too.
             if (status && said.find(" cannot") == said.npos)

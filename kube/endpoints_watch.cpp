@@ -137,11 +137,12 @@ Result<void> await_endpoints(Client& client, const std::string& ns, const std::s
     if (met) return {};
     if (watch.error()) return fail(*watch.error());
     if (ran.error().code != ErrorCode::timeout) return fail(ran.error());
-    return fail(ErrorCode::timeout,
-                fmt::format("the endpoints of Service {} did not change as expected in time", printable(service)),
-                watch.slices() ? fmt::format("they are: {}", endpoints_text(*watch.slices()))
-                               : "the API server did not report them",
-                fmt::format("kubectl -n {} get endpointslices -l kubernetes.io/service-name={}", ns, service));
+    return fail(
+        ErrorCode::timeout,
+        fmt::format("the endpoints of Service {} did not change as expected in time", printable(service)),
+        watch.slices() ? fmt::format("they are: {}", endpoints_text(*watch.slices()))
+                       : "the API server did not report them",
+        Hint::kubectl("-n", ns, "get", "endpointslices", "-l", fmt::format("kubernetes.io/service-name={}", service)));
 }
 
 }  // namespace redisctl::kube

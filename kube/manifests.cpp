@@ -1,6 +1,5 @@
 #include "kube/manifests.h"
 
-#include "base/shell_words.h"
 #include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/login/kubeconfig_file.h"
@@ -87,7 +86,7 @@ Error unknown_kind(const Manifest& manifest) {
     return {ErrorCode::not_found,
             fmt::format("the cluster has no {} in {}", printable(manifest.kind), printable(manifest.api_version)),
             "its CustomResourceDefinition is not installed, or this version of Kubernetes no longer serves it",
-            "kubectl api-resources",
+            Hint::kubectl("api-resources"),
             {}};
 }
 
@@ -116,12 +115,12 @@ Result<std::vector<Manifest>> read_manifests(std::string_view text, const std::s
             return fail(ErrorCode::usage,
                         fmt::format("{} has no valid manifest at line {}", printable(file), document.line),
                         object.is_object() ? "it has no kind or no apiVersion" : "it is not valid YAML",
-                        "kubectl apply --dry-run=client -f " + shell_word(file));
+                        Hint::kubectl("apply", "--dry-run=client", "-f", file));
         add(object, std::string(document.text), manifests);
     }
     if (manifests.empty())
         return fail(ErrorCode::usage, fmt::format("{} has no manifests", printable(file)), "it is empty",
-                    "helm template RELEASE CHART | redisctl upgrade manifests -");
+                    "helm template RELEASE CHART | " + Hint("upgrade manifests", "-"));
     return manifests;
 }
 

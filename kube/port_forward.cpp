@@ -29,7 +29,7 @@ PortForward::PortForward(Client& client, const std::string& ns, const std::strin
 
 Error PortForward::refused(std::string_view text) const {
     return {ErrorCode::unreachable, fmt::format("port {} of pod {} is unreachable", port_, pod_), printable(trim(text)),
-            fmt::format("kubectl -n {} logs {}", ns_, pod_), reasons::port_refused};
+            Hint::kubectl("-n", ns_, "logs", pod_), reasons::port_refused};
 }
 
 Result<void> PortForward::take_messages(std::string& in) {

@@ -97,7 +97,7 @@ Error snapshot_api_error(Error error) {
     return {ErrorCode::refused, "this cluster has no VolumeSnapshots",
             "its API has no group snapshot.storage.k8s.io: the custom resources and the snapshot controller of "
             "kubernetes-csi/external-snapshotter are not installed",
-            "redisctl backup rdb works without them", "NO_SNAPSHOT_API"};
+            "to back up without them: " + Hint("backup rdb"), "NO_SNAPSHOT_API"};
 }
 
 Result<VolumeSnapshot> create_volume_snapshot(Client& client, const NewSnapshot& wanted, Deadline deadline) {

@@ -182,7 +182,7 @@ Result<ClusterConfig> load_config(const ConfigFlags& flags, const ConfigSources&
         return fail(
             ErrorCode::usage, "no current context is set",
             config.contexts.empty() ? "the kubeconfig has none" : "there are: " + joined(names(config.contexts)),
-            "pass --context NAME, or run kubectl config use-context NAME");
+            "pass --context NAME, or run " + Hint::kubectl("config use-context", "NAME"));
     }
 
     const std::string& cluster_name = flags.cluster.empty() ? context->cluster : flags.cluster;

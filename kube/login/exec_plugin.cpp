@@ -44,7 +44,7 @@ Error explain(Error error, const ExecPlugin& plugin) {
         return Error{ErrorCode::unauthenticated,
                      fmt::format("credential plugin {} did not end in time", name),
                      "it was stopped",
-                     "to see its messages, run: kubectl get pods",
+                     "to see its messages, run: " + Hint::kubectl("get pods"),
                      {}};
     if (error.code == ErrorCode::protocol)
         return Error{ErrorCode::unauthenticated,

@@ -103,10 +103,10 @@ Result<Secret> auth_provider_token(const UserEntry& entry, const std::string& ow
         auto now = std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch())
                        .count();
         if (!expires || *expires <= now + 10)
-            return fail(
-                ErrorCode::usage, fmt::format("the id-token of {} has expired", owner),
-                "its auth-provider is oidc, and redisctl does not refresh such tokens",
-                "run kubectl get pods, which refreshes it, or use the exec plugin kubelogin (kubectl oidc-login)");
+            return fail(ErrorCode::usage, fmt::format("the id-token of {} has expired", owner),
+                        "its auth-provider is oidc, and redisctl does not refresh such tokens",
+                        fmt::format("run {}, which refreshes it, or use the exec plugin kubelogin (kubectl oidc-login)",
+                                    Hint::kubectl("get pods")));
         return entry.id_token;
     }
     std::string hint =

@@ -107,7 +107,7 @@ class Judge {
             add("HAPROXY_EXTERNAL_CHECK", Severity::info, backend_.external_check,
                 fmt::format("it is unknown which servers the check of {} accepts", title()),
                 "an external program decides, and redisctl does not read it",
-                "tcp-check can ask for the role itself: redisctl haproxy generate");
+                "tcp-check can ask for the role itself: " + Hint("haproxy generate"));
         if (judged_.lets != Lets::all || alone() || judged_.for_reads) return;
         const size_t line = backend_.redis_check  ? backend_.redis_check
                             : backend_.tcp_check  ? backend_.tcp_check
@@ -280,7 +280,7 @@ class Judge {
                     fmt::format("server {} of {} is not a node of {}", server.name, title(),
                                 printable(upstream_->full_name())),
                     fmt::format("no node has the address {}", printable(address_text(server))),
-                    "redisctl pods shows the addresses; remove the server, or name the right one", server.name);
+                    "remove the server, or name the right one; to see the addresses: " + Hint("pods"), server.name);
         }
         if (guess) return;
         for (const UpstreamNode& node : upstream_->nodes)
@@ -364,7 +364,7 @@ HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const 
         verdict.problems.push_back(
             {"HAPROXY_NO_BACKEND", Severity::critical, backends.empty() ? 1 : backends.front().line, "", "",
              "no backend of the file leads to Redis",
-             "no backend has a server on a port of Redis, or a check for Redis", "redisctl haproxy generate"});
+             "no backend has a server on a port of Redis, or a check for Redis", Hint("haproxy generate")});
     std::stable_sort(verdict.problems.begin(), verdict.problems.end(),
                      [](const HaproxyProblem& a, const HaproxyProblem& b) { return a.line < b.line; });
     return verdict;

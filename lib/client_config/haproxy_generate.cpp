@@ -286,7 +286,7 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
             add("HAPROXY_STRANGE_ADDRESS", node.name,
                 fmt::format("{} is left out: '{}' is not a valid address in this file", node.name,
                             printable(node.address.host)),
-                "to see which node reports it: redisctl replication-info");
+                "to see which node reports it: " + Hint("replication-info"));
         else if (!node.stays)
             add("HAPROXY_POD_IP", node.name,
                 fmt::format("{} has no name in DNS: its address {} changes when the pod is created again", node.name,
@@ -295,7 +295,7 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
     if (upstream.redis.login && !upstream.redis.read)
         add("HAPROXY_PASSWORD_UNREAD", "",
             fmt::format("the password could not be read ({}), so it was tried on no node", upstream.redis.source),
-            "redisctl ping");
+            Hint("ping"));
     if (upstream.passwords_differ)
         add("HAPROXY_PASSWORDS_DIFFER", "", "the nodes have different passwords, but the checks send only one",
             "use one password for all nodes; otherwise clients cannot log in after a switch either");
@@ -307,7 +307,7 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
             "a password of letters and digits needs no backslashes");
     if (upstream.tls && !wish.bind_tls)
         add("HAPROXY_PLAIN_CLIENTS", "", "HAProxy uses TLS to Redis, but its clients connect to it without TLS",
-            "redisctl haproxy generate --bind-tls");
+            Hint("haproxy generate", "--bind-tls"));
     if (upstream.tls && upstream.insecure)
         add("HAPROXY_UNVERIFIED", "", "with --insecure HAProxy does not verify the certificates of Redis either",
             "omit --insecure, and name the CA with --cacert");

@@ -1,5 +1,6 @@
 #include "client_config/reach_answer.h"
 
+#include "base/hint.h"
 #include "base/text.h"
 
 #include <fmt/format.h>
@@ -11,44 +12,45 @@ namespace redisctl::clients {
 namespace {
 
 struct Step {
-    std::string_view failed, words, says, hint;
-};
-
-// The first whose words are there.
-constexpr std::array steps{
-    Step{"client", "cli: not found", "the image has neither redis-cli nor valkey-cli",
-         "name one that has it: --image redis:7"},
-    Step{"name", "Name or service not known", "its name is not in DNS", "redisctl services"},
-    Step{"name", "Name does not resolve", "its name is not in DNS", "redisctl services"},
-    Step{"name", "No address associated", "its name has no address in DNS: no pod is behind it", "redisctl services"},
-    Step{"name", "emporary failure in name resolution", "DNS does not answer",
-         "kubectl get pods -n kube-system -l k8s-app=kube-dns"},
-    Step{"name", "Try again", "DNS does not answer", "kubectl get pods -n kube-system -l k8s-app=kube-dns"},
-    Step{"connection", "timed out", "nothing answers: a NetworkPolicy drops the connection, or nobody is there",
-         "kubectl get networkpolicies -A"},
-    Step{"connection", "Connection refused", "the connection is refused: no ready pod is behind it, or another port",
-         "redisctl services"},
-    Step{"connection", "No route to host", "there is no route to it", "redisctl services"},
-    Step{"tls", "SSL_connect", "the TLS handshake fails", "redisctl pods -o wide"},
-    Step{"tls", "Connection reset", "the server closes the connection, as it does where TLS is missing or unexpected",
-         "redisctl pods -o wide"},
-    Step{"tls", "Server closed the connection", "the server closes the connection: it may want TLS, or has no room",
-         "redisctl pods -o wide"},
-    Step{"login", "WRONGPASS", "the password is wrong", "redisctl uri"},
-    Step{"login", "invalid password", "the password is wrong", "redisctl uri"},
-    Step{"login", "NOAUTH", "it needs a password", "redisctl uri"},
-    Step{"login", "NOPERM", "the user may not do this", "redisctl uri"},
+    std::string_view failed, words, says;
+    std::string hint;
 };
 
 Reached judge_role(std::string_view use, std::string_view said) {
+    const Hint services("services"), uri("uri"), pods("pods", "-o", "wide");
+    const Hint dns = Hint::kubectl("get pods", "-n", "kube-system", "-l", "k8s-app=kube-dns");
+    // The first whose words are there.
+    const std::array steps{
+        Step{"client", "cli: not found", "the image has neither redis-cli nor valkey-cli",
+             "name one that has it: --image redis:7"},
+        Step{"name", "Name or service not known", "its name is not in DNS", services},
+        Step{"name", "Name does not resolve", "its name is not in DNS", services},
+        Step{"name", "No address associated", "its name has no address in DNS: no pod is behind it", services},
+        Step{"name", "emporary failure in name resolution", "DNS does not answer", dns},
+        Step{"name", "Try again", "DNS does not answer", dns},
+        Step{"connection", "timed out", "nothing answers: a NetworkPolicy drops the connection, or nobody is there",
+             Hint::kubectl("get networkpolicies", "-A")},
+        Step{"connection", "Connection refused",
+             "the connection is refused: no ready pod is behind it, or another port", services},
+        Step{"connection", "No route to host", "there is no route to it", services},
+        Step{"tls", "SSL_connect", "the TLS handshake fails", pods},
+        Step{"tls", "Connection reset",
+             "the server closes the connection, as it does where TLS is missing or unexpected", pods},
+        Step{"tls", "Server closed the connection", "the server closes the connection: it may want TLS, or has no room",
+             pods},
+        Step{"login", "WRONGPASS", "the password is wrong", uri},
+        Step{"login", "invalid password", "the password is wrong", uri},
+        Step{"login", "NOAUTH", "it needs a password", uri},
+        Step{"login", "NOPERM", "the user may not do this", uri},
+    };
     for (const Step& step : steps)
-        if (said.find(step.words) != said.npos) return {step.failed, std::string(step.says), std::string(step.hint)};
+        if (said.find(step.words) != said.npos) return {step.failed, std::string(step.says), step.hint};
     if (said.starts_with("master")) return {"", "the master", ""};
     if (said.starts_with("slave")) {
         if (use == "reads") return {"", "a replica", ""};
-        return {"role", "it leads to a replica, which refuses writes", "redisctl services"};
+        return {"role", "it leads to a replica, which refuses writes", services};
     }
-    return {"role", fmt::format("unexpected answer: {}", said.empty() ? "nothing" : printable(said)), "redisctl ping"};
+    return {"role", fmt::format("unexpected answer: {}", said.empty() ? "nothing" : printable(said)), Hint("ping")};
 }
 
 }  // namespace
@@ -67,8 +69,7 @@ Reached judge_reach(const ReachTarget& target, std::string_view said) {
     const size_t arrow = said.find(then);
     if (target.use != "sentinel" || arrow == said.npos) {
         Reached reached = judge_role(target.use, said);
-        if (target.use == "sentinel" && reached.failed.empty())
-            return {"role", "it is no Sentinel", "redisctl sentinel"};
+        if (target.use == "sentinel" && reached.failed.empty()) return {"role", "it is no Sentinel", Hint("sentinel")};
         return reached;
     }
     std::string master(said.substr(0, arrow));

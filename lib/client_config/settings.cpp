@@ -130,7 +130,7 @@ class Findings {
             add(Severity::warning, "CLIENTS_SENTINELS_TELL_INSIDE",
                 fmt::format("the Sentinels send clients to {}, which does not work outside the cluster",
                             upstream_.told_inside),
-                "for HAProxy behind one load balancer: redisctl haproxy generate");
+                "for HAProxy behind one load balancer: " + Hint("haproxy generate"));
         reads ? reading(access, library) : reaching(access);
         if (access.way == Way::sentinel && (!reads || library.sentinels_reads)) sentinels(access);
         if (access.tls) certificate(access, reads);
@@ -144,7 +144,7 @@ class Findings {
         if (upstream_.in_kubernetes() && !upstream_.outside &&
             (reads ? !access.replicas.empty() : access.way != Way::none))
             add(Severity::info, "CLIENTS_INSIDE_ONLY", "these addresses work only inside the cluster",
-                "for those that lead in from outside: redisctl uri --outside");
+                "for those that lead in from outside: " + Hint("uri", "--outside"));
         return std::move(findings_);
     }
 
@@ -157,7 +157,7 @@ class Findings {
     void shut_in(std::string_view whom) {
         add(Severity::warning, "CLIENTS_NO_WAY_IN",
             fmt::format("no Service leads from outside the cluster to {}", whom),
-            "for HAProxy, whose Service needs the type LoadBalancer: redisctl haproxy generate");
+            "for HAProxy, whose Service needs the type LoadBalancer: " + Hint("haproxy generate"));
     }
 
     void reading(const Access& access, const Library& library) {
@@ -165,13 +165,13 @@ class Findings {
             shut_in("the replicas");
         else if (access.replicas.empty())
             add(Severity::warning, "CLIENTS_NO_REPLICA",
-                "no replica has a link to the master: there is none to read from", "redisctl replication-info");
+                "no replica has a link to the master: there is none to read from", Hint("replication-info"));
         const bool follows = access.way == Way::sentinel && library.sentinels_reads;
         const bool by_service = upstream_.replica_service && upstream_.replica_service->leads_there;
         if (!access.replicas.empty() && !by_service && !follows)
             add(Severity::warning, "CLIENTS_FOLLOW_NO_SWITCH",
                 "these are the replicas of now: after a failover one of them is the master, and another one is missing",
-                "for a port that always leads to the replicas: redisctl haproxy generate");
+                "for a port that always leads to the replicas: " + Hint("haproxy generate"));
     }
 
     void reaching(const Access& access) {
@@ -184,17 +184,17 @@ class Findings {
                     ? "clients have no address for the master, because the nodes do not agree on it"
                     : fmt::format("the master {} is not a node of this instance, so it is unknown how clients reach it",
                                   upstream_.master),
-                "redisctl master-info");
+                Hint("master-info"));
         if (access.way == Way::service && !service->leads_there)
             add(Severity::warning, "CLIENTS_SERVICE_ASTRAY",
                 fmt::format("Service {} is the master's Service, but does not route to the master now", service->name),
-                "redisctl status");
+                Hint("status"));
         if (access.way == Way::host && (upstream_.nodes.size() > 1 || upstream_.replicated))
             add(Severity::warning, "CLIENTS_FOLLOW_NO_SWITCH",
                 fmt::format("this address is fixed to the current master {}: after a failover clients will not find "
                             "the new one",
                             upstream_.master),
-                "redisctl haproxy generate");
+                Hint("haproxy generate"));
         const UpstreamNode* master = master_of(upstream_);
         if (access.way == Way::host && master && !master->stays)
             add(Severity::warning, "CLIENTS_POD_IP",

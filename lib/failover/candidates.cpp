@@ -231,7 +231,7 @@ Result<void> know(const Facts& facts, const std::string& name, std::string_view 
     const auto near = nearest(name, names);
     return fail(ErrorCode::not_found,
                 fmt::format("{} {}: {} has no such node", flag, printable(name), facts.instance.full_name()),
-                fmt::format("its nodes are {}", fmt::join(names, ", ")), near ? fmt::format("{} {}", flag, *near) : "");
+                fmt::format("its nodes are {}", fmt::join(names, ", ")), near ? Hint::again(flag, *near).text() : "");
 }
 
 // In an emergency replica-priority 0 can be overridden: is there one that nothing else hinders?
@@ -242,8 +242,9 @@ std::string way_past_priority(const Facts& facts, const SwitchOptions& options, 
         return !score.eligible && score.reasons.size() == 1 && view != nullptr && view->priority == 0;
     });
     if (mode != Mode::emergency || !only_priority) return {};
-    return fmt::format("redisctl failover --accept-data-loss{} --override target-priority",
-                       options.promote.empty() ? "" : " --promote " + options.promote);
+    Hint failover("failover", "--accept-data-loss");
+    if (!options.promote.empty()) failover = failover.with("--promote", options.promote);
+    return failover.with("--override", "target-priority");
 }
 
 Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const std::vector<Score>& scores,
@@ -256,7 +257,7 @@ Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const
             if (score.node != options.promote || score.eligible) continue;
             return fail(ErrorCode::refused, fmt::format("{} cannot become the master", score.node),
                         fmt::format("{}", fmt::join(score.reasons, "; ")),
-                        scores.front().eligible ? fmt::format("--promote {}", scores.front().node)
+                        scores.front().eligible ? Hint::again("--promote", scores.front().node).text()
                                                 : way_past_priority(facts, options, scores, mode));
         }
         return options.promote;

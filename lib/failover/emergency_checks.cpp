@@ -151,7 +151,7 @@ std::vector<Evidence> of_kubernetes(const Facts& facts) {
 
 void judge_evidence(const Facts& facts, Checks& out) {
     const NodeFacts* master = facts.find(facts.master);
-    Verdicts answers(out, "master-answers", facts.master, "no answer", "use a planned switch: redisctl switchover");
+    Verdicts answers(out, "master-answers", facts.master, "no answer", "use a planned switch: " + Hint("switchover"));
     if (facts.master.empty())
         answers.block(facts.why_no_master);
     else if (facts.lost_role)
@@ -177,7 +177,7 @@ void judge_evidence(const Facts& facts, Checks& out) {
                  : "the master's pod is being deleted and still serves: wait until it is gone")
         .good_if(alive.empty(), alive.empty() ? "none" : fmt::format("{}", fmt::join(alive, "; ")));
     Verdicts(out, "witness-dead", {}, "at least one besides redisctl",
-             "wait until the replicas notice it: redisctl replication-info")
+             "wait until the replicas notice it: " + Hint("replication-info"))
         .good_if(!dead.empty(), dead.empty() ? "none" : fmt::format("{}", fmt::join(dead, ", ")));
 }
 
@@ -201,7 +201,7 @@ void check_link_age(const SwitchOptions& options, const std::string& target, con
     const int64_t limit =
         std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - *options.linked_since).count();
     Verdicts age(out, "target-link-age", target, fmt::format("linked to the master within the last {} s", limit),
-                 "to promote it with the data that it has: redisctl failover --accept-data-loss");
+                 "to promote it with the data that it has: " + Hint("failover", "--accept-data-loss"));
     if (node.view->link_up == true) return age.good_if(true, "up");
     const std::optional<int64_t> down = node.view->link_down_seconds;
     if (!down || *down < 0) return age.unknown("it was not linked since its start");
@@ -249,7 +249,7 @@ void check_old_pod(const Facts& facts, const SwitchOptions& options, Checks& out
     if (!options.delete_old_pod) return;
     const auto i = facts.index_of(facts.master);
     Verdicts machine(out, "old-pod", facts.master, "it can be deleted: its Kubernetes node is Ready",
-                     "make sure that its machine is off, then: redisctl failover --accept-data-loss");
+                     "make sure that its machine is off, then: " + Hint("failover", "--accept-data-loss"));
     if (!i) {
         const std::vector<std::string>& leaving = facts.kubernetes->terminating;
         return machine.good_if(leaving.empty(), leaving.empty()

@@ -43,7 +43,7 @@ void check_each_replica(const Facts& facts, const Outlook& outlook, Checks& out)
 // Two failovers beside each other make two masters.
 void check_calm(const Outlook& outlook, const SwitchOptions& options, Checks& out) {
     Verdicts calm(out, check_names::sentinel_calm, {}, "no failover by the Sentinels is running",
-                  "wait until it ends: redisctl status; then run the command again");
+                  fmt::format("wait until it ends: {}; then run the command again", Hint("status")));
     // What has not begun while it was waited for is not waited for again.
     if (!outlook.awaited || (options.waited && !outlook.awaited->begun)) return calm.good_if(true, outlook.idle);
     const std::string value =
@@ -66,7 +66,8 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
             silent.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word.error())));
         return Verdicts(out, "sentinels-silent", {}, "at least one Sentinel answers",
                         "start one of them; or promote by hand with --override sentinels-silent. They may choose "
-                        "another master when they are back: then run again: redisctl failover")
+                        "another master when they are back: then run again: " +
+                            Hint("failover"))
             .block(fmt::format("{}", fmt::join(silent, "; ")));
     }
     const Outlook seen = outlook(facts);

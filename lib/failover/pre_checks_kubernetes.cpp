@@ -28,7 +28,7 @@ const kube::Pod* pod_of(const Facts& facts, const std::string& node) {
 void check_pod(const Facts& facts, const std::string& node, Checks& out) {
     const kube::Pod* pod = pod_of(facts, node);
     Verdicts verdict(out, check_names::pod, node, "Running and Ready",
-                     pod != nullptr ? fmt::format("kubectl describe pod -n {} {}", pod->meta.ns, pod->meta.name) : "");
+                     pod != nullptr ? Hint::kubectl("describe pod", "-n", pod->meta.ns, pod->meta.name).text() : "");
     if (pod == nullptr) return verdict.unknown("it has no pod");
     verdict.good_if(pod->phase == "Running" && pod->ready,
                     fmt::format("{}{}", pod->phase, pod->ready ? " and Ready" : ", not Ready"));
@@ -43,7 +43,8 @@ void say_unread(const Verdicts& verdict, const Error& error) {
 }
 
 void check_budgets(const Facts& facts, Checks& out) {
-    Verdicts budget(out, "disruption-budget", {}, "not exhausted", "a drain may be running: kubectl get pdb");
+    Verdicts budget(out, "disruption-budget", {}, "not exhausted",
+                    "a drain may be running: " + Hint::kubectl("get pdb", "-n", facts.instance.ns));
     const auto& budgets = facts.kubernetes->budgets;
     if (!budgets) return say_unread(budget, budgets.error());
     std::vector<std::string> all;
@@ -60,7 +61,7 @@ void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) 
     const auto i = facts.index_of(target);
     const std::string name = i ? facts.instance.nodes[*i].k8s_node : std::string();
     Verdicts machine(out, "k8s-node", target, "Ready, schedulable, no NoExecute taint",
-                     fmt::format("kubectl describe node {}", name));
+                     Hint::kubectl("describe node", name));
     const auto found = facts.kubernetes->k8s_nodes.find(name);
     if (found == facts.kubernetes->k8s_nodes.end())
         return machine.unknown("the pod is not scheduled to a Kubernetes node");
@@ -86,7 +87,7 @@ void check_drift(const Pair& pair, Checks& out) {
         return i && pair.facts.instance.nodes[*i].pod == home;
     };
     Verdicts drift(out, "drift", {}, "the master is on the chart's default pod, or moves back to it",
-                   "redisctl return-home");
+                   Hint("return-home"));
     // An annotation can be older than the truth.
     if (away.empty() || is_home(pair.master_name()))
         drift.good_if(true, "on the chart's default pod");
@@ -126,7 +127,8 @@ void check_credentials(const Facts& facts, Checks& out) {
 }
 
 void check_rollout(const Facts& facts, Checks& out) {
-    Verdicts rollout(out, "rollout", {}, "none running", "wait until it ends: kubectl rollout status statefulset");
+    Verdicts rollout(out, "rollout", {}, "none running",
+                     "wait until it ends: " + Hint::kubectl("rollout status", "statefulset", "-n", facts.instance.ns));
     const auto& workloads = facts.kubernetes->workloads;
     if (!workloads) return rollout.unknown(workloads.error());
     std::vector<std::string> moving;
@@ -142,13 +144,14 @@ void check_rollout(const Facts& facts, Checks& out) {
 
 void check_terminating(const Facts& facts, Checks& out) {
     const auto& pods = facts.kubernetes->terminating;
-    Verdicts(out, "terminating", {}, "no pod is being deleted", "wait until they are gone: kubectl get pods")
+    Verdicts(out, "terminating", {}, "no pod is being deleted",
+             "wait until they are gone: " + Hint::kubectl("get pods", "-n", facts.instance.ns))
         .good_if(pods.empty(), pods.empty() ? "none" : fmt::format("{}", fmt::join(pods, ", ")));
 }
 
 void check_lock(const Facts& facts, Checks& out) {
     Verdicts lock(out, "lock", {}, "free",
-                  "another change is running, or was killed less than 30 s ago: redisctl history");
+                  "another change is running, or was killed less than 30 s ago: " + Hint("history"));
     const auto& holder = facts.kubernetes->lock_holder;
     if (!holder) return lock.unknown(holder.error());
     lock.good_if(holder->empty(), holder->empty() ? "free" : fmt::format("held by {}", printable(*holder)));

@@ -20,20 +20,20 @@ using redis::text_of;
 constexpr Micros slowest_answer{50'000};
 
 void check_roles(const Pair& pair, Checks& out) {
-    Verdicts one(out, "one-master", {}, "exactly one", "redisctl heal");
+    Verdicts one(out, "one-master", {}, "exactly one", Hint("heal"));
     if (pair.facts.master.empty())
         one.block(pair.facts.why_no_master);
     else
         one.good_if(true, pair.facts.master);
 
     Verdicts role(out, "master-role", pair.master_name(), "master",
-                  "if it is down, start here: redisctl failover --dry-run");
+                  "if it is down, start here: " + Hint("failover", "--dry-run"));
     if (!pair.master.view) return role.unknown(pair.master.view.error());
     role.good_if(pair.master.view->role == Role::master, std::string(redis::role_name(pair.master.view->role)));
 
     if (pair.options.from.empty()) return;
     Verdicts(out, "from", pair.master_name(), pair.options.from,
-             "the roles have changed, see: redisctl replication-info")
+             "the roles have changed, see: " + Hint("replication-info"))
         .good_if(pair.options.from == pair.master_name(), pair.master_name());
 }
 
@@ -53,7 +53,7 @@ void check_process(const std::string& name, const std::string& node, const Pair&
 void check_saving(const Pair& pair, Checks& out) {
     const redis::InfoFields& info = pair.master.info;
     Verdicts running(out, "background-save", pair.master_name(), "none running",
-                     "wait until it ends: redisctl info persistence");
+                     "wait until it ends: " + Hint("info", "persistence"));
     const auto rdb = flag_of(info, "rdb_bgsave_in_progress"), aof = flag_of(info, "aof_rewrite_in_progress");
     if (!rdb || !aof)
         running.unknown("INFO persistence does not report it");
@@ -74,7 +74,7 @@ void check_saving(const Pair& pair, Checks& out) {
 void check_state(const Pair& pair, Checks& out) {
     const NodeView& view = *pair.master.view;
     Verdicts failover(out, "failover-state", pair.master_name(), "no-failover",
-                      "a failover is running there: wait, or use redisctl resume");
+                      "a failover is running there: wait, or use " + Hint("resume"));
     if (view.failover_state.empty() && at_least(view.version, "6.2") == false)
         failover.good_if(true, "none (FAILOVER exists since 6.2)");
     else if (view.failover_state.empty())
@@ -103,7 +103,7 @@ void check_read_only(const Pair& pair, Checks& out) {
 void check_latency(const Pair& pair, Checks& out) {
     Verdicts latency(out, "latency", pair.master_name(),
                      fmt::format("at most {} above the network's latency", millis(slowest_answer)),
-                     "a slow command or a busy server, see: redisctl doctor, SLOWLOG GET");
+                     fmt::format("a slow command or a busy server, see: {}, SLOWLOG GET", Hint("doctor")));
     if (!pair.master.latency) return latency.unknown("no PING was answered");
     Micros way = pair.master.latency->fastest;
     for (const NodeFacts& node : pair.facts.nodes)
@@ -151,7 +151,8 @@ void check_engine(const Pair& pair, Checks& out) {
 }  // namespace
 
 void check_loading(const std::string& check, const std::string& node, const NodeFacts& facts, Checks& out) {
-    Verdicts loading(out, check, node, "not loading", "wait until it has loaded its data: redisctl info persistence");
+    Verdicts loading(out, check, node, "not loading",
+                     "wait until it has loaded its data: " + Hint("info", "persistence"));
     if (!facts.view) return loading.unknown(facts.view.error());
     const auto is = facts.view->loading;
     loading.good_if(is ? std::optional(!*is) : std::nullopt, shown(is, "loading", "not loading"));

@@ -26,7 +26,7 @@ std::string comparable(const NodeFacts& node, bool same_server) {
 // The old master follows the new one afterwards: an older one does not understand a newer stream or snapshot for
 // certain. Upwards is how a system is upgraded.
 void check_version(const Pair& pair, Checks& out) {
-    Verdicts version(out, check_names::version, pair.target_name, "not older than the master's", "redisctl version");
+    Verdicts version(out, check_names::version, pair.target_name, "not older than the master's", Hint("version"));
     if (!pair.master.view || !pair.target.view) return version.unknown("one of the two does not answer");
     const bool same_server = pair.master.view->server == pair.target.view->server;
     const std::string master = comparable(pair.master, same_server), target = comparable(pair.target, same_server);
@@ -43,7 +43,7 @@ void check_version(const Pair& pair, Checks& out) {
 void check_logins(const Pair& pair, Checks& out) {
     const auto tell = [&](const char* name, const std::string& node, const std::string& who,
                           const std::optional<Result<void>>& tried, const std::string& hint) {
-        Verdicts login(out, name, node, fmt::format("{} can log in", who), "redisctl ping");
+        Verdicts login(out, name, node, fmt::format("{} can log in", who), Hint("ping"));
         if (!tried)
             login.unknown("not tried");
         else if (*tried)
@@ -54,9 +54,9 @@ void check_logins(const Pair& pair, Checks& out) {
             login.unknown(tried->error());
     };
     tell(check_names::reverse_login, pair.target_name, pair.master_name(), pair.target.admits_master,
-         "redisctl " + command_that_mends_login(pair.master, pair.master_name()));
+         command_that_mends_login(pair.master, pair.master_name()));
     tell("rollback-login", pair.master_name(), pair.target_name, pair.target.admitted_by_master,
-         "redisctl " + command_that_mends_login(pair.target, pair.target_name));
+         command_that_mends_login(pair.target, pair.target_name));
 }
 
 // "save 3600 1 → (empty)" of each that differs; nullopt when one side did not tell.
@@ -107,7 +107,7 @@ void check_memory(const Pair& pair, Checks& out) {
 
 void check_tls(const Pair& pair, Checks& out) {
     Verdicts tls(out, check_names::tls_replication, pair.target_name, "same as on the master",
-                 "otherwise the old master cannot follow the new one: redisctl config set tls-replication yes");
+                 "otherwise the old master cannot follow the new one: " + Hint("config set", "tls-replication", "yes"));
     if (!pair.master.view || !pair.master.settings || !pair.target.view || !pair.target.settings)
         return tls.unknown(why_not_compared(pair));
     const std::string master = tls_replication(pair.master), target = tls_replication(pair.target);
@@ -140,7 +140,8 @@ void check_capacity(const Pair& pair, Checks& out) {
     // The old master takes the target's place in the list.
     Verdicts replicas(out, "min-replicas", pair.target_name, "at most the number of replicas left",
                       "run CONFIG SET min-replicas-to-write on the target: otherwise it refuses every write. If a "
-                      "killed run left it: redisctl heal");
+                      "killed run left it: " +
+                          Hint("heal"));
     const auto wanted = setting_count(pair.target, "min-replicas-to-write");
     if (!wanted) return replicas.unknown(why_no_setting(pair.target, "min-replicas-to-write"));
     if (!pair.master.view) return replicas.unknown(pair.master.view.error());

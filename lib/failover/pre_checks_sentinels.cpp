@@ -53,7 +53,7 @@ std::string named(const SentinelWord& word) {
 // One of them is told to promote, and the others have to believe it.
 void check_agreement(const Facts& facts, Checks& out) {
     Verdicts agreement(out, "sentinel-agreement", {}, "all answer, and name the master with the same epoch",
-                       "see what each Sentinel reports: redisctl status");
+                       "see what each Sentinel reports: " + Hint("status"));
     std::set<std::string> names, words, epochs;
     std::vector<std::string> troubles;
     const topology::AddressBook book(facts.instance, answers_of(facts));
@@ -90,7 +90,7 @@ void check_quorum(const Facts& facts, Checks& out) {
 
 void check_calm(const Facts& facts, Checks& out) {
     Verdicts calm(out, check_names::sentinel_calm, {}, "no failover, no master down, no TILT",
-                  "wait until it ends: redisctl status");
+                  "wait until it ends: " + Hint("status"));
     std::vector<std::string> troubles;
     for (const SentinelFacts& sentinel : facts.sentinels) {
         if (!sentinel.word) continue;
@@ -105,7 +105,7 @@ void check_calm(const Facts& facts, Checks& out) {
 // Those that are known and do not answer us can hold another opinion for ever, and count against a majority.
 void check_ghosts(const Facts& facts, Checks& out) {
     Verdicts ghosts(out, "sentinel-ghosts", {}, "all known Sentinels answer",
-                    "remove Sentinels that are gone for good: redisctl sentinel reset");
+                    "remove Sentinels that are gone for good: " + Hint("sentinel reset"));
     int64_t most = 0, there = 0;
     for (const SentinelFacts& sentinel : facts.sentinels) {
         if (!sentinel.word) continue;
@@ -118,8 +118,9 @@ void check_ghosts(const Facts& facts, Checks& out) {
 // A Sentinel that redisctl cannot notify learns of the switch from the new master's hello channel.
 void check_reachable(const Facts& facts, Checks& out) {
     const std::string refusal = why_no_hello(facts);
-    Verdicts reachable(out, check_names::sentinel_peers, {}, "each accepts a hello, and knows all others",
-                       refusal.empty() ? "redisctl sentinel check" : "omit --engine: then a Sentinel makes the switch");
+    Verdicts reachable(
+        out, check_names::sentinel_peers, {}, "each accepts a hello, and knows all others",
+        refusal.empty() ? Hint("sentinel check").text() : "omit --engine: then a Sentinel makes the switch");
     if (!refusal.empty()) return reachable.block(refusal);
     std::map<std::string, std::string> names;  // by id
     std::vector<std::string> troubles;
@@ -150,7 +151,7 @@ void check_reachable(const Facts& facts, Checks& out) {
 
 void check_promotable(const Pair& pair, Checks& out) {
     Verdicts promotable(out, check_names::sentinel_candidate, pair.target_name, "the Sentinels can promote it",
-                        "see redisctl status; the switch sets the priority itself");
+                        fmt::format("see {}; the switch sets the priority itself", Hint("status")));
     const Facts& facts = pair.facts;
     const std::optional<size_t> target = facts.index_of(pair.target_name);
     const topology::AddressBook book(facts.instance, answers_of(facts));
@@ -180,7 +181,7 @@ void check_orders(const Pair& pair, Checks& out) {
     const auto say = [&](const std::string& name, const NodeFacts& node) {
         Verdicts orders(
             out, "sentinel-rights", name, "it accepts the Sentinels' commands",
-            "grant the right, or restore the command's name, on every node; then run redisctl sentinel check");
+            "grant the right, or restore the command's name, on every node; then run " + Hint("sentinel check"));
         if (!node.view) return orders.unknown(node.view.error());
         const std::string why = why_no_orders(node);
         orders.good_if(why.empty(), why.empty() ? "no obstacle is known" : why);

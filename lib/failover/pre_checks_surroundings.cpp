@@ -109,7 +109,7 @@ void check_sentinels_agree(const topology::Picture& picture, const std::string& 
                                          : sentinel.master_node.empty() ? "names another node"
                                                                         : "names " + sentinel.master_node));
     Verdicts(out, "sentinels-agree", {}, "most Sentinels name the master",
-             "wait until the failover ends: redisctl sentinel")
+             "wait until the failover ends: " + Hint("sentinel"))
         .good_if(others.size() * 2 < picture.sentinels.size(),
                  others.empty() ? "all" : fmt::format("{}", fmt::join(others, ", ")));
 }
@@ -122,12 +122,13 @@ void check_replicas_agree(const topology::Picture& picture, const std::string& m
         replicas++;
         if (witness.says != master) others.push_back(fmt::format("{} follows {}", witness.by, witness.says));
     }
-    Verdicts(out, "replicas-agree", {}, "at least half of the replicas follow the master", "redisctl heal")
+    Verdicts(out, "replicas-agree", {}, "at least half of the replicas follow the master", Hint("heal"))
         .good_if(others.size() * 2 <= replicas, others.empty() ? "all" : fmt::format("{}", fmt::join(others, ", ")));
 }
 
 void check_other_operations(const Facts& facts, Checks& out) {
-    Verdicts others(out, "other-redisctl", {}, "none running", "wait until it ends; if it was killed: redisctl resume");
+    Verdicts others(out, "other-redisctl", {}, "none running",
+                    "wait until it ends; if it was killed: " + Hint("resume"));
     std::set<std::string> names;
     std::string unread;
     for (size_t i = 0; i < facts.nodes.size(); i++) {

@@ -22,13 +22,11 @@ constexpr int64_t small_gap = 64 << 10;
 // second: 2 is on time by a hair, 3 is one that did not come (redis src/replication.c replicationCron).
 constexpr int64_t longest_silence = 2;
 
-constexpr const char* to_look = "redisctl replication-info";
-
 // By its history and by the master's own list: host names lie (NAT, a Service), and a replica of a replica has the same
 // history.
 void check_follows(const Pair& pair, const NodeView& view, Checks& out) {
     Verdicts follows(out, "target-follows", pair.target_name, fmt::format("a replica of {}", pair.master_name()),
-                     to_look);
+                     Hint("replication-info"));
     if (view.role != Role::replica) return follows.block(fmt::format("it is a {}", redis::role_name(view.role)));
     if (!pair.master.view) return follows.unknown(pair.master.view.error());
     if (view.replid.empty() || pair.master.view->replid.empty())
@@ -46,7 +44,7 @@ void check_follows(const Pair& pair, const NodeView& view, Checks& out) {
 }
 
 void check_link(const Pair& pair, const NodeView& view, Checks& out) {
-    Verdicts link(out, "target-link", pair.target_name, "up", to_look);
+    Verdicts link(out, "target-link", pair.target_name, "up", Hint("replication-info"));
     link.good_if(view.link_up,
                  shown(view.link_up, "up",
                        view.link_down_seconds ? fmt::format("down for {}s", *view.link_down_seconds) : "down"));
@@ -55,9 +53,10 @@ void check_link(const Pair& pair, const NodeView& view, Checks& out) {
 // What the master says of it: link up on the replica's side comes before the master has heard its first
 // acknowledgement, and FAILOVER refuses until then (redis src/replication.c failoverCommand).
 void check_line(const Pair& pair, Checks& out) {
-    Verdicts announced(out, check_names::target_announced, pair.target_name, "in the master's replica list", to_look);
+    Verdicts announced(out, check_names::target_announced, pair.target_name, "in the master's replica list",
+                       Hint("replication-info"));
     Verdicts online(out, "target-online", pair.target_name,
-                    fmt::format("online, heard from at most {} s ago", longest_silence), to_look);
+                    fmt::format("online, heard from at most {} s ago", longest_silence), Hint("replication-info"));
     const AttachedReplica* line = line_of(pair.facts, pair.target_name);
     if (!pair.master.view) {
         announced.unknown(pair.master.view.error());
@@ -75,7 +74,7 @@ void check_line(const Pair& pair, Checks& out) {
 
 void check_gap(const Pair& pair, Checks& out) {
     Verdicts offset(out, "offset-gap", pair.target_name, fmt::format("under {}, not growing", bytes(largest_gap)),
-                    "wait until it has caught up: redisctl replica-lag");
+                    "wait until it has caught up: " + Hint("replica-lag"));
     const auto gap = gap_of(pair.facts, pair.target_name);
     if (!gap) return offset.unknown("the offsets cannot be compared");
     const bool growing = gap->later > gap->earlier && gap->later >= small_gap;
@@ -103,7 +102,8 @@ void check_priority(const std::string& node, const NodeFacts& facts, Checks& out
 
 void check_target(const Pair& pair, Checks& out) {
     if (!pair.target.view) {
-        Verdicts(out, "target-follows", pair.target_name, fmt::format("a replica of {}", pair.master_name()), to_look)
+        Verdicts(out, "target-follows", pair.target_name, fmt::format("a replica of {}", pair.master_name()),
+                 Hint("replication-info"))
             .unknown(pair.target.view.error());
         return;
     }

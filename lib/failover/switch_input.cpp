@@ -297,13 +297,14 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
     if (input.home != input.target.pod)
         input.notes.push_back(
             fmt::format("this chart assigns roles at every start: a restart of {} makes a second master, and a restart "
-                        "of another pod makes it follow {}; before any restart, drain or helm upgrade run: redisctl "
-                        "return-home; until then run: redisctl guard",
-                        input.home, input.home));
+                        "of another pod makes it follow {}; before any restart, drain or helm upgrade run: {}; "
+                        "until then run: {}",
+                        input.home, input.home, Hint("return-home"), Hint("guard")));
     if (!input.services.empty())
         input.notes.push_back(facts.picture.traits().home == topology::Home::master_component
                                   ? "helm upgrade adds the chart's selector to the one that redisctl sets: the "
-                                    "Services then have no endpoints until redisctl return-home"
+                                    "Services then have no endpoints until " +
+                                        Hint("return-home")
                                   : "helm upgrade resets the selectors of the Services");
     return input;
 }

@@ -108,8 +108,8 @@ void SwitchSteps::ready_to_follow() {
         fmt::format("Keep {} running as a replica: it cannot write to its disk, and a replica would stop for that.",
                     old),
         old, ignore_disk_errors);
-    step.achieved = fmt::format("when the disk of {0} is writable again, run: redisctl config set {1} no --node {0}",
-                                old, ignore_disk_errors);
+    step.achieved = fmt::format("when the disk of {} is writable again, run: {}", old,
+                                Hint("config set", ignore_disk_errors, "no", "--node", old));
     plan_.notes.push_back(
         fmt::format("{} of {} is set to yes: set it back when its disk is writable again", ignore_disk_errors, old));
 }
@@ -245,9 +245,8 @@ void SwitchSteps::lower_minimum() {
                           cast_.target.name,
                           send_to(cast_.target.name, {config_set("min-replicas-to-write", std::to_string(left))}));
     step.after = {SettingIs{cast_.target.name, "min-replicas-to-write", std::to_string(left)}};
-    step.achieved =
-        fmt::format("when the replicas are back, run: redisctl config set min-replicas-to-write {} --node {}",
-                    cast_.target.min_replicas, cast_.target.name);
+    step.achieved = "when the replicas are back, run: " +
+                    Hint("config set", "min-replicas-to-write", cast_.target.min_replicas, "--node", cast_.target.name);
     plan_.notes.push_back(
         fmt::format("min-replicas-to-write of {} is lowered from {} to {}: set it back when the replicas are back",
                     cast_.target.name, cast_.target.min_replicas, left));
@@ -385,7 +384,7 @@ void SwitchSteps::annotate() {
     for (const std::string& service : at_home ? cast_.annotated : names_of_services())
         add_drift(plan_, service, at_home ? "" : drift_text(cast_.target.pod, cast_.home, cast_.operation));
     if (!at_home && plan_.steps.size() > first)
-        plan_.steps[first].achieved = "before any restart, drain or helm upgrade, run: redisctl return-home";
+        plan_.steps[first].achieved = "before any restart, drain or helm upgrade, run: " + Hint("return-home");
 }
 
 // Without it a restarted process goes back to the role that its file gives it.

@@ -103,7 +103,7 @@ class Switch {
         if (!options_.from.empty() && options_.from != facts.master)
             return change_.refuse({ErrorCode::refused,
                                    fmt::format("the master is {}, not {}", facts.master, options_.from), "",
-                                   "redisctl status", "OTHER_MASTER"});
+                                   Hint("status"), "OTHER_MASTER"});
         if (options_.to_home) {
             TRY_ASSIGN(options_.promote, home_of(facts));
         }
@@ -116,13 +116,13 @@ class Switch {
         if (result_.mode == Mode::emergency && options_.planned_only)
             return change_.refuse({ErrorCode::refused, fmt::format("{} does not answer as a master", facts.master),
                                    "a switchover needs a running master",
-                                   "if it is really down: redisctl failover --accept-data-loss", "MASTER_DEAD"});
+                                   "if it is really down: " + Hint("failover", "--accept-data-loss"), "MASTER_DEAD"});
         if (facts.lost_role && options_.promote == facts.master)
             return change_.refuse(
                 {ErrorCode::refused,
                  fmt::format("{} was restarted and is no longer the master, and other nodes may have more data",
                              facts.master),
-                 "", "redisctl failover --dry-run", "OLD_MASTER"});
+                 "", Hint("failover", "--dry-run"), "OLD_MASTER"});
         if (result_.mode == Mode::emergency) failed_master_ = facts.master;
         if (result_.mode == Mode::emergency && may_have_died_just_now(facts)) {
             TRY(context_.loop().pause(Deadline::after(look_again_in)));
@@ -214,7 +214,7 @@ class Switch {
             return change_.refuse(
                 {ErrorCode::refused,
                  fmt::format("the Sentinels made {} the master, not {}", waited.master, options_.promote), "",
-                 "redisctl switchover --promote " + options_.promote, "OTHER_MASTER"});
+                 Hint("switchover", "--promote", options_.promote), "OTHER_MASTER"});
         context_.messages().note(fmt::format("the Sentinels made {} the master after {:.1f} s", waited.master,
                                              static_cast<double>(waited.took.count()) / 1000.0));
         result_.report.outcome = changes::Outcome::noop;
@@ -335,8 +335,8 @@ class Switch {
                 if (!sentinel.word)
                     input.notes.push_back(
                         fmt::format("{} does not answer: if it comes back with an old state, it can change the master "
-                                    "again; then run again: redisctl failover",
-                                    sentinel.name));
+                                    "again; then run again: {}",
+                                    sentinel.name, Hint("failover")));
             return failover::plan_emergency(input, options_);
         }
         input.notes.push_back(seen.idle + "; the failover starts now");

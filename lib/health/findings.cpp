@@ -109,9 +109,9 @@ class Examination {
     std::string line_that_saves() const {
         if (std::ranges::any_of(facts_.nodes,
                                 [](const NodeFacts& node) { return node.view && persists(node) != false; }))
-            return out_.command("failover --dry-run");
-        return fmt::format("{}; {}", out_.command(R"(config set save "3600 1 300 100 60 10000")"),
-                           out_.command("bgsave --wait"));
+            return out_.command("failover", "--dry-run");
+        return fmt::format("{}; {}", out_.command("config set", "save", "3600 1 300 100 60 10000"),
+                           out_.command("bgsave", "--wait"));
     }
 
     // A Sentinel replaces a master that is away for down-after-milliseconds; a supervisor has it back sooner.
@@ -133,12 +133,12 @@ class Examination {
                                      : fmt::format("{} evicts keys when maxmemory is reached ({}): right for a cache, "
                                                    "data loss for a data store",
                                                    name(i), policy),
-                         out_.command("info memory"));
+                         out_.command("info", "memory"));
         } else if (limit > 0 && used && static_cast<double>(*used) > nearly_full * static_cast<double>(limit)) {
             out_.add(Severity::warning, "MEMORY_NEARLY_FULL", name(i),
                      fmt::format("{} uses {} of its maxmemory {}: when it is full, writes are refused (OOM)", name(i),
                                  human_bytes(*used), human_bytes(limit)),
-                     out_.command("info memory"));
+                     out_.command("info", "memory"));
         }
         const std::optional<int64_t> allowed = memory_limit(i);
         if (!allowed || !resident) return;
@@ -146,13 +146,13 @@ class Examination {
             out_.add(Severity::critical, "LIMIT_NEARLY_REACHED", name(i),
                      fmt::format("{} uses {} of its container's memory limit {}: above the limit the kernel kills it",
                                  name(i), human_bytes(*resident), human_bytes(*allowed)),
-                     out_.kubectl("top pod " + facts_.instance.nodes[i].pod));
+                     out_.kubectl("top pod", facts_.instance.nodes[i].pod));
         else if (*resident > *allowed / 2)
             out_.add(Severity::warning, "FORK_MAY_NOT_FIT", name(i),
                      fmt::format("{} uses {} of its container's memory limit {}: a save or a full copy during writes "
                                  "can need as much again, and then the kernel kills it",
                                  name(i), human_bytes(*resident), human_bytes(*allowed)),
-                     out_.kubectl("top pod " + facts_.instance.nodes[i].pod));
+                     out_.kubectl("top pod", facts_.instance.nodes[i].pod));
     }
 
     std::optional<int64_t> memory_limit(size_t i) const {
@@ -197,7 +197,7 @@ class Examination {
                 out_.add(times.severity(), "WRITES_REFUSED", name(i),
                          fmt::format("{} refused {} with {} {}: {}", name(i), counted(times.now, "write"), word,
                                      times.since(), why),
-                         out_.command("info errorstats"));
+                         out_.command("info", "errorstats"));
     }
 
     void about_logins(size_t i) {
@@ -212,12 +212,17 @@ class Examination {
                      fmt::format("{} cannot log in to {} with its masterauth ({}): its link stays down, or does not "
                                  "come back after its next interruption",
                                  name(i), facts_.master, there->error().message),
-                     out_.command(command_that_mends_login(facts_.nodes[i], name(i))));
+                     login_repair(facts_.nodes[i], name(i)));
         if (wrong(back))
             out_.add(Severity::warning, "MASTER_CANNOT_LOG_IN", name(i),
                      fmt::format("after a switch {} could not follow {}, which refuses its masterauth ({})",
                                  facts_.master, name(i), back->error().message),
-                     out_.command(command_that_mends_login(*facts_.find(facts_.master), facts_.master)));
+                     login_repair(*facts_.find(facts_.master), facts_.master));
+    }
+
+    Hint login_repair(const NodeFacts& node, const std::string& node_name) const {
+        const Hint repair = command_that_mends_login(node, node_name);
+        return out_.command(repair.command(), repair.arguments());
     }
 
     void about_replica(size_t i) {
@@ -232,7 +237,7 @@ class Examination {
         if (keys == 0 && all > 0)
             out_.add(Severity::critical, "REPLICA_EMPTY", name(i),
                      fmt::format("{} has no keys, but {} has {}", name(i), facts_.master, all),
-                     out_.command("resync-replica " + name(i) + " --dry-run"));
+                     out_.command("resync-replica", name(i), "--dry-run"));
     }
 
     void about_lag(size_t i) {
@@ -260,7 +265,7 @@ class Examination {
                      fmt::format("the backlog of {} ({}) holds {} s of writes at the current rate: a replica that is "
                                  "away for longer needs a full copy",
                                  name(*master), human_bytes(*size), *size / *rate),
-                     out_.command("info replication"));
+                     out_.command("info", "replication"));
         const int64_t full = count(*master, "sync_full").value_or(0);
         const Count failed{count(*master, "sync_partial_err").value_or(0),
                            redis::count_of(facts_.nodes[*master].info_before, "sync_partial_err").value_or(0)};
@@ -279,7 +284,7 @@ class Examination {
                 fmt::format("{} made {} full copies since its start: {} a replica asked only for the missing bytes, "
                             "but they were no longer in the backlog, or the replica had another history",
                             name(*master), full, counted(failed.now, "time")),
-                out_.command("info stats"));
+                out_.command("info", "stats"));
     }
 
     bool follows(size_t i, size_t master) const {
@@ -322,7 +327,7 @@ class Examination {
             out_.add(
                 Severity::warning, "SETTINGS_DIFFER", "",
                 fmt::format("{} differs between the nodes, so a switch changes it: {}", key, fmt::join(words, ", ")),
-                out_.command("failover --dry-run"));
+                out_.command("failover", "--dry-run"));
         }
     }
 

@@ -49,7 +49,7 @@ class Names {
         if (why)
             out_.add(broken ? Severity::critical : Severity::warning, "NAME_NOT_IN_DNS", node,
                      fmt::format("{} {}, but no pod has this name in DNS: {}", says, printable(host), *why),
-                     out_.kubectl("get services,endpointslices -o wide"));
+                     out_.kubectl("get services,endpointslices", "-o", "wide"));
         else if (broken)
             out_.add(
                 Severity::info, "CONDITION_UNKNOWN", node,

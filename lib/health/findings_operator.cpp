@@ -69,7 +69,7 @@ class Wishes {
                      fmt::format("settings differ from the RedisFailover: the operator cannot apply them, or something "
                                  "else changes them back: {}",
                                  fmt::join(differ, ", ")),
-                     out_.kubectl("get redisfailovers -o yaml"));
+                     out_.kubectl("get redisfailovers", "-o", "yaml"));
     }
 
   private:
@@ -91,7 +91,7 @@ class Wishes {
                  fmt::format("bootstrapNode has port {}, but the pods have port {}: the operator uses the first for "
                              "its own pods too, so it cannot make them follow the bootstrap node",
                              printable(wishes_.bootstrap_port), wishes_.redis_port),
-                 out_.kubectl("get redisfailovers -o yaml"));
+                 out_.kubectl("get redisfailovers", "-o", "yaml"));
     }
 
     void about_aof() {
@@ -109,7 +109,7 @@ class Wishes {
                  fmt::format("{} write an AOF that a restart does not load: it was enabled at run time ({}), not in "
                              "the operator's redis.conf, so a restart loads the last dump.rdb",
                              topology::some_of(with), by),
-                 out_.command("info persistence"));
+                 out_.command("info", "persistence"));
     }
 
     topology::Findings& out_;

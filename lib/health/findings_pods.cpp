@@ -50,7 +50,7 @@ class Pods {
                                      ? ""
                                      : "; the last reason was " + container.ended_by +
                                            (container.ended_at.empty() ? "" : " at " + container.ended_at)),
-                     out_.kubectl(fmt::format("logs {} -c {} --previous --tail=50", pod_name, container.name)));
+                     out_.kubectl("logs", pod_name, "-c", container.name, "--previous", "--tail=50"));
         }
         for (size_t i = 0; i < facts_.nodes.size(); i++)
             if (facts_.instance.nodes[i].pod == pod_name && facts_.nodes[i].view) about_volume(i, *pod);
@@ -61,14 +61,14 @@ class Pods {
         if (!pod.start.unscheduled.empty())
             out_.add(Severity::critical, "POD_NOT_SCHEDULED", name,
                      fmt::format("pod {} is not scheduled: {}", name, printable(pod.start.unscheduled)),
-                     out_.kubectl("describe pod " + name));
+                     out_.kubectl("describe pod", name));
         for (const kube::PodStart::Init& one : pod.start.init) {
             if (!one.failed() || pod.phase != "Pending") continue;
             out_.add(Severity::critical, "INIT_CONTAINER_FAILED", name,
                      fmt::format("init container {} of {} fails{}{}, so the containers after it do not start", one.name,
                                  name, one.stuck() ? " (" + printable(one.waiting) + ")" : "",
                                  one.exit_code ? fmt::format(", exit code {}", *one.exit_code) : ""),
-                     out_.kubectl(fmt::format("logs {} -c {} --tail=50", name, one.name)));
+                     out_.kubectl("logs", name, "-c", one.name, "--tail=50"));
         }
     }
 
@@ -87,7 +87,7 @@ class Pods {
                                  status.name == labeller
                                      ? ": it sets the role labels, which now do not follow a change of the master"
                                      : ""),
-                     out_.kubectl("describe pod " + pod.meta.name));
+                     out_.kubectl("describe pod", pod.meta.name));
         }
     }
 
@@ -110,7 +110,7 @@ class Pods {
             fmt::format(
                 "{} saves to {}, which is not on a PersistentVolume ({}): its data is lost when the pod is deleted",
                 name(i), printable(*folder), kind),
-            out_.kubectl("describe pod " + pod.name));
+            out_.kubectl("describe pod", pod.name));
     }
 
     void about_policies() {
@@ -135,7 +135,7 @@ class Pods {
                          fmt::format("NetworkPolicy {} blocks connections from {} to {}; if the network enforces it, "
                                      "the link cannot come up",
                                      fmt::join(verdict.by, ", "), name(i), name(*master)),
-                         out_.kubectl("describe networkpolicy " + verdict.by.front()));
+                         out_.kubectl("describe networkpolicy", verdict.by.front()));
         }
     }
 

@@ -35,7 +35,7 @@ void about_lost_writes(topology::Findings& out, const Facts& facts) {
         fmt::format("min-replicas-to-write is 0: cut off from its replicas, {} goes on taking writes, and a failover "
                     "{}loses them",
                     facts.master, seconds ? fmt::format("(after {} s) ", *seconds) : ""),
-        out.command("config set min-replicas-to-write 1"));
+        out.command("config set", "min-replicas-to-write", "1"));
 }
 
 // Where pods are made from a chart or by an operator, a password that is only set on the servers is gone with the pods.
@@ -45,10 +45,9 @@ std::string line_that_sets_a_password(const topology::Findings& out, const Facts
     if (!instance.ns.empty() && !values.empty())
         return fmt::format("helm upgrade {} CHART -n {} --reuse-values {}", instance.name, instance.ns, values);
     if (!instance.ns.empty() && facts.picture.traits().has_operator())
-        return out.kubectl(
-            fmt::format(R"(patch redisfailover {} --type merge -p '{{"spec":{{"auth":{{"secretPath":"SECRET"}}}}}}')",
-                        instance.name));
-    return out.command("password rotate --new-password-file FILE");
+        return out.kubectl("patch redisfailover", instance.name, "--type", "merge", "-p",
+                           R"({"spec":{"auth":{"secretPath":"SECRET"}}})");
+    return out.command("password rotate", "--new-password-file", "FILE");
 }
 
 void about_password(topology::Findings& out, const Facts& facts, const std::vector<std::string>& open) {

@@ -1,7 +1,5 @@
 #include "health/logins.h"
 
-#include <fmt/core.h>
-
 namespace redisctl::failover {
 
 bool logs_in_as_default(const NodeFacts& node) {
@@ -9,9 +7,9 @@ bool logs_in_as_default(const NodeFacts& node) {
     return node.settings && (user == nullptr || user->empty() || *user == "default");
 }
 
-std::string command_that_mends_login(const NodeFacts& node, const std::string& name) {
-    return logs_in_as_default(node) ? "password sync"
-                                    : fmt::format("config set masterauth --value-file FILE --node {}", name);
+Hint command_that_mends_login(const NodeFacts& node, const std::string& name) {
+    return logs_in_as_default(node) ? Hint("password sync")
+                                    : Hint("config set", "masterauth", "--value-file", "FILE", "--node", name);
 }
 
 }  // namespace redisctl::failover

@@ -121,7 +121,7 @@ class Judge {
             }
             if (next == nullptr && now != nullptr && node.name == picture.master && is_planned(node.ns, set_of(*now)))
                 add(Severity::critical, "MANIFEST_REMOVES_MASTER", running.full_name(), node.name,
-                    fmt::format("the pod of the master {} would be removed", node.name), "redisctl failover");
+                    fmt::format("the pod of the master {} would be removed", node.name), Hint("failover"));
         }
         for (const topology::ServicePicture& service : picture.services)
             if (service.type == "master" && service.routes_to == "master")
@@ -139,7 +139,7 @@ class Judge {
         add(Severity::critical, "MANIFEST_MOVES_SERVICE", running.full_name(), "",
             fmt::format("Service {} would lead to {}, but the master is {}", name,
                         chosen.empty() ? "nobody" : fmt::format("{}", fmt::join(chosen, ", ")), picture.master),
-            picture.traits().home == topology::Home::none ? "redisctl services" : "redisctl return-home");
+            picture.traits().home == topology::Home::none ? Hint("services") : Hint("return-home"));
     }
 
     const Look& seen_;

@@ -184,7 +184,7 @@ Result<void> keep_those_with_sentinels(Look& look) {
     }
     if (!instances.empty()) return {};
     return fail(ErrorCode::not_found, "no Sentinel was found", fmt::format("found without a Sentinel: {}", names),
-                hosts ? "--sentinel HOST:26379" : "redisctl status");
+                hosts ? Hint::again("--sentinel", "HOST:26379") : Hint("status"));
 }
 
 }  // namespace

@@ -43,8 +43,7 @@ void about_rollout(topology::Findings& out, const kube::Rollout& rollout) {
     const kube::Container* container = before ? rollout.find(before->container) : nullptr;
     const std::string from = before ? printable(before->image) : std::string("an unknown image");
     const std::string to = container != nullptr ? printable(container->image) : std::string("another image");
-    const std::string go_on =
-        container != nullptr ? out.command("upgrade run --image " + to) : out.command("upgrade check");
+    const Hint go_on = container != nullptr ? out.command("upgrade run", "--image", to) : out.command("upgrade check");
     out.add(Severity::warning, "UPGRADE_UNFINISHED", "",
             fmt::format("the upgrade of StatefulSet {} from {} to {} is running or was interrupted: until it ends, "
                         "Kubernetes rolls out no new revision by itself",

@@ -1,5 +1,6 @@
 #include "redis/reply_error.h"
 
+#include "base/hint.h"
 #include "base/text.h"
 
 #include <fmt/format.h>
@@ -12,17 +13,19 @@ namespace redisctl::redis {
 
 namespace {
 
-// A sentence may name the command as {0}, a hint the ACL rule that permits it.
+// A sentence may name the command as {0}, a hint the ACL rule that permits it as {0} and `next` as {1}.
 struct Situation {
     std::string_view begins;  // how the server's text begins
     ErrorCode code;
     std::string_view reason, message, hint;
+    Hint (*next)() = nullptr;
     std::string_view about{};  // with this word after "to access"; empty: whatever it says
 };
 
 constexpr std::string_view give_password = "use --password-file FILE, or a Secret with --password-secret NAME:KEY";
-constexpr std::string_view look_again = "the roles may have changed; check with redisctl replication-info";
+constexpr std::string_view look_again = "the roles may have changed; check with {1}";
 constexpr std::string_view use_cluster = "use redis-cli --cluster for this system";
+constexpr auto show_replication = [] { return Hint("replication-info"); };
 
 // The first that fits. Texts: redis and valkey src/server.c (shared objects, processCommand), src/acl.c,
 // src/networking.c, src/sentinel.c.
@@ -38,10 +41,10 @@ constexpr std::array situations{
               "a password was given, but the node has none set", "leave out the password"},
     // "No permissions to access a key", "User app has no permissions to access the 'x' key".
     Situation{"NOPERM", ErrorCode::forbidden, "NOPERM", "the node does not allow this user to access the keys of {0}",
-              "ask an administrator to run: ACL SETUSER NAME ~KEY", "key"},
+              "ask an administrator to run: ACL SETUSER NAME ~KEY", nullptr, "key"},
     Situation{"NOPERM", ErrorCode::forbidden, "NOPERM",
               "the node does not allow this user to access the channels of {0}",
-              "ask an administrator to run: ACL SETUSER NAME &CHANNEL", "channel"},
+              "ask an administrator to run: ACL SETUSER NAME &CHANNEL", nullptr, "channel"},
     Situation{"NOPERM", ErrorCode::forbidden, "NOPERM", "the node does not allow this user to run {0}",
               "ask an administrator to run: ACL SETUSER NAME +{0}"},
     Situation{"DENIED", ErrorCode::forbidden, "DENIED", "the node is in protected mode and answers only its own host",
@@ -52,19 +55,20 @@ constexpr std::array situations{
     Situation{"LOADING", ErrorCode::server, "LOADING", "the node is loading its dataset into memory",
               "wait until it is done, then try again"},
     Situation{"MASTERDOWN", ErrorCode::server, "MASTERDOWN",
-              "the replica has lost its master and does not serve stale data",
-              "find the cause: redisctl replication-info"},
+              "the replica has lost its master and does not serve stale data", "find the cause: {1}", show_replication},
     Situation{"NOMASTERLINK", ErrorCode::server, "NOMASTERLINK", "the replica is not linked to its master",
-              "find the cause: redisctl replication-info"},
-    Situation{"READONLY", ErrorCode::server, "READONLY", "the node is a replica and accepts no writes", look_again},
+              "find the cause: {1}", show_replication},
+    Situation{"READONLY", ErrorCode::server, "READONLY", "the node is a replica and accepts no writes", look_again,
+              show_replication},
     Situation{"NOREPLICAS", ErrorCode::server, "NOREPLICAS",
               "the master accepts no writes: too few replicas are linked",
-              "check the replicas: redisctl replication-info; the limit is min-replicas-to-write"},
+              "check the replicas: {1}; the limit is min-replicas-to-write", show_replication},
     Situation{"BUSY", ErrorCode::server, "BUSY", "the node is busy with a script",
               "wait for it; if it never ends and only read: SCRIPT KILL"},
     Situation{"MISCONF", ErrorCode::server, "MISCONF", "the node accepts no writes: it cannot save its dataset",
               "check the disk and the log of the node"},
-    Situation{"OOM", ErrorCode::server, "OOM", "the node has reached its maxmemory", "see redisctl info memory"},
+    Situation{"OOM", ErrorCode::server, "OOM", "the node has reached its maxmemory", "see {1}",
+              [] { return Hint("info", "memory"); }},
     Situation{"CLUSTERDOWN", ErrorCode::server, "CLUSTERDOWN", "the Redis Cluster of this node is down", use_cluster},
     Situation{"MOVED", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
     Situation{"ASK", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
@@ -72,10 +76,11 @@ constexpr std::array situations{
     Situation{"CROSSSLOT", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
     Situation{"ERR max number of clients", ErrorCode::server, "MAX_CLIENTS",
               "the node has reached its limit of clients",
-              "end some of them, for example by a restart of an application, then: redisctl config set maxclients N"},
+              "end some of them, for example by a restart of an application, then: {1}",
+              [] { return Hint("config set", "maxclients", "N"); }},
     Situation{"EXECABORT", ErrorCode::server, "EXECABORT", "the node dropped the transaction", ""},
     Situation{"UNBLOCKED", ErrorCode::server, "UNBLOCKED", "the node stopped {0} early: its role has changed",
-              look_again},
+              look_again, show_replication},
     Situation{"NOGOODSLAVE", ErrorCode::server, "NO_GOOD_REPLICA", "the Sentinel knows no replica that it can promote",
               "check what it knows: SENTINEL REPLICAS NAME"},
     Situation{"INPROG", ErrorCode::server, "IN_PROGRESS", "a failover is already in progress",
@@ -132,8 +137,9 @@ Error reply_error(const Value& reply, std::string_view command) {
         if (!situation.about.empty() && !denies_access_to(reply.text, situation.about)) continue;
         auto rule = small;  // how ACL rules spell a subcommand
         std::ranges::replace(rule, ' ', '|');
+        const std::string next = situation.next != nullptr ? situation.next().text() : "";
         return Error{situation.code, fmt::format(fmt::runtime(situation.message), command), quotable(reply.text),
-                     fmt::format(fmt::runtime(situation.hint), rule), std::string(situation.reason)};
+                     fmt::format(fmt::runtime(situation.hint), rule, next), std::string(situation.reason)};
     }
     auto word = reply.error_word();
     bool is_code = word != "ERR" && std::ranges::all_of(word, [](unsigned char c) { return std::isupper(c) != 0; });
