@@ -15,6 +15,8 @@
 
 namespace redisctl::failover {
 
+using namespace changes;
+
 // The Sentinels that watch the master.
 struct SentinelWatch {
     std::string master;                  // as they call it
