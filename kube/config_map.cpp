@@ -15,10 +15,7 @@ Result<ConfigMapTexts> parse_config_map(std::string_view text) {
 
 Reading<ConfigMapTexts> read_config_map(Client& client, const std::string& ns, const std::string& name,
                                         Deadline deadline) {
-    const Resource& resource = resource::config_maps;
-    return {std::make_unique<Request>(
-                client, Question{access_to("get", resource, ns, name), path_of(resource, ns, name)}, deadline),
-            parse_config_map};
+    return read_one(client, resource::config_maps, ns, name, deadline, parse_config_map);
 }
 
 }  // namespace redisctl::kube

@@ -24,10 +24,7 @@ Result<FailoverWishes> parse_failover_wishes(std::string_view text) {
 
 Reading<FailoverWishes> read_failover_wishes(Client& client, const std::string& ns, const std::string& name,
                                              Deadline deadline) {
-    const Resource& resource = resource::redis_failovers;
-    return {std::make_unique<Request>(
-                client, Question{access_to("get", resource, ns, name), path_of(resource, ns, name)}, deadline),
-            parse_failover_wishes};
+    return read_one(client, resource::redis_failovers, ns, name, deadline, parse_failover_wishes);
 }
 
 }  // namespace redisctl::kube

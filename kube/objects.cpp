@@ -120,4 +120,10 @@ std::optional<Status> parse_status(std::string_view text) {
     return status(object);
 }
 
+const Pod* pod_named(const std::vector<const Pod*>& pods, std::string_view name) {
+    for (const Pod* pod : pods)
+        if (pod->meta.name == name) return pod;
+    return nullptr;
+}
+
 }  // namespace redisctl::kube

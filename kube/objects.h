@@ -114,6 +114,9 @@ struct Pod {
     PodStart start;
 };
 
+// nullptr if no pod has that name.
+const Pod* pod_named(const std::vector<const Pod*>& pods, std::string_view name);
+
 struct ServicePort {
     std::string name;
     uint16_t port = 0;

@@ -7,6 +7,7 @@
 #include "kube/objects.h"
 #include "kube/pod_condition.h"
 #include "kube/request.h"
+#include "kube/resource.h"
 
 #include <memory>
 #include <string>
@@ -28,6 +29,14 @@ struct Reading {
         return parse(request->body());
     }
 };
+
+template <class T>
+Reading<T> read_one(Client& client, const Resource& resource, const std::string& ns, const std::string& name,
+                    Deadline deadline, Result<T> (*parse)(std::string_view)) {
+    return {std::make_unique<Request>(
+                client, Question{access_to("get", resource, ns, name), path_of(resource, ns, name)}, deadline),
+            parse};
+}
 
 Reading<Pod> read_pod(Client& client, const std::string& ns, const std::string& name, Deadline deadline);
 Reading<PodCondition> read_pod_condition(Client& client, const std::string& ns, const std::string& name,

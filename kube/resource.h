@@ -32,9 +32,8 @@ inline constexpr Resource network_policies{"networking.k8s.io", "v1", "networkpo
 inline constexpr Resource leases{"coordination.k8s.io", "v1", "leases"};
 inline constexpr Resource access_reviews{"authorization.k8s.io", "v1", "selfsubjectaccessreviews", false};
 inline constexpr Resource access_reviews_of_others{"authorization.k8s.io", "v1", "subjectaccessreviews", false};
-// Custom resources of the Spotahome and the OT-CONTAINER-KIT operator.
+// The custom resource of the Spotahome operator.
 inline constexpr Resource redis_failovers{"databases.spotahome.com", "v1", "redisfailovers"};
-inline constexpr Resource redis_replications{"redis.redis.opstreelabs.in", "v1beta2", "redisreplications"};
 }  // namespace resource
 
 // "/apis/apps/v1/namespaces/NS/statefulsets/NAME". ns empty: all namespaces (or none, when it has none); name empty:

@@ -65,10 +65,7 @@ Result<Rollout> parse_rollout(std::string_view text) {
 }
 
 Reading<Rollout> read_rollout(Client& client, const std::string& ns, const std::string& name, Deadline deadline) {
-    const Resource& sets = resource::stateful_sets;
-    return {std::make_unique<Request>(client, Question{access_to("get", sets, ns, name), path_of(sets, ns, name)},
-                                      deadline),
-            parse_rollout};
+    return read_one(client, resource::stateful_sets, ns, name, deadline, parse_rollout);
 }
 
 Result<void> hold_rollout(Client& client, const Rollout& rollout, const std::string& container,

@@ -48,10 +48,7 @@ Result<Page<Deployment>> parse_deployments(std::string_view text) {
 
 Reading<FailoverSpec> read_failover_spec(Client& client, const std::string& ns, const std::string& name,
                                          Deadline deadline) {
-    const Resource& resource = resource::redis_failovers;
-    return {std::make_unique<Request>(
-                client, Question{access_to("get", resource, ns, name), path_of(resource, ns, name)}, deadline),
-            parse_failover_spec};
+    return read_one(client, resource::redis_failovers, ns, name, deadline, parse_failover_spec);
 }
 
 Reading<Page<Deployment>> read_operator_deployments(Client& client, Deadline deadline) {

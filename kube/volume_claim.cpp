@@ -29,7 +29,6 @@ VolumeClaim volume_claim(const json& object) {
     out.phase = text_at(status, "phase");
     out.volume = text_at(spec, "volumeName");
     out.storage_class = text_at(spec, "storageClassName");
-    out.access_modes = texts_at(spec, "accessModes");
     out.requested = text_at(member(member(spec, "resources"), "requests"), "storage");
     out.capacity = text_at(member(status, "capacity"), "storage");
     for (const char* name : kProvisioners)
@@ -64,16 +63,11 @@ Result<PersistentVolume> parse_persistent_volume(std::string_view text) {
 
 Reading<VolumeClaim> read_volume_claim(Client& client, const std::string& ns, const std::string& name,
                                        Deadline deadline) {
-    const Resource& claims = resource::volume_claims;
-    return {std::make_unique<Request>(client, Question{access_to("get", claims, ns, name), path_of(claims, ns, name)},
-                                      deadline),
-            parse_volume_claim};
+    return read_one(client, resource::volume_claims, ns, name, deadline, parse_volume_claim);
 }
 
 Reading<PersistentVolume> read_persistent_volume(Client& client, const std::string& name, Deadline deadline) {
-    return {std::make_unique<Request>(client, Question{access_to("get", volumes, "", name), path_of(volumes, "", name)},
-                                      deadline),
-            parse_persistent_volume};
+    return read_one(client, volumes, "", name, deadline, parse_persistent_volume);
 }
 
 }  // namespace redisctl::kube

@@ -17,7 +17,6 @@ struct VolumeClaim {
     std::string phase;   // Pending | Bound | Lost
     std::string volume;  // the PersistentVolume; empty until it is bound
     std::string storage_class;
-    std::vector<std::string> access_modes;
     std::string requested, capacity;  // quantities; capacity is empty until it is bound
     std::string provisioner;          // annotated by the one that made its volume; empty when somebody made it by hand
 };

@@ -76,10 +76,7 @@ Result<Page<SnapshotClass>> parse_snapshot_classes(std::string_view text) {
 
 Reading<VolumeSnapshot> read_volume_snapshot(Client& client, const std::string& ns, const std::string& name,
                                              Deadline deadline) {
-    const Resource& snapshots = resource::volume_snapshots;
-    return {std::make_unique<Request>(
-                client, Question{access_to("get", snapshots, ns, name), path_of(snapshots, ns, name)}, deadline),
-            parse_volume_snapshot};
+    return read_one(client, resource::volume_snapshots, ns, name, deadline, parse_volume_snapshot);
 }
 
 std::unique_ptr<Listing<VolumeSnapshot>> list_volume_snapshots(Client& client, const std::string& ns) {

@@ -11,12 +11,6 @@ std::string_view pod_of(std::string_view node) {
     return node.substr(0, node.find('/'));
 }
 
-const kube::Pod* find_pod(const fleet::Instance& instance, std::string_view name) {
-    const auto found =
-        std::ranges::find_if(instance.pods, [&](const kube::Pod* pod) { return pod->meta.name == name; });
-    return found == instance.pods.end() ? nullptr : *found;
-}
-
 std::vector<std::string> all_behind(const topology::ServicePicture& service) {
     std::vector<std::string> all = service.ready;
     all.insert(all.end(), service.not_ready.begin(), service.not_ready.end());
@@ -33,7 +27,7 @@ std::vector<net::HostPort> ways_into(const kube::Service& service, uint16_t port
     const auto open = std::ranges::find(service.ports, port, &kube::ServicePort::port);
     if (open == service.ports.end() || open->node_port == 0) return ways;
     for (const std::string& node : behind) {
-        const kube::Pod* pod = find_pod(instance, pod_of(node));
+        const kube::Pod* pod = kube::pod_named(instance.pods, pod_of(node));
         if (pod == nullptr || pod->machine_ip.empty()) continue;
         const net::HostPort way{pod->machine_ip, open->node_port};
         if (std::ranges::find(ways, way) == ways.end()) ways.push_back(way);
@@ -59,7 +53,7 @@ std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const fleet::In
         for (net::HostPort& way : ways_into(*service, *port, instance, behind)) ways.push_back(std::move(way));
     }
     // hostNetwork: the pod's address is its machine's.
-    if (const kube::Pod* pod = find_pod(instance, node.pod);
+    if (const kube::Pod* pod = kube::pod_named(instance.pods, node.pod);
         pod != nullptr && !pod->ip.empty() && pod->ip == pod->machine_ip)
         ways.push_back(node.address);
     return ways;

@@ -126,12 +126,10 @@ std::vector<Evidence> of_kubernetes(const Facts& facts) {
     const auto i = facts.index_of(facts.master);
     if (!facts.kubernetes || !i) return evidence;
     const fleet::Node& place = facts.instance.nodes[*i];
-    const auto pod = std::find_if(facts.instance.pods.begin(), facts.instance.pods.end(),
-                                  [&](const kube::Pod* one) { return one->meta.name == place.pod; });
-    if (pod != facts.instance.pods.end()) {
-        const std::string state = fmt::format("{}{}", (*pod)->phase, (*pod)->ready ? " and Ready" : ", not Ready");
+    if (const kube::Pod* pod = kube::pod_named(facts.instance.pods, place.pod)) {
+        const std::string state = fmt::format("{}{}", pod->phase, pod->ready ? " and Ready" : ", not Ready");
         // Unknown is what the API server says of a machine that it does not hear either.
-        const bool gone = (*pod)->phase != "Unknown" && (place.not_running.has_value() || (*pod)->phase != "Running");
+        const bool gone = pod->phase != "Unknown" && (place.not_running.has_value() || pod->phase != "Running");
         evidence.push_back({"pod/" + place.pod, gone ? SaysDead::yes : SaysDead::unknown,
                             gone && place.not_running ? place.not_running->message
                                                       : fmt::format("its last reported state is {}", state)});

@@ -16,17 +16,9 @@ namespace redisctl::failover {
 
 namespace {
 
-const kube::Pod* pod_of(const Facts& facts, const std::string& node) {
-    const auto i = facts.index_of(node);
-    if (!i) return nullptr;
-    const auto& pods = facts.instance.pods;
-    const auto it = std::find_if(pods.begin(), pods.end(),
-                                 [&](const kube::Pod* pod) { return pod->meta.name == facts.instance.nodes[*i].pod; });
-    return it == pods.end() ? nullptr : *it;
-}
-
 void check_pod(const Facts& facts, const std::string& node, Checks& out) {
-    const kube::Pod* pod = pod_of(facts, node);
+    const auto i = facts.index_of(node);
+    const kube::Pod* pod = i ? kube::pod_named(facts.instance.pods, facts.instance.nodes[*i].pod) : nullptr;
     Verdicts verdict(out, check_names::pod, node, "Running and Ready",
                      pod != nullptr ? Hint::kubectl("describe pod", "-n", pod->meta.ns, pod->meta.name).text() : "");
     if (pod == nullptr) return verdict.unknown("it has no pod");

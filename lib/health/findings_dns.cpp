@@ -66,18 +66,17 @@ class Names {
         if ((parts.size() > 2 && parts[2] != facts_.instance.ns) || (parts.size() > 3 && parts[3] != "svc"))
             return std::nullopt;
         const std::string pod_name(parts[0]), service_name(parts[1]);
-        const auto pod = std::find_if(facts_.instance.pods.begin(), facts_.instance.pods.end(),
-                                      [&](const kube::Pod* one) { return one->meta.name == pod_name; });
+        const kube::Pod* pod = kube::pod_named(facts_.instance.pods, pod_name);
         const auto service = std::find_if(facts_.instance.services.begin(), facts_.instance.services.end(),
                                           [&](const kube::Service& one) { return one.meta.name == service_name; });
         const bool has_service = service != facts_.instance.services.end();
         // "<service>.<namespace>" looks the same.
-        if (pod == facts_.instance.pods.end() && !has_service) return std::nullopt;
+        if (pod == nullptr && !has_service) return std::nullopt;
         if (!has_service) return fmt::format("no Service {} selects pod {}", service_name, pod_name);
         if (service->cluster_ip != "None") return fmt::format("Service {} is not headless", service_name);
-        if (pod == facts_.instance.pods.end()) return fmt::format("this instance has no pod {}", pod_name);
-        if ((*pod)->subdomain != service_name)
-            return fmt::format("pod {} has the subdomain \"{}\"", pod_name, printable((*pod)->subdomain));
+        if (pod == nullptr) return fmt::format("this instance has no pod {}", pod_name);
+        if (pod->subdomain != service_name)
+            return fmt::format("pod {} has the subdomain \"{}\"", pod_name, printable(pod->subdomain));
         for (const kube::EndpointSlice& slice : facts_.instance.slices)
             for (const kube::Endpoint& endpoint : slice.endpoints)
                 if (slice.service == service_name && endpoint.pod == pod_name && endpoint.ready) return "";

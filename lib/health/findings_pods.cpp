@@ -124,9 +124,9 @@ class Pods {
         }
         const std::optional<size_t> master = facts_.index_of(facts_.master);
         if (!master) return;
-        const kube::Pod* to = pod_of(*master);
+        const kube::Pod* to = kube::pod_named(facts_.instance.pods, facts_.instance.nodes[*master].pod);
         for (size_t i = 0; i < facts_.instance.nodes.size(); i++) {
-            const kube::Pod* from = pod_of(i);
+            const kube::Pod* from = kube::pod_named(facts_.instance.pods, facts_.instance.nodes[i].pod);
             if (i == *master || to == nullptr || from == nullptr || from == to) continue;
             const kube::Verdict verdict =
                 kube::reach(*around_.policies, *from, *to, facts_.instance.nodes[*master].address.port);
@@ -137,12 +137,6 @@ class Pods {
                                      fmt::join(verdict.by, ", "), name(i), name(*master)),
                          out_.kubectl("describe networkpolicy", verdict.by.front()));
         }
-    }
-
-    const kube::Pod* pod_of(size_t i) const {
-        for (const kube::Pod* pod : facts_.instance.pods)
-            if (pod->meta.name == facts_.instance.nodes[i].pod) return pod;
-        return nullptr;
     }
 
     topology::Findings& out_;

@@ -73,7 +73,8 @@ class Judge {
     void about_policies(const fleet::Instance& instance) {
         for (const fleet::Node& to : instance.nodes)
             for (const fleet::Node& from : instance.nodes) {
-                const kube::Pod *target = pod(instance, to.pod), *source = pod(instance, from.pod);
+                const kube::Pod *target = kube::pod_named(instance.pods, to.pod),
+                                *source = kube::pod_named(instance.pods, from.pod);
                 if (target == nullptr || source == nullptr || target == source) continue;
                 const kube::Verdict verdict = kube::reach(policies_, *source, *target, to.address.port);
                 if (verdict.reach != kube::Reach::denied) continue;
@@ -83,11 +84,6 @@ class Judge {
                     "add an ingress rule for the pods of this instance");
                 return;
             }
-    }
-
-    static const kube::Pod* pod(const fleet::Instance& instance, const std::string& name) {
-        const auto found = std::ranges::find_if(instance.pods, [&](const auto* one) { return one->meta.name == name; });
-        return found == instance.pods.end() ? nullptr : *found;
     }
 
     // The planned node that takes the place of a running one.
@@ -110,7 +106,7 @@ class Judge {
             return (node.password && !node.password->optional) || !node.spelled_password.empty();
         };
         for (const fleet::Node& node : running.nodes) {
-            const kube::Pod* now = pod(running, node.pod);
+            const kube::Pod* now = kube::pod_named(running.pods, node.pod);
             const fleet::Node* next = successor(node);
             if (next != nullptr && has_password(node) && !has_password(*next)) {
                 add(Severity::critical, "MANIFEST_DROPS_PASSWORD", running.full_name(), "",
@@ -131,7 +127,7 @@ class Judge {
     void about_service(const fleet::Instance& running, const topology::Picture& picture, const std::string& name) {
         const auto next = std::ranges::find_if(
             services_, [&](const kube::Service& one) { return one.meta.name == name && one.meta.ns == running.ns; });
-        const kube::Pod* master = pod(running, picture.master);
+        const kube::Pod* master = kube::pod_named(running.pods, picture.master);
         if (next == services_.end() || master == nullptr || fleet::selects(next->selector, master->meta.labels)) return;
         std::vector<std::string> chosen;
         for (const kube::Pod* one : running.pods)

@@ -45,7 +45,6 @@ Result<SentinelMaster> parse_sentinel_master(const Value& reply) {
     for (const char* script : {"notification-script", "client-reconfig-script"})
         if (fields.contains(script)) master.scripts.emplace_back(script);
     master.s_down_ms = count_of(fields, "s-down-time");
-    master.o_down_ms = count_of(fields, "o-down-time");
     master.ping_age_ms = count_of(fields, "last-ok-ping-reply");
     master.reported_role = text_of(fields, "role-reported");
     master.reported_role_ms = count_of(fields, "role-reported-time");

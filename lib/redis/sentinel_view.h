@@ -25,8 +25,8 @@ struct SentinelMaster {
     std::optional<int64_t> quorum;
     std::optional<int64_t> down_after_ms, failover_timeout_ms, parallel_syncs;
     std::vector<std::string> scripts = {};  // which are set: notification-script, client-reconfig-script
-    // Since it calls it down by itself, and since most agree; absent while it does not. Since it last answered a PING.
-    std::optional<int64_t> s_down_ms = {}, o_down_ms = {}, ping_age_ms = {};
+    // Since it calls it down by itself; absent while it does not. Since it last answered a PING.
+    std::optional<int64_t> s_down_ms = {}, ping_age_ms = {};
     // What the process itself says it is ("master", "slave"), and for how long: a demoted one is held for down in time.
     std::string reported_role = {};
     std::optional<int64_t> reported_role_ms = {};
