@@ -13,7 +13,7 @@ namespace {
 using Lines = std::vector<std::string>;
 
 // Records what the tasks, the lock and the observer are asked to do.
-struct Bench final : changes::ChangeObserver, changes::Lock {
+struct TaskFixture final : changes::ChangeObserver, changes::Lock {
     Result<void> check() override {
         log.emplace_back("check");
         return is_lost ? fail(changes::lock_lost("shop", "")) : Result<void>{};
@@ -54,72 +54,76 @@ struct Bench final : changes::ChangeObserver, changes::Lock {
 }  // namespace
 
 TEST_CASE("The lock is checked before each task that changes something") {
-    Bench bench;
+    TaskFixture fixture;
     const changes::Report report =
-        bench.run({bench.task("a"), bench.task("b", changes::Task::Kind::reads), bench.task("c")});
-    CHECK(bench.log == Lines{"check", "a", "b", "check", "c"});
+        fixture.run({fixture.task("a"), fixture.task("b", changes::Task::Kind::reads), fixture.task("c")});
+    CHECK(fixture.log == Lines{"check", "a", "b", "check", "c"});
     CHECK(report.outcome == Outcome::done);
     CHECK(report.steps.size() == 3);
 }
 
 TEST_CASE("No task changes anything after the lock was lost") {
-    Bench bench;
-    bench.is_lost = true;
-    const changes::Report report = bench.run({bench.task("save", changes::Task::Kind::reads), bench.task("flush")});
-    CHECK(bench.log == Lines{"save", "check"});
+    TaskFixture fixture;
+    fixture.is_lost = true;
+    const changes::Report report =
+        fixture.run({fixture.task("save", changes::Task::Kind::reads), fixture.task("flush")});
+    CHECK(fixture.log == Lines{"save", "check"});
     CHECK(report.outcome == Outcome::refused);
     CHECK(report.errors.front().reason == "LOCK_LOST");
 }
 
 TEST_CASE("After a failure only the finishing tasks run") {
-    Bench bench;
-    const changes::Report report = bench.run({bench.task("a"), bench.task("b", changes::Task::Kind::reads, true),
-                                              bench.task("c"), bench.task("clean", changes::Task::Kind::finishes)});
-    CHECK(bench.log == Lines{"check", "a", "b", "clean"});
+    TaskFixture fixture;
+    const changes::Report report =
+        fixture.run({fixture.task("a"), fixture.task("b", changes::Task::Kind::reads, true), fixture.task("c"),
+                     fixture.task("clean", changes::Task::Kind::finishes)});
+    CHECK(fixture.log == Lines{"check", "a", "b", "clean"});
     CHECK(report.outcome == Outcome::incomplete);
 }
 
 TEST_CASE("A change that is declined at its first task runs nothing") {
-    Bench bench;
-    bench.declined = "a";
-    CHECK(bench.run({bench.task("a"), bench.task("clean", changes::Task::Kind::finishes)}).outcome == Outcome::refused);
-    CHECK(bench.log.empty());
+    TaskFixture fixture;
+    fixture.declined = "a";
+    CHECK(fixture.run({fixture.task("a"), fixture.task("clean", changes::Task::Kind::finishes)}).outcome ==
+          Outcome::refused);
+    CHECK(fixture.log.empty());
 }
 
 TEST_CASE("Tasks are rolled back in reverse order, if each can be") {
-    Bench bench;
-    bench.declined = "c";
+    TaskFixture fixture;
+    fixture.declined = "c";
     SUBCASE("all can") {
-        CHECK(bench.run({bench.reversible("a"), bench.reversible("b"), bench.task("c")}).outcome ==
+        CHECK(fixture.run({fixture.reversible("a"), fixture.reversible("b"), fixture.task("c")}).outcome ==
               Outcome::rolled_back);
-        CHECK(bench.log == Lines{"check", "a", "check", "b", "undo b", "undo a"});
+        CHECK(fixture.log == Lines{"check", "a", "check", "b", "undo b", "undo a"});
     }
     SUBCASE("one cannot") {
-        CHECK(bench.run({bench.reversible("a"), bench.task("b"), bench.task("c")}).outcome == Outcome::incomplete);
-        CHECK(bench.log.back() == "b");
+        CHECK(fixture.run({fixture.reversible("a"), fixture.task("b"), fixture.task("c")}).outcome ==
+              Outcome::incomplete);
+        CHECK(fixture.log.back() == "b");
     }
     SUBCASE("an undo fails") {
-        CHECK(bench.run({bench.reversible("a"), bench.reversible("b", true), bench.task("c")}).outcome ==
+        CHECK(fixture.run({fixture.reversible("a"), fixture.reversible("b", true), fixture.task("c")}).outcome ==
               Outcome::incomplete);
-        CHECK(bench.log.back() == "undo a");
+        CHECK(fixture.log.back() == "undo a");
     }
 }
 
 TEST_CASE("An error that a task only adds lets the others run") {
-    Bench bench;
-    changes::Task first = bench.task("a");
+    TaskFixture fixture;
+    changes::Task first = fixture.task("a");
     first.run = [](changes::TaskRun& run) {
         run.mark_changed();
         run.add_error({ErrorCode::server, "some keys were rejected", "", "", ""});
         return Result<void>{};
     };
-    CHECK(bench.run({first, bench.task("b")}).outcome == Outcome::incomplete);
-    CHECK(bench.log.back() == "b");
+    CHECK(fixture.run({first, fixture.task("b")}).outcome == Outcome::incomplete);
+    CHECK(fixture.log.back() == "b");
 }
 
 TEST_CASE("A wait ends when nothing is missing, or says what is") {
-    Bench bench;
-    changes::TaskRun run(bench.loop, bench, nullptr, bench, "0123456789ab");
+    TaskFixture fixture;
+    changes::TaskRun run(fixture.loop, fixture, nullptr, fixture, "0123456789ab");
     int calls = 0;
     CHECK(run.wait_until("not in sync", Millis(60'000), [&] { return ++calls < 2 ? "redis-1 lags" : ""; }));
     const Result<void> late = run.wait_until("not in sync", Millis(0), [] { return "redis-1 lags"; });

@@ -32,7 +32,8 @@ OperationResult result_for(const std::string& operation, const Plan& plan) {
     return result;
 }
 
-// Without its redisctl a fence refuses writes for ever, and Sentinels that were not notified undo the switch.
+// If redisctl dies during a switch, the fence refuses writes for ever, and Sentinels that were not notified undo the
+// switch.
 bool needs_watchdog(const Plan& plan) {
     return plan.mode == Mode::planned && !plan.from.empty() && commit_step(plan) != nullptr;
 }
@@ -123,7 +124,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         is_over = ended.is_over;
         if (held.watchdog && ended.needs_watchdog) {
             held.watchdog->take_over();
-            context_.messages().note("the background process of this change continues it: redisctl history");
+            context_.messages().note("the background process of this change continues it: " + Hint("history"));
         }
     } else {
         const std::vector<Error> warnings = std::move(result_.report.warnings);
@@ -135,12 +136,14 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
     check_findings(plan, proposal);
     if (proposal.describe) proposal.describe(result_);
 
-    // If the process is killed between the two, a resume finds the work done; in the other order nobody could lock.
+    // Clear the plan on the lock before the journal ends. After a kill in between, resume finds the work done; in the
+    // other order nobody could take the lock again.
     if (is_over && tasks.empty()) held.lock->note("");
     held.own_lock.reset();
     if (!is_over || !held.journal) return result_;
     nlohmann::ordered_json document = result_document(result_);
-    // Tasks that were continued in vain are as unfinished as before.
+    // "refused" only means that this attempt changed nothing. The changes of the earlier attempt remain, so the journal
+    // must still list the operation as unfinished.
     if (resumed_ && result_.report.outcome == Outcome::refused && !tasks.empty())
         document["outcome"] = outcome_name(Outcome::incomplete);
     if (const Result<void> ended = held.journal->end(document); !ended)
@@ -161,7 +164,7 @@ Result<void> Change::confirm(const Plan& plan, const Proposal& proposal) {
     return observer_.agree(plan.instance, proposal.consent);
 }
 
-// Journals come before the lock: the watchdog of a killed run may hold both, and is waited for at the journal.
+// Open journals before taking the lock: the watchdog of a killed run may hold both, and reopen() waits for it.
 Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool has_tasks, Held& held) {
     const Environment& environment = context_.environment();
     std::set<std::string> taken_over;
@@ -171,7 +174,7 @@ Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool ha
         if (journal) held.superseded.push_back(std::move(*journal));
         taken_over.insert(one.holders.begin(), one.holders.end());
     }
-    if (needs_watchdog(plan) && !Watchdog::is_one(environment)) {
+    if (needs_watchdog(plan) && !Watchdog::is_this_process(environment)) {
         TRY_ASSIGN(Watchdog watchdog, Watchdog::start(context_, id_));
         held.watchdog.emplace(std::move(watchdog));
     }
@@ -190,7 +193,7 @@ Result<void> Change::acquire(const Plan& plan, const Proposal& proposal, bool ha
     if (!held.journal) TRY(open_journal(plan, proposal, has_tasks, held));
     if (held.journal) result_.journal = held.journal->path();
     // Tasks leave nothing that another machine could resume, and must not erase the plan of an unfinished change.
-    if (!has_tasks) held.lock->note(essence_of(plan, id_));
+    if (!has_tasks) held.lock->note(lock_note_for(plan, id_));
     return {};
 }
 
@@ -214,7 +217,7 @@ void Change::check_findings(const Plan& plan, const Proposal& proposal) {
     if (report.outcome != Outcome::done || !proposal.checks_findings) return;
     if (parent_ != nullptr || observer_.keeps_watching()) return;
     std::vector<std::string_view> expected = proposal.expected_findings;
-    // The plan of a switch announces it.
+    // The master may have left its home pod on purpose, and the plan has already warned about that.
     if (!plan.to.empty()) expected.emplace_back("HOME_DRIFT");
     // Promoting the last replica leaves none to fail over to; the dead master is the cause.
     if (plan.mode == Mode::emergency) expected.emplace_back("SENTINEL_CANNOT_FAIL_OVER");
@@ -222,13 +225,13 @@ void Change::check_findings(const Plan& plan, const Proposal& proposal) {
     if (!found) {
         if (found.error().code != ErrorCode::interrupted)
             report.warnings.push_back({found.error().code, "the state after the change could not be read",
-                                       found.error().message, "redisctl status", "NOT_OBSERVED"});
+                                       found.error().message, Hint("status"), "NOT_OBSERVED"});
         return;
     }
     for (const Finding& finding : *found) {
         report.outcome = Outcome::incomplete;
         report.errors.push_back({ErrorCode::conflict, finding.message, "this critical finding is new since the change",
-                                 finding.hint.empty() ? "redisctl status" : finding.hint, finding.code});
+                                 finding.hint.empty() ? Hint("status").text() : finding.hint, finding.code});
         result_.new_findings.push_back(report.errors.back());
     }
 }
@@ -241,15 +244,17 @@ Error refused_by(const Context& context, std::string_view what, const std::vecto
     for (const Check& check : checks) {
         if (!refuses(check)) continue;
         overridable = overridable && check.overridable;
-        if (!named.contains(check.name)) overrides.insert(overrides.end(), {"--override", check.name});
-        // One name may stand for several nodes.
-        if (named.insert(check.name).second) error.message += (named.size() > 1 ? ", " : "") + check.name;
+        // The same check can fail on several nodes.
+        if (named.insert(check.name).second) {
+            error.message += (named.size() > 1 ? ", " : "") + check.name;
+            overrides.insert(overrides.end(), {"--override", check.name});
+        }
         error.cause += fmt::format("{}{}{}{}: {}, required: {}", error.cause.empty() ? "" : "; ", check.name,
                                    check.node.empty() ? "" : " of ", check.node, check.value, check.limit);
         if (error.hint.empty()) error.hint = check.hint;
     }
     if (overridable && !overrides.empty())
-        error.hint += (error.hint.empty() ? "" : "\n") + context.line_with(overrides);
+        error.hint += (error.hint.empty() ? "" : "\n") + context.line_with(overrides).text();
     return error;
 }
 

@@ -55,7 +55,7 @@ struct Proposal {
     std::function<void(OperationResult&)> describe = {};
 };
 
-// What a change does with the steps of an operation that a killed run left.
+// How a change treats the steps of an operation that a killed run left unfinished.
 enum class Continue : uint8_t { fresh, forward, backward };
 
 class Change {
@@ -106,8 +106,8 @@ class Change {
 // "WHAT is refused by: …" with each refusing check named once. The cause lists every node; the hint is the first one.
 Error refused_by(const Context& context, std::string_view what, const std::vector<Check>& checks);
 
-// The result of an operation that was to be finished or undone, and that its watchdog or another user has ended.
-// Errors: it ended the other way.
+// The result of a resume or abort whose operation was already ended by its watchdog or by another user.
+// Errors: the operation ended in the opposite direction.
 Result<Ended> ended_by_another(const Recorded& recorded, Continue how);
 
 }  // namespace redisctl::changes

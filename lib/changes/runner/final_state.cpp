@@ -14,18 +14,18 @@ namespace redisctl::changes {
 namespace {
 
 constexpr Millis final_probe_timeout{1'000}, final_probe_interval{100};
-constexpr Millis contradiction_lasts{2'000}, silence_lasts{10'000};
+constexpr Millis contradiction_timeout{2'000}, silence_timeout{10'000};
 
-// What directs clients to the expected master: most Sentinels, and the Services that the plan moves.
+// The conditions under which clients reach `master`: a majority of the Sentinels, and the Services that the plan moves.
 std::vector<Condition> routes_to(const Plan& plan, const std::string& master) {
     std::vector<Condition> conditions;
     std::map<std::string, std::vector<std::string>> sentinels;  // by the master's name in Sentinel
     std::map<std::string, std::map<std::string, std::string>> selectors;
     for (const Step& step : plan.steps) {
-        if (const auto* tell = std::get_if<TellSentinels>(&step.action))
-            for (const TellSentinels::Word& word : tell->words)
-                if (std::ranges::count(sentinels[tell->master], word.sentinel) == 0)
-                    sentinels[tell->master].push_back(word.sentinel);
+        if (const auto* notice = std::get_if<TellSentinels>(&step.action))
+            for (const TellSentinels::Word& word : notice->words)
+                if (std::ranges::count(sentinels[notice->master], word.sentinel) == 0)
+                    sentinels[notice->master].push_back(word.sentinel);
         // A Service that is patched twice ends with the last selector, and returns to the first.
         if (const auto* patch = std::get_if<PatchSelector>(&step.action))
             if (master == plan.to || !selectors.contains(patch->service))
@@ -67,29 +67,29 @@ Observation observe_once(InstanceClient& client, const Plan& plan, const std::st
         std::ranges::stable_partition(masters, [&](const std::string& node) { return node == plan.from; });
         return {Truth::no,
                 {ErrorCode::conflict, fmt::format("{} are both masters", fmt::join(masters, " and ")),
-                 "the old master was restarted as a master, or something else promoted a node", "redisctl heal",
+                 "the old master was restarted as a master, or something else promoted a node", Hint("heal"),
                  "TWO_MASTERS"}};
     }
     if (const auto& view = views.at(expected); !view && masters.empty())
         return {Truth::unknown,
                 {ErrorCode::timeout, fmt::format("it is unknown whether {} is the master", expected),
-                 view.error().message, "redisctl status", std::string(uncertain)}};
+                 view.error().message, Hint("status"), std::string(uncertain)}};
     if (masters.empty() || masters.front() != expected)
         return {
             Truth::no,
             {ErrorCode::conflict,
              masters.empty() ? "no node is a master" : fmt::format("{} is the master", masters.front()),
              fmt::format("{} should be the master, but it was restarted, or something else changed its role", expected),
-             masters.empty() ? "redisctl heal" : "redisctl status", "NO_MASTER"}};
+             Hint(masters.empty() ? "heal" : "status"), "NO_MASTER"}};
     const Holds routes = all_hold(client, plan, routes_to(plan, expected), Deadline::after(final_probe_timeout));
     if (routes.truth == Truth::yes) return {};
     if (routes.truth == Truth::no)
         return {Truth::no,
                 {ErrorCode::conflict, fmt::format("clients are not directed to the master {}", expected), routes.found,
-                 "redisctl status", "OTHER_MASTER"}};
+                 Hint("status"), "OTHER_MASTER"}};
     return {Truth::unknown,
             {ErrorCode::timeout, fmt::format("it is unknown whether clients are directed to {}", expected),
-             routes.found, "redisctl status", std::string(uncertain)}};
+             routes.found, Hint("status"), std::string(uncertain)}};
 }
 
 }  // namespace
@@ -103,7 +103,7 @@ FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report&
     const TimePoint began = SteadyClock::now();
     Observation seen = observe_once(client, plan, expected);
     while (claimed && seen.truth != Truth::yes &&
-           SteadyClock::now() - began < (seen.truth == Truth::no ? contradiction_lasts : silence_lasts) &&
+           SteadyClock::now() - began < (seen.truth == Truth::no ? contradiction_timeout : silence_timeout) &&
            client.pause(final_probe_interval))
         seen = observe_once(client, plan, expected);
 

@@ -1,4 +1,4 @@
-// The outcome of a switch is what the nodes, the Sentinels and the Services show at its end, not what its steps said.
+// Decides the outcome of a switch from the final state of the nodes, Sentinels and Services, not from its step reports.
 #pragma once
 
 #include "changes/executor/executor.h"
@@ -10,11 +10,11 @@ namespace redisctl::changes {
 struct FinalState {
     bool confirmed = false;    // the expected master is the only one, and everything directs clients to it
     bool two_masters = false;  // so writes can be lost from now on
-    bool urgent = false;       // after the promotion, something is left that must not wait for a person
+    bool urgent = false;       // a step after the promotion failed, and cannot wait for the user
 };
 
-// "done" and "rolled back" become "incomplete" if the observation contradicts them, and "unknown" if those who would
-// know do not answer. For plans that move the master.
+// For plans that move the master. Turns "done" and "rolled back" into "incomplete" if the observation contradicts them,
+// and into "unknown" if the nodes that could confirm them do not answer.
 FinalState observe_final_state(InstanceClient& client, const Plan& plan, Report& report);
 
 }  // namespace redisctl::changes

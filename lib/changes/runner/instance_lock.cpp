@@ -22,7 +22,7 @@ class LockSet final : public Lock {
         for (const auto& lock : locks) TRY(lock->check());
         return {};
     }
-    // The last one is that of the instance where the operation is resumed.
+    // The last lock belongs to the instance on which the operation is resumed.
     void note(const std::string& plan) override {
         if (!locks.empty()) locks.back()->note(plan);
     }
@@ -43,7 +43,7 @@ HostLockRequest host_lock_request(Context& context, const fleet::Instance& insta
         slowest = std::max(slowest, round_trip);
     }
     request.timeout += std::chrono::ceil<Millis>(round_trips_to_log_in * slowest);
-    // Of two masters the key goes to the one that stays.
+    // With two masters, write the key on the one that stays master.
     std::ranges::stable_partition(request.nodes, [&](const fleet::Node& node) {
         return node.name == plan.from || node.name == plan.to || node.name == plan.master;
     });
@@ -59,14 +59,14 @@ Result<std::unique_ptr<Lock>> lock_instance(Context& context, const fleet::Insta
     auto set = std::make_unique<LockSet>();
     // A holder whose first Lease has expired is not waited for again at the second.
     const auto expired = std::make_shared<std::string>();
-    Takeover both = takeover;
-    both.wait = [expired, wait = takeover.wait](const std::string& other) { wait(*expired = other); };
+    Takeover shared_takeover = takeover;
+    shared_takeover.wait = [expired, wait = takeover.wait](const std::string& other) { wait(*expired = other); };
     // The other instance is locked first, so that a refusal there leaves nothing on this one's Lease.
     const auto other = std::ranges::find_if(instance.nodes, &fleet::Node::of_other_system);
     if (kube::Client* client = other == instance.nodes.end() ? nullptr : context.fleet().client_of(*other)) {
         TRY_ASSIGN(set->locks.emplace_back(),
-                   LeaseLock::acquire(*client, other->ns, instance.other_system, holder, both));
-        both.has_ended = [ended = *expired, has_ended = takeover.has_ended](const std::string& one) {
+                   LeaseLock::acquire(*client, other->ns, instance.other_system, holder, shared_takeover));
+        shared_takeover.has_ended = [ended = *expired, has_ended = takeover.has_ended](const std::string& one) {
             return one == ended || has_ended(one);
         };
     }
@@ -75,10 +75,10 @@ Result<std::unique_ptr<Lock>> lock_instance(Context& context, const fleet::Insta
         request.holder = holder;
         request.with_key = options.writes_key;
         TRY_ASSIGN(set->locks.emplace_back(),
-                   acquire_host_lock(context.loop(), context.environment(), std::move(request), both));
+                   acquire_host_lock(context.loop(), context.environment(), std::move(request), shared_takeover));
         return set;
     }
-    auto lease = LeaseLock::acquire(*context.client(), plan.ns, plan.instance, holder, both);
+    auto lease = LeaseLock::acquire(*context.client(), plan.ns, plan.instance, holder, shared_takeover);
     if (!lease && (!options.is_optional || lease.error().code != ErrorCode::forbidden)) return fail(lease.error());
     if (lease)
         set->locks.push_back(std::move(*lease));
@@ -102,11 +102,7 @@ Takeover takeover_for(Context& context, std::set<std::string> holders, std::stri
     return takeover;
 }
 
-}  // namespace redisctl::changes
-
-namespace redisctl::changes {
-
-std::string essence_of(const Plan& plan, const std::string& operation) {
+std::string lock_note_for(const Plan& plan, const std::string& operation) {
     nlohmann::ordered_json whole = to_json(plan);
     whole.erase("instead");  // an annotation holds 256 KiB
     return nlohmann::ordered_json{{"operation", operation}, {"plan", std::move(whole)}}.dump();

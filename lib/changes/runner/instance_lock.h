@@ -13,7 +13,7 @@
 namespace redisctl::changes {
 
 struct LockOptions {
-    bool is_optional = false;  // if the user may not write Leases, say so and lock nothing
+    bool is_optional = false;  // if the user may not write Leases, print a note and run unlocked
     bool writes_key = true;
 };
 
@@ -26,18 +26,14 @@ Result<std::unique_ptr<Lock>> lock_instance(Context& context, const fleet::Insta
 // shows that it left no temporary setting.
 Takeover takeover_for(Context& context, std::set<std::string> holders, std::string operation);
 
-}  // namespace redisctl::changes
-
-namespace redisctl::changes {
-
-// What is noted on a lock for a colleague who has to go on with the plan.
-std::string essence_of(const Plan& plan, const std::string& operation);
+// The operation and its plan as stored on the lock, so that another machine can resume it.
+std::string lock_note_for(const Plan& plan, const std::string& operation);
 
 struct Noted {
     std::string operation;
     Plan plan;
 };
-// What essence_of wrote; nullopt: nothing is noted. Errors: protocol, for a plan that is none of this version.
+// Parses the text of lock_note_for(); nullopt if there is none. Errors: protocol, if this version cannot read the plan.
 Result<std::optional<Noted>> read_essence(const std::string& essence);
 
 }  // namespace redisctl::changes

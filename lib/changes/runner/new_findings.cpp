@@ -54,13 +54,13 @@ std::vector<Finding> new_critical_findings(const topology::Picture& before, cons
 
 Result<std::vector<Finding>> await_new_findings(Context& context, const topology::Picture& before,
                                                 const std::vector<std::string_view>& expected) {
-    constexpr Millis settles_within{10'000}, observe_every{300};
-    for (const Deadline end = Deadline::after(settles_within);;) {
+    constexpr Millis settle_timeout{10'000}, poll_interval{300};
+    for (const Deadline end = Deadline::after(settle_timeout);;) {
         TRY_ASSIGN(const topology::Picture after, observe_again(context, before));
         std::vector<Finding> found = new_critical_findings(before, after, expected);
         if (found.empty() || end.passed()) return found;
         context.messages().progress("waiting until this is over: " + found.front().message);
-        if (!context.loop().pause(Deadline::after(observe_every))) return found;
+        if (!context.loop().pause(Deadline::after(poll_interval))) return found;
     }
 }
 

@@ -15,7 +15,7 @@ namespace redisctl::changes {
 std::vector<Finding> new_critical_findings(const topology::Picture& before, const topology::Picture& after,
                                            const std::vector<std::string_view>& expected);
 
-// Observes the instance until it has none, for some seconds: Sentinels and endpoints follow a change with a delay.
+// Polls for some seconds until no new finding is left, because Sentinels and endpoints follow a change with a delay.
 // Errors: those of the observation.
 Result<std::vector<Finding>> await_new_findings(Context& context, const topology::Picture& before,
                                                 const std::vector<std::string_view>& expected);

@@ -20,9 +20,9 @@ class ChangeObserver {
   public:
     virtual ~ChangeObserver() = default;
 
-    // The plan is all that is wanted.
+    // True if the change only shows its plan.
     virtual bool is_dry_run() const { return false; }
-    // It keeps observing the instance, so a change need not look for new findings at its end.
+    // True if the observer keeps polling the instance, so a change need not check for new findings at its end.
     virtual bool keeps_watching() const { return false; }
 
     // Errors: those of the output.

@@ -5,52 +5,37 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace redisctl::changes {
 
 namespace {
 
-constexpr const char* give_back = "give-back-priorities";
+// Limited because the stored plan grows with the square of this number.
+constexpr size_t most_other_choices = 8;
 
-std::vector<Step>::iterator point_of_no_return(Plan& plan) {
-    return std::find_if(plan.steps.begin(), plan.steps.end(), [](const Step& step) { return step.commits; });
-}
-
-std::vector<Step>::iterator named(Plan& plan, std::string_view id) {
-    return std::find_if(plan.steps.begin(), plan.steps.end(), [&](const Step& step) { return step.id == id; });
-}
-
-// Each has lent its own priority, whoever is promoted: what is given back is the same.
-void give_back_as_borrowed(Plan& other, Plan& plan) {
-    const auto own = named(other, give_back), borrowed = named(plan, give_back);
-    const bool both = own != other.steps.end() && borrowed != plan.steps.end();
-    if (own == other.steps.end() && borrowed == plan.steps.end()) return;
-    if (borrowed == plan.steps.end()) {
-        other.steps.erase(own);
+// The priorities were changed before the promotion, so `other` must restore the same ones as `plan`.
+void copy_priority_restore(const Plan& plan, Plan& other) {
+    constexpr std::string_view id = "give-back-priorities";
+    const auto source = std::ranges::find(plan.steps, id, &Step::id);
+    const auto own = std::ranges::find(other.steps, id, &Step::id);
+    if (source == plan.steps.end()) {
+        if (own != other.steps.end()) other.steps.erase(own);
         return;
     }
-    Step step = *borrowed;
+    Step& step = own != other.steps.end() ? *own : other.steps.emplace_back();
+    step = *source;
     for (Condition& condition : step.before)
         if (auto* name = std::get_if<SentinelsName>(&condition)) name->node = other.to;
-    if (both)
-        *own = std::move(step);
-    else
-        other.steps.push_back(std::move(step));
 }
 
-// Only the planned target was waited for until it had everything.
-Step saving_of(const Plan& other, const std::string& saved_as) {
+// The switch waited only for the planned target to catch up, so another replica may lack writes.
+Step old_master_save_step(const Plan& other, const std::string& file_prefix) {
     Step step;
     step.id = "save-" + other.from;
     step.why = fmt::format("Save the writes that only {} has to a file; {} does not have them.", other.from, other.to);
     step.node = other.from;
-    SaveUnshared save;
-    save.node = other.from;
-    save.versus = other.to;
-    save.file = fmt::format("{}-lost-{}.resp", saved_as, other.from);
-    step.action = std::move(save);
+    step.action = SaveUnshared{other.from, other.to, fmt::format("{}-lost-{}.resp", file_prefix, other.from)};
     step.already = {Follows{other.from, other.to, false}};
     step.essential = false;
     return step;
@@ -58,20 +43,21 @@ Step saving_of(const Plan& other, const std::string& saved_as) {
 
 }  // namespace
 
-void add_other_choices(Plan& plan, std::vector<Plan> others, const std::string& wanted, const std::string& saved_as) {
+void add_other_choices(Plan& plan, std::vector<Plan> others, const std::string& wanted,
+                       const std::string& file_prefix) {
     for (Plan& other : others) {
         if (plan.instead.size() == most_other_choices) return;
-        const auto commit = point_of_no_return(other);
+        const auto commit = std::ranges::find_if(other.steps, &Step::commits);
         if (commit == other.steps.end()) continue;
-        // It is known to be done where this plan is used; nobody is told to promote again.
+        // This plan is used only after the promotion, which must not be repeated.
         commit->action = Wait{};
         commit->before.clear();
         commit->undo.clear();
         commit->undone.clear();
         other.steps.erase(other.steps.begin(), commit);
-        give_back_as_borrowed(other, plan);
+        copy_priority_restore(plan, other);
         if (!other.from.empty() && plan.mode == Mode::planned)
-            other.steps.insert(other.steps.begin() + 1, saving_of(other, saved_as));
+            other.steps.insert(other.steps.begin() + 1, old_master_save_step(other, file_prefix));
         other.checks.clear();
         other.candidates.clear();
         other.notes.clear();
@@ -80,12 +66,12 @@ void add_other_choices(Plan& plan, std::vector<Plan> others, const std::string& 
     }
 }
 
-Plan plan_that_came(InstanceClient& world, Plan plan, const std::set<std::string>& begun) {
-    const auto commit = point_of_no_return(plan);
-    if (plan.instead.empty() || commit == plan.steps.end() || !begun.contains(commit->id)) return plan;
+Plan plan_for_promoted(InstanceClient& client, Plan plan, const std::set<std::string>& begun) {
+    const Step* commit = commit_step(plan);
+    if (plan.instead.empty() || commit == nullptr || !begun.contains(commit->id)) return plan;
     std::vector<std::string> nodes{plan.to};
     for (const Plan& other : plan.instead) nodes.push_back(other.to);
-    const auto views = look_at(world, nodes, Deadline::after(Millis(2'000)));
+    const auto views = look_at(client, nodes, Deadline::after(Millis(2'000)));
     const auto is_master = [&](const std::string& node) {
         const auto& view = views.at(node);
         return view && view->role == redis::Role::master;
@@ -96,20 +82,19 @@ Plan plan_that_came(InstanceClient& world, Plan plan, const std::set<std::string
     return plan;
 }
 
-Report execute_with_choice(InstanceClient& world, Journal& journal, Observer& observer, Plan& plan,
+Report execute_with_choice(InstanceClient& client, Journal& journal, Observer& observer, Plan& plan,
                            const std::set<std::string>& begun, std::optional<int64_t> final_offset) {
     Readings known;
     known.final_offset = final_offset;
     known.fenced_at_reading = final_offset.has_value();
-    Report first = execute(world, journal, observer, plan, begun, known);
+    Report first = execute(client, journal, observer, plan, begun, known);
     if (first.outcome != Outcome::unknown || plan.instead.empty()) return first;
     const std::string planned = plan.to;
-    const std::set<std::string> committed{point_of_no_return(plan)->id};
-    plan = plan_that_came(world, std::move(plan), committed);
+    const std::set<std::string> committed{commit_step(plan)->id};
+    plan = plan_for_promoted(client, std::move(plan), committed);
     if (plan.to == planned) return first;
-    Report rest = execute(world, journal, observer, plan, committed, first.readings);
-    rest.steps.insert(rest.steps.begin(), std::make_move_iterator(first.steps.begin()),
-                      std::make_move_iterator(first.steps.end()));
+    Report rest = execute(client, journal, observer, plan, committed, first.readings);
+    rest.steps.insert(rest.steps.begin(), first.steps.begin(), first.steps.end());
     return rest;
 }
 

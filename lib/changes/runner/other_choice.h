@@ -1,5 +1,5 @@
-// Whom a Sentinel promotes is its own choice, and what keeps it from the others (their priorities) an operator or a
-// restart sets back. So the plan knows how it goes on with each of them, from the point of no return on.
+// A Sentinel chooses the replica that it promotes. Priorities steer it, but an operator or a restart can reset them. So
+// a plan holds an alternative for each other replica, which starts at the point of no return.
 #pragma once
 
 #include "changes/executor/executor.h"
@@ -12,20 +12,16 @@
 
 namespace redisctl::changes {
 
-// More are not written down: the plan would grow with the square of their number.
-constexpr size_t most_other_choices = 8;
+// `others`: the same switch, planned for each other replica. `wanted`: the node that the user named, or empty. The
+// alternatives of a planned switch save the divergent writes of the old master to <file_prefix>-lost-<node>.resp before
+// they demote it.
+void add_other_choices(Plan& plan, std::vector<Plan> others, const std::string& wanted, const std::string& file_prefix);
 
-// `others`: the same switch, to each of the others. `wanted`: the node that the user named, or empty. What only the old
-// master of a planned switch has is saved to a file, `saved_as` and its name, before it follows another one than was
-// waited for.
-void add_other_choices(Plan& plan, std::vector<Plan> others, const std::string& wanted, const std::string& saved_as);
+// The alternative whose target has become the master, if the promotion step is among `begun`; otherwise `plan`.
+Plan plan_for_promoted(InstanceClient& client, Plan plan, const std::set<std::string>& begun);
 
-// The plan that goes on from what is there: one of its other choices, where that one is the master and the Sentinel was
-// told to promote (`begun`), else `plan`.
-Plan plan_that_came(InstanceClient& world, Plan plan, const std::set<std::string>& begun);
-
-// `execute`, and where another one was promoted the rest with that one: `plan` is its plan then.
-Report execute_with_choice(InstanceClient& world, Journal& journal, Observer& observer, Plan& plan,
+// Runs execute(). If the Sentinel promoted another replica, replaces `plan` with that alternative and finishes it.
+Report execute_with_choice(InstanceClient& client, Journal& journal, Observer& observer, Plan& plan,
                            const std::set<std::string>& begun, std::optional<int64_t> final_offset);
 
 }  // namespace redisctl::changes

@@ -61,7 +61,7 @@ void measure_outage(const Readings& readings, OperationResult& result) {
         *readings.first_write - readings.last_blocked.value_or(*readings.window_opened) > resolution;
 }
 
-std::string kept_of(const DivergentWrites& one) {
+std::string describe_saved_writes(const DivergentWrites& one) {
     const std::string kept = one.file.empty() ? "not saved: " + one.reason
                              : saved_all(one) ? "saved with all data of that node in " + one.file
                                               : "saved in " + one.file;
@@ -69,26 +69,24 @@ std::string kept_of(const DivergentWrites& one) {
 }
 
 // Without a switch, the loss is the divergent writes of the demoted masters, read after they were fenced.
-void count_given_up(const Plan& plan, OperationResult& result) {
+void count_discarded_writes(const Plan& plan, OperationResult& result) {
     for (const DivergentWrites& planned : plan.unshared) {
         const auto& saved = result.report.readings.saved;
-        const auto read = std::find_if(saved.begin(), saved.end(),
-                                       [&](const DivergentWrites& one) { return one.node == planned.node; });
+        const auto read = std::ranges::find(saved, planned.node, &DivergentWrites::node);
         const DivergentWrites& one = read == saved.end() ? planned : *read;
         if (one.writes == 0) continue;
         result.lost_bytes =
             result.lost_bytes && one.bytes ? std::optional(*result.lost_bytes + *one.bytes) : std::nullopt;
-        result.lost_reason += (result.lost_reason.empty() ? "" : "; ") + kept_of(one);
+        result.lost_reason += (result.lost_reason.empty() ? "" : "; ") + describe_saved_writes(one);
     }
 }
 
-// No other node knows the old master any more, so on plain hosts the line has to name it.
-std::string heal_with_all_nodes(const Plan& plan) {
-    std::string line = "redisctl heal";
-    if (!plan.ns.empty()) return line;
-    line += fmt::format(" --host {} --host {}", plan.from, plan.to);
-    for (const std::string& node : plan.others) line += " --host " + node;
-    return line;
+// No other node knows the old master any more, so on plain hosts the hint must name it.
+Hint heal_with_all_nodes(const Plan& plan) {
+    if (!plan.ns.empty()) return Hint("heal");
+    Hint hint("heal", "--host", plan.from, "--host", plan.to);
+    for (const std::string& node : plan.others) hint = hint.with("--host", node);
+    return hint;
 }
 
 void measure(InstanceClient& client, const Plan& plan, const FinalState& state, OperationResult& result) {
@@ -109,7 +107,7 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
     if (!report.committed || plan.from.empty()) {
         if (report.outcome != Outcome::unknown) result.lost_bytes = 0;
         if (report.committed) {
-            count_given_up(plan, result);
+            count_discarded_writes(plan, result);
             result.resyncs = resyncs_since(client, plan);
         }
         return;
@@ -122,7 +120,7 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
                                                        : "the last offset of the old master is unknown, because it "
                                                          "does not follow the new one by a partial resync";
     for (const DivergentWrites& one : report.readings.saved)
-        if (one.writes != 0) result.lost_reason = kept_of(one);
+        if (one.writes != 0) result.lost_reason = describe_saved_writes(one);
     if (planned_switch && !state.confirmed && report.outcome != Outcome::refused && result.lost_bytes == 0) {
         result.lost_bytes.reset();
         result.lost_reason = state.two_masters
@@ -135,7 +133,7 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
                   plan.sentinels.empty()
                       ? "its own configuration decides its role, and two masters must not both accept writes"
                       : "the Sentinels demote it after about 10 s, and writes that it accepts until then are lost",
-                  plan.sentinels.empty() ? heal_with_all_nodes(plan) : "redisctl status", reasons::old_master_away});
+                  plan.sentinels.empty() ? heal_with_all_nodes(plan) : Hint("status"), reasons::old_master_away});
 }
 
 std::vector<std::string> achieved_by(const Plan& plan, const Report& report) {
@@ -154,7 +152,7 @@ void report_other_choice(const Plan& plan, OperationResult& result) {
     result.report.errors.push_back(Error{ErrorCode::conflict,
                                          fmt::format("the Sentinel promoted {}, not {}", plan.to, plan.wanted),
                                          "something changed replica-priority, which kept the Sentinel from choosing it",
-                                         "redisctl switchover --promote " + plan.wanted, "OTHER_MASTER"});
+                                         Hint("switchover", "--promote", plan.wanted), "OTHER_MASTER"});
 }
 
 std::vector<std::string> names_in(const fleet::Instance& instance) {
@@ -169,8 +167,8 @@ std::vector<std::string> names_in(const fleet::Instance& instance) {
 StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& result) {
     Context& context = run.context;
     LiveInstanceClient client(context.loop(), context.fleet(), run.instance, context.client());
-    client.save_by([&](const fleet::Node& node, const std::string& folder) {
-        return save_all_of(context, run.instance, node, folder);
+    client.save_by([&](const fleet::Node& node, const std::string& directory) {
+        return save_all_of(context, run.instance, node, directory);
     });
     client.hold(&run.lock);
     const std::string connection = context.connection_name();
@@ -178,14 +176,14 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     if (run.resumed || run.abandoned)
         close_connections_named(client, names_in(run.instance), run.abandoned ? run.abandoned->connection : connection);
 
-    // The first signal stops at the next safe point; the second leaves, and the journal says where.
-    const interrupt::Patience patience(2);
+    // The first signal stops at the next safe point. The second exits at once, and the journal records the step.
+    const interrupt::Patience until_second_signal(2);
     const bool is_switch = !plan.engine.empty(), is_emergency = plan.mode == Mode::emergency;
     const std::string first_record_holder = is_emergency ? plan.to : plan.from;
     StepReporter reporter(run.observer, result.operation);
     if (is_switch && !run.resumed) {
         store_switch_record(client, first_record_holder, plan, connection);
-        // What was written on a replica reaches the others only when it is written again on the new master.
+        // A record written on a replica is not replicated, so write it again after the promotion.
         if (is_emergency) reporter.after_commit = [&] { store_switch_record(client, plan.to, plan, connection); };
     }
     const std::set<std::string> begun = run.resumed ? run.resumed->intended : std::set<std::string>{};
@@ -205,7 +203,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     if (!undone && (abort_came_late || report.outcome == Outcome::incomplete || report.outcome == Outcome::unknown))
         return {false, interrupt::count() > 1 || !report.committed || state.urgent};
 
-    const interrupt::Patience to_the_end(3);
+    const interrupt::Patience until_third_signal(3);
     const std::string& record_holder = report.committed ? plan.to : first_record_holder;
     if (is_switch) remove_switch_record(client, record_holder, connection);
     if (is_switch && is_emergency && record_holder != first_record_holder)

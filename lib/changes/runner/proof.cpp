@@ -13,25 +13,19 @@ namespace {
 
 using redis::NodeView;
 
-struct Counters {
-    std::optional<int64_t> full, partial;
-};
-
-Counters counters_of(InstanceClient& world, const std::string& node) {
-    const Ask ask{node, {{"INFO", "stats"}}};
-    const std::vector<Answer> answers = world.ask(std::span(&ask, 1), Deadline::after(Millis(3'000)));
-    if (!answers[0]) return {};
-    const Result<redis::InfoFields> info = redis::read_info(answers[0]->front(), "stats");
-    if (!info) return {};
-    return {redis::count_of(*info, "sync_full"), redis::count_of(*info, "sync_partial_ok")};
+// The number of full resyncs that the node has served.
+std::optional<int64_t> full_resyncs_of(InstanceClient& client, const std::string& node) {
+    const Answer answer = client.ask_one({node, {{"INFO", "stats"}}}, Millis(3'000));
+    if (!answer) return {};
+    const Result<redis::InfoFields> info = redis::read_info(answer->front(), "stats");
+    return info ? redis::count_of(*info, "sync_full") : std::nullopt;
 }
 
-std::optional<bool> has_probe(InstanceClient& world, const Plan& plan) {
+std::optional<bool> has_probe(InstanceClient& client, const Plan& plan) {
     if (plan.probe_key.empty()) return std::nullopt;
-    const Ask ask{plan.to, {{"EXISTS", plan.probe_key}}};
-    const std::vector<Answer> answers = world.ask(std::span(&ask, 1), Deadline::after(Millis(3'000)));
-    if (!answers[0] || answers[0]->front().is_error()) return std::nullopt;
-    return answers[0]->front().integer == 1;
+    const Answer answer = client.ask_one({plan.to, {{"EXISTS", plan.probe_key}}}, Millis(3'000));
+    if (!answer || answer->front().is_error()) return std::nullopt;
+    return answer->front().integer == 1;
 }
 
 }  // namespace
@@ -55,11 +49,11 @@ std::optional<int64_t> Proof::lost_bytes() const {
     return std::max<int64_t>(0, *final_offset - *applied_offset);
 }
 
-Proof prove(InstanceClient& world, const Plan& plan, const Readings& readings) {
+Proof prove(InstanceClient& client, const Plan& plan, const Readings& readings) {
     Proof proof;
     std::vector<std::string> nodes = plan.others;
     nodes.insert(nodes.end(), {plan.to, plan.from});
-    const auto views = look_at(world, nodes, Deadline::after(Millis(5'000)));
+    const auto views = look_at(client, nodes, Deadline::after(Millis(5'000)));
     const Result<NodeView>& target = views.at(plan.to);
     const Result<NodeView>& old = views.at(plan.from);
     if (target && target->role == redis::Role::master) {
@@ -69,42 +63,42 @@ Proof prove(InstanceClient& world, const Plan& plan, const Readings& readings) {
     }
     if (target && old && old->role == redis::Role::replica && old->replid == target->replid) {
         proof.old_rejoined = old->link_up;
-        // A full resync wipes what it remembers of R; a partial one leaves the offset at which it stopped being master.
-        // In an emergency it may have been restarted meanwhile, and only remembers where its file ends.
-        const bool witness = plan.mode == Mode::planned;
-        if (witness && old->replid2 == plan.baseline.replid && old->second_offset)
+        // After a partial resync, the old master still shows the offset at which it stopped being master; a full resync
+        // erases it. In an emergency it may have restarted, and then shows only where its data file ends.
+        const bool planned = plan.mode == Mode::planned;
+        if (planned && old->replid2 == plan.baseline.replid && old->second_offset)
             proof.final_offset = *old->second_offset - 1;
-        // It takes no writes from the fence on, and it is a replica now.
-        if (witness) proof.fenced_at_reading = true;
+        // The old master accepted no writes after the fence, and is a replica now.
+        if (planned) proof.fenced_at_reading = true;
     }
-    // Its own word for where it stopped being master counts more than what was read of it behind the fence: Sentinels
-    // publish there until the end, and that counts as bytes.
+    // Prefer the offset that the old master reports to the one read after the fence: Sentinels keep publishing on it
+    // until the end, which advances the offset.
     if (!proof.final_offset && readings.final_offset) {
         proof.final_offset = readings.final_offset;
         proof.fenced_at_reading = readings.fenced_at_reading;
-        // Where the fence lets something through, and the old master had to copy everything, it may have had more.
+        // If writes can pass the fence and the old master needed a full resync, its real offset may have been higher.
         if (plan.mode == Mode::planned && !plan.loss_bound) proof.fenced_at_reading.reset();
     }
     if (proof.final_offset) proof.final_offset_frozen = true;
     if (proof.final_offset && proof.applied_offset) proof.applied_all = *proof.applied_offset >= *proof.final_offset;
-    proof.probe_kept = has_probe(world, plan);
+    proof.probe_kept = has_probe(client, plan);
 
-    const Counters counters = counters_of(world, plan.to);
+    const std::optional<int64_t> full = full_resyncs_of(client, plan.to);
     for (const std::string& node : nodes) {
         if (node == plan.to) continue;
         Resync resync = Resync::none;
         const Result<NodeView>& view = views.at(node);
         if (view && target && view->role == redis::Role::replica && view->replid == target->replid &&
             view->link_up.value_or(false))
-            resync = view->replid2 == plan.baseline.replid                       ? Resync::partial
-                     : counters.full && *counters.full > plan.baseline.sync_full ? Resync::full
-                                                                                 : Resync::unknown;
+            resync = view->replid2 == plan.baseline.replid     ? Resync::partial
+                     : full && *full > plan.baseline.sync_full ? Resync::full
+                                                               : Resync::unknown;
         proof.resyncs[node] = resync;
     }
     return proof;
 }
 
-std::map<std::string, Resync> resyncs_since(InstanceClient& world, const Plan& plan) {
+std::map<std::string, Resync> resyncs_since(InstanceClient& client, const Plan& plan) {
     std::vector<Condition> awaited;
     for (const Step& step : plan.steps)
         for (const Condition& condition : step.after)
@@ -113,13 +107,13 @@ std::map<std::string, Resync> resyncs_since(InstanceClient& world, const Plan& p
                 awaited.push_back(condition);
     std::map<std::string, Resync> resyncs;
     if (awaited.empty()) return resyncs;
-    const std::vector<Holds> holds = examine(world, plan, awaited, Deadline::after(Millis(3'000)));
-    const Counters now = counters_of(world, plan.to);
-    // The counter is of all replicas together, so it says something of one only where all came the same way. That of
-    // the partial ones counts also our own reading of histories.
+    const std::vector<Holds> holds = examine(client, plan, awaited, Deadline::after(Millis(3'000)));
+    const std::optional<int64_t> full = full_resyncs_of(client, plan.to);
+    // sync_full covers all replicas, so it is conclusive only if they all synchronized the same way. sync_partial_ok is
+    // of no use, because it also counts redisctl's own PSYNC reads.
     Resync all = Resync::unknown;
-    if (now.full && *now.full == plan.baseline.sync_full) all = Resync::partial;
-    if (now.full && *now.full - plan.baseline.sync_full == static_cast<int64_t>(awaited.size())) all = Resync::full;
+    if (full && *full == plan.baseline.sync_full) all = Resync::partial;
+    if (full && *full - plan.baseline.sync_full == static_cast<int64_t>(awaited.size())) all = Resync::full;
     for (size_t i = 0; i < awaited.size(); i++)
         resyncs[std::get<Follows>(awaited[i]).node] = holds[i].truth == Truth::yes ? all : Resync::none;
     return resyncs;

@@ -1,4 +1,4 @@
-// Runs that must not change anything.
+// Read-only mode.
 #pragma once
 
 #include "base/environment.h"
@@ -8,8 +8,8 @@
 
 namespace redisctl::changes {
 
-// Before anything else is asked: $REDISCTL_READ_ONLY, set to anything but 0, forbids every change; dry runs stay. The
-// flag --read-only is the same variable with the flag as its value. Errors: refused (READ_ONLY).
+// $REDISCTL_READ_ONLY forbids every change, but not dry runs, if it is set to anything but 0. --read-only sets the
+// variable to the name of the flag. Call this before any request. Errors: refused (READ_ONLY).
 inline constexpr std::string_view kReadOnlyVariable = "REDISCTL_READ_ONLY", kReadOnlyFlag = "--read-only";
 Result<void> changes_allowed(const Environment& environment);
 

@@ -1,5 +1,5 @@
 // A step that is code, for changes whose work depends on what they find. A dry run shows the same list that is run.
-// Unlike an operations/plan.h step it cannot be stored, so an interrupted change is continued by its own command.
+// Unlike a Step of a plan, a task cannot be stored, so an interrupted change is continued by its own command.
 #pragma once
 
 #include "base/result.h"

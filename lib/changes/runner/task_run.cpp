@@ -59,7 +59,7 @@ Result<void> TaskRun::run_one(const Task& task) {
 
 bool TaskRun::roll_back(const std::vector<const Task*>& changed) {
     if (!std::ranges::all_of(changed, [](const Task* task) { return task->undo != nullptr; })) return false;
-    const interrupt::Patience patience(3);
+    const interrupt::Patience until_third_signal(3);
     bool all = true;
     for (size_t i = changed.size(); i-- > 0;) {
         const TimePoint started = SteadyClock::now();
@@ -87,12 +87,12 @@ Result<void> TaskRun::wait_until(const std::string& what, Millis timeout, const 
     constexpr Millis first_pause{50}, longest_pause{400};
     const Deadline end = Deadline::after(timeout);
     for (Millis pause = first_pause;; pause = std::min(2 * pause, longest_pause)) {
-        const std::string lack = missing();
-        if (lack.empty()) return {};
+        const std::string pending = missing();
+        if (pending.empty()) return {};
         if (!interrupt::wanted() && end.passed())
-            return fail(Error{ErrorCode::timeout, fmt::format("{} after {} s", what, timeout.count() / 1000), lack, "",
-                              reason});
-        observer_.progress(lack);
+            return fail(Error{ErrorCode::timeout, fmt::format("{} after {} s", what, timeout.count() / 1000), pending,
+                              "", reason});
+        observer_.progress(pending);
         if (interrupt::wanted() || !loop_.pause(Deadline::after(pause)))
             return fail(ErrorCode::interrupted, "interrupted: " + what);
     }

@@ -6,10 +6,6 @@
 
 #include <fmt/core.h>
 
-#include <set>
-#include <string>
-#include <utility>
-
 namespace redisctl::changes {
 
 Result<void> none_unfinished(const Environment& environment, const Plan& plan, const std::set<std::string>& ignored) {
@@ -21,7 +17,7 @@ Result<void> none_unfinished(const Environment& environment, const Plan& plan, c
             recorded.last_step.empty() ? "the first step" : std::string_view(recorded.last_step);
         if (recorded.running)
             return fail(Error{ErrorCode::refused, fmt::format("another change of {} is running", plan.instance),
-                              fmt::format("operation {} is running, at {}", recorded.operation, at), "redisctl history",
+                              fmt::format("operation {} is running, at {}", recorded.operation, at), Hint("history"),
                               reasons::locked});
         if (recorded.unreadable)
             return fail(Error{
@@ -39,7 +35,8 @@ Result<void> none_unfinished(const Environment& environment, const Plan& plan, c
                           fmt::format("{}{} stopped at {}, on {}", other.command,
                                       other.from.empty() ? "" : fmt::format(" from {} to {}", other.from, other.to), at,
                                       recorded.started),
-                          fmt::format("redisctl resume {0}\nredisctl abort {0}", recorded.operation), "UNFINISHED"});
+                          fmt::format("{}\n{}", Hint("resume", recorded.operation), Hint("abort", recorded.operation)),
+                          "UNFINISHED"});
     }
     return {};
 }

@@ -1,4 +1,4 @@
-// Changes of this machine that are not over.
+// Unfinished changes in the journals of this machine.
 #pragma once
 
 #include "base/environment.h"

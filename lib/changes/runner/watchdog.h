@@ -1,6 +1,6 @@
-// A process of its own that waits for this one to be done. Should this one die before that, with writers refused or
-// waiting, it ends the operation with the same target: it runs `resume` behind the intent of the point of no return,
-// else `abort`. So nobody is kept from writing until somebody types that, and no Sentinel undoes half a switch.
+// A child process that ends a switch if redisctl dies while writes are blocked or paused. With the same target flags,
+// it runs `resume` if the journal shows that the point of no return has begun, and `abort` otherwise. So clients need
+// not wait for the user, and no Sentinel undoes half a switch.
 #pragma once
 
 #include "base/fd.h"
@@ -15,26 +15,26 @@ namespace redisctl::changes {
 
 class Watchdog {
   public:
-    // After Context::find(), before the lock and the journal of the operation: what the guardian held open would not be
-    // free when this process dies. It takes nothing of ours but what it needs for a run: the shared flags, and, by a
-    // file in memory, the password that came from stdin. Errors: io.
+    // Call it after Context::find(), and before taking the lock and the journal: anything that the watchdog held open
+    // would stay locked when this process dies. The watchdog keeps only the shared flags and a password from stdin,
+    // which it passes on in a memory file. Errors: io.
     static Result<Watchdog> start(const Context& context, const std::string& operation);
-    // Is this run a guardian's? Then it has none of its own.
-    static bool is_one(const Environment& environment);
+    // True if a watchdog started this process, which then starts no watchdog of its own.
+    static bool is_this_process(const Environment& environment);
 
     Watchdog(Watchdog&& other) noexcept;
     Watchdog& operator=(Watchdog&&) = delete;
-    // Tells it that this process is done, unless it is to take over.
+    // Notifies the watchdog that the change is done, unless take_over() was called.
     ~Watchdog();
-    // What is left is its to do, as if this process had been killed.
-    void take_over() { needed_ = true; }
+    // Leaves the rest of the change to the watchdog, as if this process had been killed.
+    void take_over() { takes_over_ = true; }
 
   private:
-    Watchdog(Fd line, pid_t process) : line_(std::move(line)), process_(process) {}
+    Watchdog(Fd pipe, pid_t process) : pipe_(std::move(pipe)), process_(process) {}
 
-    Fd line_;
+    Fd pipe_;
     pid_t process_;
-    bool needed_ = false;
+    bool takes_over_ = false;
 };
 
 }  // namespace redisctl::changes
