@@ -1,5 +1,5 @@
-// Which node is the master when a mess is cleared: the one beside which nothing is lost, then the one that the most
-// important witnesses name. Pure.
+// Chooses the master for a heal: first a node with which no write is lost, then the one that the most important
+// witnesses name. Pure.
 #pragma once
 
 #include "changes/plan/check.h"
@@ -13,16 +13,14 @@
 
 namespace redisctl::heal {
 
-struct HealInput;
-
 struct ChosenMaster {
-    std::string node;  // empty: none can be chosen, and `obstacle` says why; or there is nothing to choose
+    std::string node;  // empty: `obstacle` prevents a choice, or no choice is needed
     std::string why;
-    bool no_master = false;      // and there ought to be one
-    std::vector<DivergentWrites> lost;  // what other nodes have that this one lacks
+    bool no_master = false;             // the instance should have a master, and has none
+    std::vector<DivergentWrites> lost;  // the writes of other nodes that `node` lacks
     std::optional<Check> obstacle;
 };
 
-ChosenMaster choose_master(const Facts& facts, const HealInput& hearsay, const std::vector<std::string>& masters);
+ChosenMaster choose_master(const Facts& facts, const HealInput& input, const std::vector<std::string>& masters);
 
 }  // namespace redisctl::heal

@@ -27,9 +27,9 @@ using redis::Role;
 
 constexpr const char* minimum_setting = "min-replicas-to-write";
 
-// As the journals of this instance tell; the newest counts.
-std::optional<std::string> value_before(const HealInput& hearsay, const std::string& node, const std::string& name) {
-    for (const Recorded& recorded : hearsay.journals)
+// The value of a setting before it was changed temporarily, from the newest journal that records it.
+std::optional<std::string> value_before(const HealInput& input, const std::string& node, const std::string& name) {
+    for (const Recorded& recorded : input.journals)
         for (const Step& step : recorded.plan.steps)
             for (const Condition& condition : step.undone)
                 if (const auto* setting = std::get_if<SettingIs>(&condition);
@@ -39,59 +39,58 @@ std::optional<std::string> value_before(const HealInput& hearsay, const std::str
     return std::nullopt;
 }
 
-class Doctor {
+class Diagnoser {
   public:
-    Doctor(const Facts& facts, const HealInput& hearsay)
+    Diagnoser(const Facts& facts, const HealInput& input)
         : facts_(facts),
-          hearsay_(hearsay),
+          input_(input),
           answers_(answers_of(facts)),
           book_(facts.instance, answers_),
           graph_(topology::make_graph(facts.instance, answers_, book_)) {}
 
     Diagnosis examine() {
-        stand_aside();
+        check_other_controllers();
         const std::vector<std::string> masters = masters_of(facts_);
-        // The operator makes them all follow the one outside, which is no matter of ours.
+        // The operator points all nodes at an external master, so there is nothing to repair.
         if (facts_.picture.traits().master_outside && masters.empty()) return {};
-        if (masters.size() > 1) trouble("{} are masters at the same time", fmt::join(masters, ", "));
-        tell_of_circles();
-        ChosenMaster chosen = choose_master(facts_, hearsay_, masters);
+        if (masters.size() > 1) add_problem("{} are masters at the same time", fmt::join(masters, ", "));
+        report_cycles();
+        ChosenMaster chosen = choose_master(facts_, input_, masters);
         result_.survivor = chosen.node;
         result_.why = chosen.why;
-        result_.unshared = chosen.lost;
-        result_.compared = hearsay_.unshared;
+        result_.lost_writes = chosen.lost;
+        result_.compared = input_.divergent_writes;
         if (chosen.obstacle) result_.checks.push_back(*chosen.obstacle);
-        if (chosen.no_master) trouble("no node is a master");
-        result_.promote =
-            !chosen.node.empty() && std::find(masters.begin(), masters.end(), chosen.node) == masters.end();
+        if (chosen.no_master) add_problem("no node is a master");
+        result_.promote = !chosen.node.empty() && std::ranges::count(masters, chosen.node) == 0;
         for (const std::string& master : masters)
             if (master != chosen.node && !chosen.node.empty()) result_.losers.push_back(master);
-        look_at_loading_master();
-        look_at_replicas();
-        look_for_leftovers();
-        if (hearsay_.record && !hearsay_.record_is_running) look_at_interrupted_switch(masters);
-        if (!sentinels_.empty()) ask_sentinels(masters);
-        if (hearsay_.record_is_running && !result_.troubles.empty())
-            block("operation", "", fmt::format("switch {} is running", hearsay_.record->operation()),
-                  "no running switch", "redisctl wait --for healthy");
+        check_loading_master();
+        check_replicas();
+        check_leftovers();
+        if (input_.record && !input_.record_is_running) check_interrupted_switch(masters);
+        if (!sentinels_.empty()) check_sentinels(masters);
+        if (input_.record_is_running && !result_.problems.empty())
+            block("operation", "", fmt::format("switch {} is running", input_.record->operation()), "no running switch",
+                  Hint("wait", "--for", "healthy"));
         return std::move(result_);
     }
 
   private:
     template <class... Args>
-    void trouble(fmt::format_string<Args...> format, Args&&... args) {
-        result_.troubles.push_back(fmt::format(format, std::forward<Args>(args)...));
+    void add_problem(fmt::format_string<Args...> format, Args&&... args) {
+        result_.problems.push_back(fmt::format(format, std::forward<Args>(args)...));
     }
 
     void block(std::string name, std::string node, std::string value, std::string limit, std::string hint) {
-        result_.checks.push_back({std::move(name), Verdict::block, std::move(node), std::move(value), std::move(limit),
-                                  std::move(hint), false, false});
+        result_.checks.push_back(
+            {std::move(name), Verdict::block, std::move(node), std::move(value), std::move(limit), std::move(hint)});
     }
 
     const std::string& name_of(size_t i) const { return facts_.instance.nodes[i].name; }
 
-    // Others that repair this by themselves must not be worked against.
-    void stand_aside() {
+    // Blocks the heal while something else assigns the roles, or another operation is unfinished.
+    void check_other_controllers() {
         std::set<std::string> watchers;
         for (const fleet::Node& sentinel : facts_.instance.sentinels) sentinels_.insert(sentinel.name);
         for (size_t i = 0; i < facts_.nodes.size(); i++) {
@@ -100,7 +99,7 @@ class Doctor {
             if (node.view->mode == "cluster") watchers.insert("a Redis Cluster");
             if (!node.view->failover_state.empty() && node.view->failover_state != "no-failover")
                 block("failover", name_of(i), node.view->failover_state, "no failover running",
-                      "wait until it ends, or use redisctl resume");
+                      "wait until it ends, or use " + Hint("resume"));
             if (!node.company) continue;
             sentinels_.insert(node.company->sentinels.begin(), node.company->sentinels.end());
             if (node.company->listeners.value_or(0) > 0)
@@ -112,42 +111,41 @@ class Doctor {
         if (!watchers.empty())
             block("watchers", "", fmt::format("{}", fmt::join(watchers, ", ")), "nothing else assigns the roles",
                   facts_.picture.traits().roles_by == topology::RolesBy::chance ? topology::way_to_one_master(system)
-                                                                                : "redisctl status");
-        for (const Recorded& recorded : hearsay_.journals)
+                                                                                : Hint("status").text());
+        for (const Recorded& recorded : input_.journals)
             if (!recorded.ended && recorded.goes_on_by.empty()) {
                 std::string where = fmt::format("{} stopped at {}", recorded.operation,
                                                 recorded.last_step.empty() ? "the first step" : recorded.last_step);
-                trouble("an operation is not finished: {}", where);
+                add_problem("an operation is not finished: {}", where);
                 block("operation", "", std::move(where), "no unfinished operation",
-                      recorded.unreadable ? recorded.unreadable->hint
-                                          : fmt::format("redisctl resume {}", recorded.operation));
+                      recorded.unreadable ? recorded.unreadable->hint : Hint("resume", recorded.operation).text());
             }
     }
 
     bool was_promoted_by_record(const std::string& master) const {
         const size_t i = *facts_.index_of(master);
-        return hearsay_.record && hearsay_.record->to.is(facts_.instance.nodes[i], facts_.nodes[i].view->run_id);
+        return input_.record && input_.record->to.is(facts_.instance.nodes[i], facts_.nodes[i].view->run_id);
     }
 
     // The recorded switch stopped halfway: a node already follows its target, which has not restarted since.
     bool follows_recorded_target() const {
-        return hearsay_.record && std::ranges::any_of(graph_.master, [&](const std::optional<size_t>& followed) {
+        return input_.record && std::ranges::any_of(graph_.master, [&](const std::optional<size_t>& followed) {
                    return followed && facts_.nodes[*followed].view &&
-                          facts_.nodes[*followed].view->run_id == hearsay_.record->to.run_id;
+                          facts_.nodes[*followed].view->run_id == input_.record->to.run_id;
                });
     }
 
-    // Its replicas may hold newer data than the file that it loads, and copy it as soon as it has finished.
-    void look_at_loading_master() {
+    // The replicas of a loading master may hold newer data than its file, and resync from it as soon as it has loaded.
+    void check_loading_master() {
         const NodeView* survivor = facts_.view_of(result_.survivor);
         if (survivor == nullptr || survivor->loading != true) return;
-        trouble("{} is loading its data", result_.survivor);
+        add_problem("{} is loading its data", result_.survivor);
         block("master-loading", result_.survivor, "loading", "not loading",
-              "wait until it has loaded its data; or promote a replica: redisctl failover --accept-data-loss");
+              "wait until it has loaded its data; or promote a replica: " + Hint("failover", "--accept-data-loss"));
     }
 
-    void look_at_interrupted_switch(const std::vector<std::string>& masters) {
-        const SwitchRecord& record = *hearsay_.record;
+    void check_interrupted_switch(const std::vector<std::string>& masters) {
+        const SwitchRecord& record = *input_.record;
         const bool target_is_known = std::ranges::any_of(facts_.instance.nodes, [&](const fleet::Node& node) {
             const redis::NodeView* view = facts_.view_of(node.name);
             return record.to.is(node, view == nullptr ? "" : view->run_id);
@@ -162,38 +160,39 @@ class Doctor {
         result_.save_roles =
             facts_.picture.traits().config_stays && masters.size() == 1 && was_promoted_by_record(masters.front());
         if (result_.save_roles)
-            trouble("switch {} was interrupted: the configuration files may still hold the old roles",
-                    record.operation());
+            add_problem("switch {} was interrupted: the configuration files may still hold the old roles",
+                        record.operation());
     }
 
-    // What they want themselves may be done for them, at once and with what would be lost saved before; nothing else.
-    void ask_sentinels(const std::vector<std::string>& masters) {
+    // With Sentinels, heal may only do what they would do themselves, but sooner, and after saving the divergent
+    // writes.
+    void check_sentinels(const std::vector<std::string>& masters) {
         if (masters.size() == 1 && was_promoted_by_record(masters.front()) && watched_by_sentinels(facts_) &&
             !settled_on(facts_, masters.front())) {
             result_.notify_sentinels = true;
-            trouble("the Sentinels do not name {}, which an interrupted switch promoted", masters.front());
+            add_problem("the Sentinels do not name {}, which an interrupted switch promoted", masters.front());
         }
-        if (result_.troubles.empty()) return;
+        if (result_.problems.empty()) return;
         const auto refuse = [&](std::string value, std::string limit, std::string hint) {
             block("watchers", "", std::move(value), std::move(limit), std::move(hint));
         };
         const std::string all = fmt::format("{}", fmt::join(sentinels_, ", "));
         if (!watched_by_sentinels(facts_))
             return refuse(all, "a reachable Sentinel",
-                          "name a Sentinel: --sentinel HOST:PORT; or let the Sentinels repair it: redisctl status");
-        // If every node answers as a replica, the Sentinels take long to notice, and the one with all data can be
-        // chosen.
-        const bool they_may_act = facts_.picture.traits().has_operator() ||
-                                  std::ranges::any_of(facts_.sentinels, [](const SentinelFacts& one) {
-                                      return !one.word || redis::has_flag(one.word->master.flags, "s_down");
-                                  });
+                          "name a Sentinel: --sentinel HOST:PORT; or let the Sentinels repair it: " + Hint("status"));
+        // If every node answers as a replica, the Sentinels are slow to notice, so heal may promote the one with all
+        // data.
+        const bool may_fail_over = facts_.picture.traits().has_operator() ||
+                                   std::ranges::any_of(facts_.sentinels, [](const SentinelFacts& one) {
+                                       return !one.word || redis::has_flag(one.word->master.flags, "s_down");
+                                   });
         // With every link down the master was lost, and replacing it is an emergency failover.
         const bool master_was_lost =
             !follows_recorded_target() && std::ranges::none_of(facts_.nodes, [](const NodeFacts& node) {
                 return node.view && node.view->link_up == true;
             });
-        if (masters.empty() && (result_.survivor.empty() || they_may_act || master_was_lost))
-            return refuse(all, "a master (the Sentinels elect one)", "redisctl failover --accept-data-loss");
+        if (masters.empty() && (result_.survivor.empty() || may_fail_over || master_was_lost))
+            return refuse(all, "a master (the Sentinels elect one)", Hint("failover", "--accept-data-loss"));
         if (masters.empty()) result_.notify_sentinels = !settled_on(facts_, result_.survivor);
         bool named = false;
         for (size_t i = 0; i < facts_.sentinels.size(); i++) {
@@ -202,54 +201,53 @@ class Doctor {
             named = named || !facts_.picture.sentinels[i].master_node.empty();
             if (redis::has_flag(sentinel.word->master.flags, "failover_in_progress"))
                 return refuse(fmt::format("{} is running a failover", sentinel.name), "no failover by the Sentinels",
-                              "wait until it ends: redisctl status");
+                              "wait until it ends: " + Hint("status"));
         }
-        // An operator names the one that is left to them itself.
+        // The operator points the Sentinels at the remaining master itself.
         if (!named && facts_.picture.traits().has_operator())
             return result_.notes.push_back(
                 "the Sentinels name none of these masters; the operator tells them which one is left");
         if (result_.survivor.empty() || result_.notify_sentinels || settled_on(facts_, result_.survivor)) return;
-        std::string theirs;
+        std::string sentinel_master;
         for (const std::string& master : masters)
-            if (settled_on(facts_, master)) theirs = master;
-        refuse(
-            theirs.empty() ? "the Sentinels do not agree" : fmt::format("the Sentinels name {}", theirs),
-            fmt::format("most Sentinels name {}", result_.survivor),
-            theirs.empty() ? "wait until they agree: redisctl status" : fmt::format("redisctl heal --keep {}", theirs));
+            if (settled_on(facts_, master)) sentinel_master = master;
+        refuse(sentinel_master.empty() ? "the Sentinels do not agree"
+                                       : fmt::format("the Sentinels name {}", sentinel_master),
+               fmt::format("most Sentinels name {}", result_.survivor),
+               sentinel_master.empty() ? "wait until they agree: " + Hint("status")
+                                       : Hint("heal", "--keep", sentinel_master).text());
     }
 
-    void tell_of_circles() {
-        for (const std::vector<size_t>& circle : graph_.loops) {
+    void report_cycles() {
+        for (const std::vector<size_t>& cycle : graph_.loops) {
             std::vector<std::string> names;
-            for (const size_t i : circle) names.push_back(name_of(i));
+            for (const size_t i : cycle) names.push_back(name_of(i));
             if (names.size() == 1)
-                trouble("{} is configured to follow itself", names.front());
+                add_problem("{} is configured to follow itself", names.front());
             else
-                trouble("{} follow each other in a circle", fmt::join(names, ", "));
+                add_problem("{} follow each other in a circle", fmt::join(names, ", "));
         }
     }
 
-    void mislead(size_t i, std::string why) {
+    void add_misdirected(size_t i) {
         const std::string& name = name_of(i);
         const NodeView& view = *facts_.nodes[i].view;
-        result_.troubles.push_back(why);
-        result_.misled.push_back({name, std::move(why)});
-        // What it copied from a loser, or from another system's master, that one has too.
+        result_.misdirected.push_back(name);
+        // A linked replica has no writes of its own: its master, a loser or a foreign node, has them too.
         const bool linked =
             view.link_up == true && (graph_.master[i].has_value() || facts_.instance.stranger_over(name) != nullptr);
-        const bool listed = std::any_of(result_.unshared.begin(), result_.unshared.end(),
-                                        [&](const DivergentWrites& one) { return one.node == name; });
+        const bool listed = std::ranges::count(result_.lost_writes, name, &DivergentWrites::node) > 0;
         const NodeView* survivor = facts_.view_of(result_.survivor);
         if (linked || listed || survivor == nullptr || redis::keys_by_database(facts_.nodes[i].info).empty()) return;
-        const redis::Divergence parted = redis::compare(view, *survivor);
-        if (parted.only_first == 0) return;
-        result_.unshared.push_back(unshared_by_offsets(name, result_.survivor, parted));
+        const redis::Divergence divergence = redis::compare(view, *survivor);
+        if (divergence.only_first != 0)
+            result_.lost_writes.push_back(unshared_by_offsets(name, result_.survivor, divergence));
     }
 
-    void look_at_replicas() {
+    void check_replicas() {
         if (result_.survivor.empty()) return;
-        std::set<size_t> circling;
-        for (const auto& circle : graph_.loops) circling.insert(circle.begin(), circle.end());
+        std::set<size_t> in_cycle;
+        for (const auto& cycle : graph_.loops) in_cycle.insert(cycle.begin(), cycle.end());
         const std::optional<size_t> survivor = facts_.index_of(result_.survivor);
         for (size_t i = 0; i < facts_.nodes.size(); i++) {
             const Result<NodeView>& view = facts_.nodes[i].view;
@@ -261,106 +259,93 @@ class Doctor {
             const std::optional<size_t>& followed = graph_.master[i];
             if (followed && graph_.first[*followed] == survivor) continue;
             if (!followed) {
-                mislead(i, follows_stranger(i));
-                ask_whose_it_is(i);
-            } else if (!facts_.nodes[*followed].view)
-                follows_silent(i, *followed);
-            else if (circling.count(i) > 0)
-                mislead_quietly(i);
-            else if (facts_.nodes[*followed].view->role == Role::replica)
-                mislead(i, fmt::format("{} follows {}, which is a replica itself", name_of(i), name_of(*followed)));
-            else
-                mislead(i, fmt::format("{} follows {}", name_of(i), name_of(*followed)));
+                result_.problems.push_back(describe_foreign_master(i));
+                check_ownership(i);
+            } else if (const Result<NodeView>& master = facts_.nodes[*followed].view; !master) {
+                if (view->link_up == true) {
+                    block_unreachable_master(i, *followed);
+                    continue;
+                }
+                add_problem("{} follows {}, which does not answer", name_of(i), name_of(*followed));
+            } else if (!in_cycle.contains(i)) {  // report_cycles() has reported the others
+                add_problem("{} follows {}{}", name_of(i), name_of(*followed),
+                            master->role == Role::replica ? ", which is a replica itself" : "");
+            }
+            add_misdirected(i);
         }
     }
 
-    // The circle was told of already.
-    void mislead_quietly(size_t i) {
-        const size_t told = result_.troubles.size();
-        mislead(i, fmt::format("{} is part of a circle", name_of(i)));
-        result_.troubles.resize(told);
-    }
-
-    // Without Sentinels only the histories tell that its master is another system's; a master of ours that was
-    // restarted, or a new one whom nobody named, looks the same.
-    void ask_whose_it_is(size_t i) {
-        const fleet::Stranger* stranger = facts_.instance.stranger_over(name_of(i));
-        if (stranger && stranger->certain)
+    // Without Sentinels, only the replication history suggests that a replica's master is foreign. A restarted master
+    // of this instance, or a new one that the user did not name, looks the same, so the user must decide.
+    void check_ownership(size_t i) {
+        const fleet::Stranger* foreign = facts_.instance.stranger_over(name_of(i));
+        // The command is for the other system, so it is not a Hint: it must not get this run's target.
+        if (foreign && foreign->certain)
             result_.notes.push_back(
                 fmt::format("the Sentinels of the other system will take {} back until they forget it: the owner of "
                             "that system should run redisctl sentinel reset",
                             name_of(i)));
-        if (!stranger || stranger->certain || !hearsay_.keep.empty()) return;
-        const std::string& other = stranger->node.name;
+        if (!foreign || foreign->certain || !input_.keep.empty()) return;
+        const std::string& other = foreign->node.name;
         const std::string& survivor = result_.survivor;
         const bool emptied = redis::count_keys(facts_.find(survivor)->info) == 0;
-        // Nothing is lost when an empty master follows it, whoever it is. As one of this system it has to be named like
-        // the others.
-        std::string with_it = "redisctl heal --host " + other;
-        for (const fleet::Node& node : facts_.instance.nodes) with_it += " --host " + node.name;
+        // An empty survivor loses nothing by following that master, so suggest naming it as a node of this instance.
+        Hint with_all_hosts("heal", "--host", other);
+        for (const fleet::Node& node : facts_.instance.nodes) with_all_hosts = with_all_hosts.with("--host", node.name);
         block("whose-replica", name_of(i), fmt::format("it follows {}", other),
               fmt::format("clear to which system {} belongs: --host names it as a node of this one too", other),
-              emptied && facts_.instance.ns.empty() ? with_it : fmt::format("--keep {}", survivor));
+              emptied && facts_.instance.ns.empty() ? with_all_hosts : Hint::again("--keep", survivor));
     }
 
-    std::string follows_stranger(size_t i) const {
+    std::string describe_foreign_master(size_t i) const {
         const NodeView& view = *facts_.nodes[i].view;
         if (redis::is_parked(view))
             return fmt::format("{} was detached on purpose: it follows {}:{}, which does not exist", name_of(i),
                                redis::parking_host, redis::parking_port);
-        if (const fleet::Stranger* stranger = facts_.instance.stranger_over(name_of(i)))
-            return fmt::format("{} follows {}, which belongs to another system: {}", name_of(i), stranger->node.name,
-                               stranger->why);
+        if (const fleet::Stranger* foreign = facts_.instance.stranger_over(name_of(i)))
+            return fmt::format("{} follows {}, which belongs to another system: {}", name_of(i), foreign->node.name,
+                               foreign->why);
         return fmt::format("{} follows {}:{}, which is not a node of this instance", name_of(i), view.master_host,
                            view.master_port.value_or(0));
     }
 
-    void follows_silent(size_t i, size_t master) {
-        if (facts_.nodes[i].view->link_up == true) {
-            trouble("{} follows {}, which redisctl cannot reach", name_of(i), name_of(master));
-            return block("silent-master", name_of(master), fmt::format("{} still has its link to it", name_of(i)),
-                         "it answers", "it is up, but not reachable from here: try another route with --via");
-        }
-        mislead(i, fmt::format("{} follows {}, which does not answer", name_of(i), name_of(master)));
+    void block_unreachable_master(size_t i, size_t master) {
+        add_problem("{} follows {}, which redisctl cannot reach", name_of(i), name_of(master));
+        block("silent-master", name_of(master), fmt::format("{} still has its link to it", name_of(i)), "it answers",
+              "it is up, but not reachable from here: try another route with --via");
     }
 
-    void look_for_leftovers() {
+    void check_leftovers() {
         for (size_t i = 0; i < facts_.nodes.size(); i++) {
             const NodeFacts& node = facts_.nodes[i];
             if (!node.view || graph_.first[i] != i || !node.settings) continue;
             if (node.view->role == Role::replica && node.view->priority == 0)
                 result_.notes.push_back(fmt::format("{} has replica-priority 0, so it is never promoted", name_of(i)));
             for (Leftover& one :
-                 find_leftovers(facts_.instance.nodes[i], node.view->run_id, node.settings->values, hearsay_.record)) {
-                if (const auto before = one.assumed ? value_before(hearsay_, one.node, one.name) : std::nullopt)
+                 find_leftovers(facts_.instance.nodes[i], node.view->run_id, node.settings->values, input_.record)) {
+                if (const auto before = one.assumed ? value_before(input_, one.node, one.name) : std::nullopt)
                     one.back = *before, one.assumed = false;
-                trouble("{} has {} {}: a killed run left {}", one.node, one.name, one.found,
-                        one.name == minimum_setting ? "its writes blocked" : "that temporary value");
+                add_problem("{} has {} {}: a killed run left {}", one.node, one.name, one.found,
+                            one.name == minimum_setting ? "its writes blocked" : "that temporary value");
                 result_.leftovers.push_back(std::move(one));
             }
         }
-        for (const std::string& name : hearsay_.paused) {
-            result_.paused.push_back(name);
-            trouble("{} pauses all writes (CLIENT PAUSE)", name);
-        }
+        result_.paused = input_.paused;
+        for (const std::string& name : input_.paused) add_problem("{} pauses all writes (CLIENT PAUSE)", name);
     }
 
     const Facts& facts_;
-    const HealInput& hearsay_;
+    const HealInput& input_;
     topology::Answers answers_;
     topology::AddressBook book_;
     topology::Graph graph_;
-    std::set<std::string> sentinels_;  // and whoever else decides by them
+    std::set<std::string> sentinels_;  // also unknown subscribers, and a system that relies on Sentinels
     Diagnosis result_;
 };
 
-}  // namespace
-
-namespace {
-
-// What replicas have whose link is up; nullopt when there is none.
-// As the replicas with a link do it; where there is none, the survivor was perhaps a replica itself.
-std::optional<std::string> tls_that_works(const Facts& facts, const std::string& survivor) {
+// The tls-replication value of a linked replica. Without one, "yes" if the survivor has it, as it may have been a
+// replica; otherwise nullopt.
+std::optional<std::string> working_tls_replication(const Facts& facts, const std::string& survivor) {
     for (const NodeFacts& node : facts.nodes)
         if (node.view && node.view->role == Role::replica && node.view->link_up == true && node.settings)
             return tls_replication(node);
@@ -369,20 +354,20 @@ std::optional<std::string> tls_that_works(const Facts& facts, const std::string&
     return std::nullopt;
 }
 
-std::vector<std::string> followers_of(const Diagnosis& diagnosis) {
-    std::vector<std::string> followers = diagnosis.losers;
-    for (const Misled& one : diagnosis.misled) followers.push_back(one.node);
-    return followers;
-}
-
 }  // namespace
 
+std::vector<std::string> Diagnosis::followers() const {
+    std::vector<std::string> names = losers;
+    names.insert(names.end(), misdirected.begin(), misdirected.end());
+    return names;
+}
+
 bool Diagnosis::changes_servers() const {
-    return promote || notify_sentinels || save_roles || !leftovers.empty() || !misled.empty() || !losers.empty();
+    return promote || notify_sentinels || save_roles || !leftovers.empty() || !misdirected.empty() || !losers.empty();
 }
 
 bool Diagnosis::loses() const {
-    return std::any_of(unshared.begin(), unshared.end(), may_hold_writes);
+    return std::ranges::any_of(lost_writes, may_hold_writes);
 }
 
 std::vector<std::string> masters_of(const Facts& facts) {
@@ -397,8 +382,8 @@ std::vector<std::string> masters_of(const Facts& facts) {
 }
 
 std::vector<std::string> followers_without_tls(const Facts& facts, const Diagnosis& diagnosis) {
-    if (tls_that_works(facts, diagnosis.survivor) != "yes") return {};
-    std::vector<std::string> without = followers_of(diagnosis);
+    if (working_tls_replication(facts, diagnosis.survivor) != "yes") return {};
+    std::vector<std::string> without = diagnosis.followers();
     std::erase_if(without, [&](const std::string& name) {
         const NodeFacts& node = *facts.find(name);
         return !node.settings || tls_replication(node) != "no";
@@ -407,35 +392,34 @@ std::vector<std::string> followers_without_tls(const Facts& facts, const Diagnos
 }
 
 void check_logins(const Facts& facts, Diagnosis& diagnosis) {
-    if (!followers_of(diagnosis).empty()) check_address(facts, diagnosis.survivor, diagnosis.checks);
-    const std::optional<std::string> tls = tls_that_works(facts, diagnosis.survivor);
-    for (const std::string& name : followers_of(diagnosis)) {
+    if (!diagnosis.followers().empty()) check_address(facts, diagnosis.survivor, diagnosis.checks);
+    const std::optional<std::string> tls = working_tls_replication(facts, diagnosis.survivor);
+    for (const std::string& name : diagnosis.followers()) {
         const NodeFacts& node = *facts.find(name);
         if (tls == "no" && node.settings && tls_replication(node) == "yes")
             diagnosis.checks.push_back({"tls-replication", Verdict::block, name, "yes",
                                         "no, as on the replicas with a link",
-                                        fmt::format("run CONFIG SET tls-replication no on {}", name), false, false});
+                                        fmt::format("run CONFIG SET tls-replication no on {}", name)});
         const std::optional<Result<void>>& tried = node.admitted_by_master;
-        if (!tried) {
+        if (!tried)
             diagnosis.notes.push_back(
                 fmt::format("it could not be tested whether {} can log in to {}", name, diagnosis.survivor));
-            continue;
-        }
-        if (*tried) continue;
-        diagnosis.checks.push_back({"login", Verdict::block, name, tried->error().message,
-                                    fmt::format("{} can log in to {}", name, diagnosis.survivor),
-                                    "redisctl " + command_that_mends_login(node, name), false, false});
+        else if (!*tried)
+            diagnosis.checks.push_back({"login", Verdict::block, name, tried->error().message,
+                                        fmt::format("{} can log in to {}", name, diagnosis.survivor),
+                                        command_that_mends_login(node, name)});
     }
 }
 
-Diagnosis diagnose(const Facts& facts, const HealInput& hearsay) {
-    return Doctor(facts, hearsay).examine();
+Diagnosis diagnose(const Facts& facts, const HealInput& input) {
+    return Diagnoser(facts, input).examine();
 }
 
 void check_saving(const Facts& facts, Diagnosis& diagnosis, const std::vector<std::string>& given_up) {
     for (const std::string& loser : diagnosis.losers) {
-        const bool loses = std::ranges::any_of(
-            diagnosis.unshared, [&](const DivergentWrites& one) { return one.node == loser && may_hold_writes(one); });
+        const bool loses = std::ranges::any_of(diagnosis.lost_writes, [&](const DivergentWrites& one) {
+            return one.node == loser && may_hold_writes(one);
+        });
         if (!loses || std::ranges::find(given_up, loser) != given_up.end()) continue;
         for (const std::string_view command : {"PSYNC", "REPLCONF"}) {
             const Ability can = ability(*facts.find(loser), lower(command));
@@ -444,7 +428,7 @@ void check_saving(const Facts& facts, Diagnosis& diagnosis, const std::vector<st
                 {"save", Verdict::block, loser,
                  fmt::format("{} is {} there", command, can == Ability::denied ? "denied" : "renamed or disabled"),
                  "its own writes can be saved",
-                 fmt::format("allow the command; or discard those writes: --give-up {}", loser), false, false});
+                 fmt::format("allow the command; or discard those writes: --give-up {}", loser)});
             break;
         }
     }

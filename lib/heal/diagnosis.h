@@ -1,5 +1,5 @@
-// What is wrong with who follows whom, and what would cure it. Pure: facts in, a diagnosis out; heal_planner.h makes a
-// plan of it. It names one node that is the master, or is to become it, and what the others have to do with that.
+// Finds what is wrong with an instance's replication. Pure. The diagnosis names the survivor, which stays or becomes
+// the master, and what must change on the other nodes. heal_planner.h turns it into a plan.
 #pragma once
 
 #include "changes/executor/switch_record.h"
@@ -16,58 +16,54 @@ namespace redisctl::heal {
 
 using namespace failover;
 
-// What a look does not show.
+// What the diagnosis needs besides the facts.
 struct HealInput {
-    std::string keep;                 // the user's word for who the master is to be
-    std::vector<DivergentWrites> unshared;  // each master against each other one
-    std::vector<Recorded> journals;   // of this instance, newest first
-    std::vector<std::string> paused;  // nodes that hold writes back although nothing refuses them
-    std::optional<SwitchRecord> record = {};  // of a switch that has not ended, on whichever machine
+    std::string keep;                               // the master that the user chose with --keep
+    std::vector<DivergentWrites> divergent_writes;  // of each master against each other master
+    std::vector<Recorded> journals;                 // of this instance, newest first
+    std::vector<std::string> paused;                // masters that hold writes back with CLIENT PAUSE
+    std::optional<SwitchRecord> record = {};        // of an unfinished switch, from any machine
     bool record_is_running = false;
 };
 
-// A replica that has to follow the survivor.
-struct Misled {
-    std::string node, why;
-};
-
 struct Diagnosis {
-    std::string survivor;             // empty: nobody can be chosen; a check says why
-    std::string why;                  // this one
-    bool promote = false;             // it is no master yet
-    std::vector<std::string> losers;  // other masters
-    std::vector<Misled> misled;
+    std::string survivor;                  // empty if none can be chosen; a check has the reason
+    std::string why;                       // the survivor was chosen
+    bool promote = false;                  // the survivor is still a replica
+    std::vector<std::string> losers;       // the other masters
+    std::vector<std::string> misdirected;  // replicas that do not follow the survivor
     std::vector<Leftover> leftovers;
     std::vector<std::string> paused;
-    bool notify_sentinels = false;      // an interrupted switch promoted the survivor, and they do not know
-    bool save_roles = false;            // such a switch ended before it rewrote the configuration files
-    std::vector<std::string> troubles;  // each in a sentence
-    std::vector<Check> checks;          // what stands in the way; a good one is not listed
-    std::vector<DivergentWrites> unshared;  // what is lost with the survivor as it is
-    std::vector<DivergentWrites> compared;  // every master against every other
+    bool notify_sentinels = false;             // an interrupted switch promoted the survivor without notifying them
+    bool save_roles = false;                   // an interrupted switch did not rewrite the configuration files
+    std::vector<std::string> problems;         // one sentence each
+    std::vector<Check> checks;                 // only those that block the heal
+    std::vector<DivergentWrites> lost_writes;  // writes that the survivor lacks
+    std::vector<DivergentWrites> compared;     // HealInput::divergent_writes
     std::vector<std::string> notes;
 
-    bool healthy() const { return troubles.empty(); }
+    bool healthy() const { return problems.empty(); }
     // False if only Services or labels are wrong.
     bool changes_servers() const;
-    // Can writes be lost that somebody was told are safe?
+    // True if acknowledged writes can be lost.
     bool loses() const;
+    // The losers and the misdirected replicas: the nodes that must follow the survivor.
+    std::vector<std::string> followers() const;
 };
 
-// The nodes that call themselves master, each process once.
+// The nodes that report the role master; a process with two names is listed once.
 std::vector<std::string> masters_of(const Facts& facts);
 
-Diagnosis diagnose(const Facts& facts, const HealInput& hearsay);
+Diagnosis diagnose(const Facts& facts, const HealInput& input);
 
-// Who has to follow the survivor, and would go there without TLS, although the replicas need it.
+// The followers that would replicate without TLS, although the instance needs it.
 std::vector<std::string> followers_without_tls(const Facts& facts, const Diagnosis& diagnosis);
 
-// Behind survey_logins for the survivor: who has to follow it and cannot log in there, or would go there with TLS where
-// none is spoken, is a check that stands in the way.
+// Blocks the heal if a follower cannot log in to the survivor, or would use TLS where the instance does not. Call
+// survey_logins() for the survivor first.
 void check_logins(const Facts& facts, Diagnosis& diagnosis);
 
-// Who would lose what only he has, and does not let it be read, is a check that stands in the way; but for those whose
-// writes the user gives up by name.
+// Blocks the heal if a loser has divergent writes that cannot be read, unless the user named it in `given_up`.
 void check_saving(const Facts& facts, Diagnosis& diagnosis, const std::vector<std::string>& given_up);
 
 }  // namespace redisctl::heal

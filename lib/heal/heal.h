@@ -1,5 +1,4 @@
-// Replication brought back to one master that all others follow: diagnosed, planned, and carried out where that is
-// wanted.
+// Repairs replication, so that all nodes follow one master: diagnoses, plans and, unless it is a dry run, applies.
 #pragma once
 
 #include "base/result.h"
@@ -13,16 +12,16 @@
 namespace redisctl::heal {
 
 struct HealRequest {
-    HealOptions options;            // all but its operation and folder, which are filled in
-    std::string keep;               // the node that stays the master where each has writes of its own; empty: decided
+    HealOptions options;  // heal() sets its operation and directory
+    std::string keep;     // the node that must be the master; empty: heal chooses
 };
 
 struct Healed {
-    changes::Ended change;  // nullopt: something is wrong, and to see the plan was all that was wanted
-    std::string way_on;  // then: the line that carries it out, or what to do before
+    changes::Ended change;  // nullopt: a dry run found problems
+    std::string way_on;     // after such a dry run: the command that applies the plan, or what to do first
 };
 
-// Errors: not_found, for a node; those of the look and of the survey; output's own.
+// Errors: not_found, for an unknown node; those of the observation, the survey and the output.
 Result<Healed> heal(Context& context, const HealRequest& request, changes::ChangeObserver& observer);
 
 }  // namespace redisctl::heal

@@ -22,20 +22,20 @@ namespace redisctl::heal {
 namespace {
 
 constexpr const char* fence_setting = "min-replicas-to-write";
-constexpr Millis paused_for{60'000};  // as long as saving what only a loser has may take
+constexpr Millis loser_pause{60'000};  // long enough to save a loser's divergent writes
 
-class Healer {
+class HealPlanner {
   public:
-    Healer(const Facts& facts, const Diagnosis& diagnosis, const HealOptions& options)
+    HealPlanner(const Facts& facts, const Diagnosis& diagnosis, const HealOptions& options)
         : facts_(facts),
           diagnosis_(diagnosis),
           options_(options),
           plan_(begin_plan(facts, "heal", diagnosis.survivor)) {
         plan_.checks = diagnosis.checks;
-        plan_.unshared = diagnosis.unshared;
+        plan_.unshared = diagnosis.lost_writes;
         for (size_t i = 0; i < facts.nodes.size(); i++)
-            players_.emplace(facts.instance.nodes[i].name, switch_node_for(facts, i));
-        plan_.notes = diagnosis.troubles;
+            nodes_.emplace(facts.instance.nodes[i].name, switch_node_for(facts, i));
+        plan_.notes = diagnosis.problems;
         if (!diagnosis.why.empty())
             plan_.notes.push_back(
                 fmt::format("{} {} the master: {}", plan_.to, diagnosis.promote ? "becomes" : "stays", diagnosis.why));
@@ -43,13 +43,13 @@ class Healer {
     }
 
     Plan plan() {
-        plan_.candidates = histories(facts_, diagnosis_);
-        // As long as nobody is chosen the loss is either's; the histories are shown.
+        plan_.candidates = master_histories(facts_, diagnosis_);
+        // Without a survivor the loss is undetermined, so the plan shows only the histories.
         if (plan_.to.empty()) return std::move(plan_);
-        state_loss(plan_);
+        estimate_loss(plan_);
         master_ = address_to_follow(facts_, plan_.to);
         route_services();
-        ready_to_follow();
+        enable_tls_replication();
         fence();
         save();
         demote();
@@ -58,10 +58,10 @@ class Healer {
         move_labels();
         kill_clients();
         repoint();
-        give_back();
+        restore_settings();
         await_links();
         probe();
-        tell_drift();
+        annotate_drift();
         persist();
         return std::move(plan_);
     }
@@ -69,118 +69,114 @@ class Healer {
   private:
     Words follow() const { return replicaof(master_.host, master_.port); }
 
-    void ready_to_follow() {
+    void enable_tls_replication() {
         for (const std::string& name : followers_without_tls(facts_, diagnosis_))
             add_yes(plan_, "replicate-over-tls-" + name,
                     fmt::format("Let {} replicate over TLS, as the other nodes do.", name), name, replicate_over_tls);
     }
 
-    // Where a loser's Service leads, clients come to the survivor before the loser is fenced.
+    // Route the Services to the survivor first, so that clients have moved before the losers are fenced.
     void route_services() {
-        const std::string& pod = players_.at(plan_.to).pod;
+        const std::string& pod = nodes_.at(plan_.to).pod;
         if (pod.empty()) return;
         std::vector<std::string> moved;
         for (const MovedService& service : services_to_move(facts_, pod, plan_.notes)) {
-            const bool astray = std::any_of(players_.begin(), players_.end(), [&](const auto& one) {
-                const SwitchNode& player = one.second;
-                return player.name != plan_.to && !player.pod.empty() && player.pod != pod && leads_to(service, player);
-            });
-            if (!astray) continue;
+            const auto is_wrong_target = [&](const auto& entry) {
+                const SwitchNode& node = entry.second;
+                return node.name != plan_.to && !node.pod.empty() && node.pod != pod && leads_to(service, node);
+            };
+            if (std::ranges::none_of(nodes_, is_wrong_target)) continue;
             moved.push_back(service.name);
             add_route(plan_, service, plan_.to);
         }
         for (const std::string& service : moved) add_endpoints(plan_, service, pod, 0);
     }
 
-    // A selector that names the pod, or endpoints that are it.
-    bool leads_to(const MovedService& service, const SwitchNode& player) const {
-        if (std::any_of(service.from.begin(), service.from.end(),
-                        [&](const auto& pair) { return pair.second == player.pod; }))
-            return true;
-        return std::any_of(facts_.picture.services.begin(), facts_.picture.services.end(),
-                           [&](const topology::ServicePicture& one) {
-                               const auto has = [&](const std::string& name) {
-                                   return std::find(one.ready.begin(), one.ready.end(), name) != one.ready.end();
-                               };
-                               return one.name == service.name && has(player.name) && !has(plan_.to);
-                           });
+    // True if the selector names the node's pod, or the endpoints include the node but not the survivor.
+    bool leads_to(const MovedService& service, const SwitchNode& node) const {
+        if (std::ranges::any_of(service.from, [&](const auto& pair) { return pair.second == node.pod; })) return true;
+        return std::ranges::any_of(facts_.picture.services, [&](const topology::ServicePicture& one) {
+            return one.name == service.name && std::ranges::count(one.ready, node.name) > 0 &&
+                   std::ranges::count(one.ready, plan_.to) == 0;
+        });
     }
 
-    // What a leftover fence is to be set back to, else what is set now.
+    // The min-replicas-to-write to restore: the value before a leftover fence, or else the current one.
     std::string minimum_of(const std::string& node) const {
         for (const Leftover& leftover : diagnosis_.leftovers)
             if (leftover.node == node && leftover.name == fence_setting) return leftover.back;
-        return players_.at(node).min_replicas;
+        return nodes_.at(node).min_replicas;
     }
 
-    // Scripts pass the fence there, and wait in a pause.
-    static bool is_paused(const SwitchNode& player) {
-        return writes_pass_fence(player.version) && at_least(player.version, "6.2") == true;
+    // In these versions scripts can write through the fence, but a pause holds them back.
+    static bool needs_pause(const SwitchNode& node) {
+        return writes_pass_fence(node.version) && at_least(node.version, "6.2") == true;
+    }
+
+    // The caller sets the action.
+    Step& add_step_on(const std::vector<std::string>& nodes, std::string id, std::string why) {
+        return add_step(plan_, std::move(id), std::move(why), nodes.size() == 1 ? nodes.front() : "", Wait{});
     }
 
     void fence() {
         if (diagnosis_.losers.empty()) return;
         Send send, back;
-        Step step;
+        Step& step = add_step_on(diagnosis_.losers, "fence",
+                                 fmt::format("Block all writes on {}, so that its saved data is complete.",
+                                             fmt::join(diagnosis_.losers, ", ")));
         for (const std::string& loser : diagnosis_.losers) {
-            const SwitchNode& player = players_.at(loser);
-            std::vector<Words> commands = changes::fence(player), release = unfence(player);
-            if (is_paused(player)) {
-                commands.push_back(pause_writes(paused_for));
+            const SwitchNode& node = nodes_.at(loser);
+            std::vector<Words> commands = changes::fence(node), release = unfence(node);
+            if (needs_pause(node)) {
+                commands.push_back(pause_writes(loser_pause));
                 release.push_back({"CLIENT", "UNPAUSE"});
-            } else if (writes_pass_fence(player.version)) {
+            } else if (writes_pass_fence(node.version)) {
                 plan_.notes.push_back(
                     fmt::format("in Redis {} scripts (EVAL) can still write while writes are blocked: what they write "
                                 "on {} while its data is saved is lost; stop such clients first",
-                                player.version, loser));
+                                node.version, loser));
             }
             send.to.push_back({loser, std::move(commands)});
             back.to.push_back({loser, std::move(release)});
-            step.before.push_back(SameProcess{loser, player.run_id});
+            step.before.push_back(SameProcess{loser, node.run_id});
             step.before.push_back(RoleIs{loser, "master"});
             step.after.push_back(WritesRefused{loser});
-            step.undone.push_back(SettingIs{loser, fence_setting, player.min_replicas});
+            step.undone.push_back(SettingIs{loser, fence_setting, node.min_replicas});
         }
-        step.before.push_back(SameProcess{plan_.to, players_.at(plan_.to).run_id});
+        step.before.push_back(SameProcess{plan_.to, nodes_.at(plan_.to).run_id});
         step.before.push_back(RoleIs{plan_.to, "master"});
-        step.id = "fence";
-        step.why = fmt::format("Block all writes on {}, so that its saved data is complete.",
-                               fmt::join(diagnosis_.losers, ", "));
-        step.node = diagnosis_.losers.size() == 1 ? diagnosis_.losers.front() : "";
         step.action = std::move(send);
         step.undo = {std::move(back)};
-        plan_.steps.push_back(std::move(step));
     }
 
-    // The former masters, and replicas that go another way than their data.
+    // Saves the divergent writes of the losers and of the misdirected replicas.
     void save() {
         for (const std::string& loser : diagnosis_.losers)
-            add_step(plan_, "save-" + loser, what_is_saved(loser), loser, saving_of(loser));
-        for (const Misled& one : diagnosis_.misled) {
-            const bool alone = std::ranges::any_of(plan_.unshared, [&](const DivergentWrites& unshared) {
-                return unshared.node == one.node && may_hold_writes(unshared);
-            });
-            if (!alone) continue;
-            add_saving_of_replica(plan_, players_.at(one.node), *facts_.view_of(one.node), *facts_.view_of(plan_.to),
-                                  saving_of(one.node));
-            detached_.insert(one.node);
+            add_step(plan_, "save-" + loser, describe_save(loser), loser, save_action(loser));
+        for (const std::string& name : diagnosis_.misdirected) {
+            const bool has_own_writes = std::ranges::any_of(
+                plan_.unshared, [&](const DivergentWrites& one) { return one.node == name && may_hold_writes(one); });
+            if (!has_own_writes) continue;
+            add_saving_of_replica(plan_, nodes_.at(name), *facts_.view_of(name), *facts_.view_of(plan_.to),
+                                  save_action(name));
+            detached_.insert(name);
         }
     }
 
-    SaveUnshared saving_of(const std::string& node) const {
+    SaveUnshared save_action(const std::string& node) const {
         const auto known = std::ranges::find(plan_.unshared, node, &DivergentWrites::node);
         return {
             node,
             plan_.to,
-            fmt::format("{}/{}-lost-{}.resp", options_.folder, options_.operation, node),
+            fmt::format("{}/{}-lost-{}.resp", options_.directory, options_.operation, node),
             static_cast<int64_t>(options_.limits.bytes),
             options_.limits.time.count(),
-            std::ranges::find(options_.give_up, node) == options_.give_up.end(),
+            std::ranges::count(options_.give_up, node) == 0,
             known != plan_.unshared.end() && (!known->bytes || !known->whole || (is_loser(node) && !known->writes))};
     }
 
-    std::string what_is_saved(const std::string& node) const {
-        if (!saving_of(node).all)
+    std::string describe_save(const std::string& node) const {
+        if (!save_action(node).all)
             return fmt::format("Save the writes that only {} has to a file; {} does not have them.", node, plan_.to);
         return fmt::format("Save all data of {0} as an RDB, because {1} does not have the writes that only {0} has.",
                            node, plan_.to);
@@ -189,40 +185,37 @@ class Healer {
     void demote() {
         if (diagnosis_.losers.empty()) return;
         Send send;
-        Step step;
+        Step& step = add_step_on(diagnosis_.losers, "demote",
+                                 fmt::format("Make {} a replica of {}. Its own writes are discarded.",
+                                             fmt::join(diagnosis_.losers, ", "), plan_.to));
         for (const std::string& loser : diagnosis_.losers) {
             std::vector<Words> commands{{"MULTI"}, follow()};
-            for (Words& words : unfence(players_.at(loser), minimum_of(loser))) commands.push_back(std::move(words));
-            if (is_paused(players_.at(loser))) commands.push_back({"CLIENT", "UNPAUSE"});
+            for (Words& words : unfence(nodes_.at(loser), minimum_of(loser))) commands.push_back(std::move(words));
+            if (needs_pause(nodes_.at(loser))) commands.push_back({"CLIENT", "UNPAUSE"});
             commands.push_back({"EXEC"});
             send.to.push_back({loser, std::move(commands)});
-            step.before.push_back(SameProcess{loser, players_.at(loser).run_id});
+            step.before.push_back(SameProcess{loser, nodes_.at(loser).run_id});
             step.after.push_back(Follows{loser, plan_.to, false});
             step.after.push_back(SettingIs{loser, fence_setting, minimum_of(loser)});
         }
         step.before.push_back(RoleIs{plan_.to, "master"});
         step.already = step.after;
-        step.id = "demote";
-        step.why = fmt::format("Make {} a replica of {}. Its own writes are discarded.",
-                               fmt::join(diagnosis_.losers, ", "), plan_.to);
-        step.node = diagnosis_.losers.size() == 1 ? diagnosis_.losers.front() : "";
         step.action = std::move(send);
         step.commits = true;
-        plan_.steps.push_back(std::move(step));
     }
 
     void promote() {
         if (!diagnosis_.promote) return;
         const std::string& node = plan_.to;
         Step& step = add_step(plan_, "promote", fmt::format("Promote {} to master.", node), node, Promote{node, ""});
-        step.before = {SameProcess{node, players_.at(node).run_id}, RoleIs{node, "replica"}};
+        step.before = {SameProcess{node, nodes_.at(node).run_id}, RoleIs{node, "replica"}};
         step.already = step.after = {RoleIs{node, "master"}};
         step.commits = true;
     }
 
     void move_labels() {
         const std::optional<size_t> to = facts_.index_of(plan_.to);
-        const std::string& pod = players_.at(plan_.to).pod;
+        const std::string& pod = nodes_.at(plan_.to).pod;
         bool labelled = topology::says_master(facts_.picture.nodes[*to].role_label) == true;
         for (size_t i = 0; i < facts_.nodes.size(); i++) {
             if (i == *to) continue;
@@ -246,7 +239,7 @@ class Healer {
         if (!diagnosis_.notify_sentinels) return;
         const SwitchInput input = switch_input_for(facts_, plan_.to);
         add_step(plan_, "tell-sentinels", fmt::format("Notify the Sentinels that {} is the master.", plan_.to), "",
-                 sentinel_notice(*input.watch, players_.at(plan_.to)));
+                 sentinel_notice(*input.watch, nodes_.at(plan_.to)));
     }
 
     void kill_clients() {
@@ -264,64 +257,56 @@ class Healer {
     }
 
     void repoint() {
-        if (diagnosis_.misled.empty()) return;
+        const std::vector<std::string>& names = diagnosis_.misdirected;
+        if (names.empty()) return;
         Send send, back;
-        Step step;
-        std::vector<std::string> names;
-        for (const Misled& one : diagnosis_.misled) {
-            const redis::NodeView& view = *facts_.view_of(one.node);
-            const SwitchNode& player = players_.at(one.node);
-            names.push_back(one.node);
-            step.before.push_back(SameProcess{one.node, player.run_id});
-            step.after.push_back(FollowsAddress{one.node, master_.host, master_.port});
-            // Its way back is that of the step which detached it.
-            if (detached_.contains(one.node)) {
-                send.to.push_back({one.node, follow_after_saving(player, follow())});
+        Step& step = add_step_on(names, "repoint", fmt::format("Make {} follow the master.", fmt::join(names, ", ")));
+        for (const std::string& name : names) {
+            const redis::NodeView& view = *facts_.view_of(name);
+            const SwitchNode& node = nodes_.at(name);
+            step.before.push_back(SameProcess{name, node.run_id});
+            step.after.push_back(FollowsAddress{name, master_.host, master_.port});
+            // The step that detached this replica has the undo.
+            if (detached_.contains(name)) {
+                send.to.push_back({name, follow_after_saving(node, follow())});
                 continue;
             }
-            send.to.push_back({one.node, {follow()}});
-            back.to.push_back({one.node, {replicaof(view.master_host, view.master_port.value_or(0))}});
-            step.undone.push_back(FollowsAddress{one.node, view.master_host, view.master_port.value_or(0)});
+            send.to.push_back({name, {follow()}});
+            back.to.push_back({name, {replicaof(view.master_host, view.master_port.value_or(0))}});
+            step.undone.push_back(FollowsAddress{name, view.master_host, view.master_port.value_or(0)});
         }
         step.already = step.after;
-        step.id = "repoint";
-        step.why = fmt::format("Make {} follow the master.", fmt::join(names, ", "));
-        step.node = names.size() == 1 ? names.front() : "";
         step.action = std::move(send);
         step.undo = {std::move(back)};
         step.commits = diagnosis_.losers.empty() && !diagnosis_.promote;
-        plan_.steps.push_back(std::move(step));
     }
 
-    bool is_loser(const std::string& node) const {
-        return std::find(diagnosis_.losers.begin(), diagnosis_.losers.end(), node) != diagnosis_.losers.end();
-    }
+    bool is_loser(const std::string& node) const { return std::ranges::count(diagnosis_.losers, node) > 0; }
 
-    void give_back() {
+    void restore_settings() {
         for (const Leftover& leftover : diagnosis_.leftovers) {
             if (leftover.assumed)
                 plan_.notes.push_back(fmt::format("no journal has the previous {} of {}, so it is set to {}",
                                                   leftover.name, leftover.node, leftover.back));
             const bool is_fence = leftover.name == fence_setting;
-            if (is_fence && is_loser(leftover.node)) continue;  // with its demotion
+            if (is_fence && is_loser(leftover.node)) continue;  // the demotion restores it
             Step& step = add_step(plan_, "give-back-" + leftover.node + (is_fence ? "" : "-" + leftover.name),
                                   fmt::format("Restore the previous {} of {}.", leftover.name, leftover.node),
-                                  leftover.node, Send{{{leftover.node, {config_set(leftover.name, leftover.back)}}}});
+                                  leftover.node, send_to(leftover.node, {config_set(leftover.name, leftover.back)}));
             step.already = step.after = {SettingIs{leftover.node, leftover.name, leftover.back}};
-            step.undo = {Send{{{leftover.node, {config_set(leftover.name, leftover.found)}}}}};
+            step.undo = {send_to(leftover.node, {config_set(leftover.name, leftover.found)})};
             step.undone = {SettingIs{leftover.node, leftover.name, leftover.found}};
         }
         for (const std::string& node : diagnosis_.paused) {
             if (is_loser(node)) continue;
             add_step(plan_, "unpause-" + node, "Release the paused writes.", node,
-                     Send{{{node, {{"CLIENT", "UNPAUSE"}}}}});
+                     send_to(node, {{"CLIENT", "UNPAUSE"}}));
         }
     }
 
     void await_links() {
         std::vector<Condition> linked;
-        for (const std::string& loser : diagnosis_.losers) linked.push_back(Follows{loser, plan_.to});
-        for (const Misled& one : diagnosis_.misled) linked.push_back(Follows{one.node, plan_.to});
+        for (const std::string& name : diagnosis_.followers()) linked.emplace_back(Follows{name, plan_.to});
         if (linked.empty()) return;
         Step& step = add_step(plan_, "replicas-linked",
                               fmt::format("Wait until the replicas are in sync with {}.", plan_.to), "", Wait{});
@@ -335,47 +320,46 @@ class Healer {
                  WriteProbe{plan_.to, fmt::format("redisctl:probe:{}", options_.operation)});
     }
 
-    // The Services say where the master is when it is not where the chart makes it, and nothing when it is.
-    void tell_drift() {
+    // Annotates the Services while the master is away from its home pod, and removes the annotation when it is back.
+    void annotate_drift() {
         const std::string home = topology::home_pod(facts_.instance, facts_.picture.system);
-        const std::string& pod = players_.at(plan_.to).pod;
+        const std::string& pod = nodes_.at(plan_.to).pod;
         if (home.empty() || pod.empty()) return;
         for (const kube::Service& service : facts_.instance.services) {
-            const auto told = service.meta.annotations.find(drift_annotation);
+            const auto annotation = service.meta.annotations.find(drift_annotation);
             if (pod == home) {
-                if (told != service.meta.annotations.end()) add_drift(plan_, service.meta.name, "");
+                if (annotation != service.meta.annotations.end()) add_drift(plan_, service.meta.name, "");
                 continue;
             }
-            const bool right = told != service.meta.annotations.end() && told->second.starts_with(pod + " instead of ");
-            if (!right && !plan_.steps.empty() && leads_writers(service))
+            const bool is_current =
+                annotation != service.meta.annotations.end() && annotation->second.starts_with(pod + " instead of ");
+            if (!is_current && !plan_.steps.empty() && is_unowned_master_service(service))
                 add_drift(plan_, service.meta.name, drift_text(pod, home, options_.operation));
         }
     }
 
-    bool leads_writers(const kube::Service& service) const {
-        const bool owned = std::any_of(service.meta.owners.begin(), service.meta.owners.end(),
-                                       [](const kube::OwnerReference& owner) { return owner.controller; });
-        return !owned && std::any_of(facts_.picture.services.begin(), facts_.picture.services.end(),
-                                     [&](const topology::ServicePicture& one) {
-                                         return one.name == service.meta.name && one.type == "master";
-                                     });
+    bool is_unowned_master_service(const kube::Service& service) const {
+        const auto is_master_service = [&](const topology::ServicePicture& one) {
+            return one.name == service.meta.name && one.type == "master";
+        };
+        return std::ranges::none_of(service.meta.owners, &kube::OwnerReference::controller) &&
+               std::ranges::any_of(facts_.picture.services, is_master_service);
     }
 
-    // Without it a restarted process goes back to what its file says.
+    // Without CONFIG REWRITE, a restarted node returns to the role in its configuration file.
     void persist() {
         const bool stays = topology::traits_of(plan_.system).config_stays;
         if (plan_.steps.empty() && !diagnosis_.save_roles) return;
         Send send;
-        for (const auto& [name, player] : players_) {
-            const bool misled = std::any_of(diagnosis_.misled.begin(), diagnosis_.misled.end(),
-                                            [&](const Misled& one) { return one.node == name; });
-            // A survivor that somebody promoted by hand: its file may still say whom it followed.
+        for (const auto& [name, node] : nodes_) {
+            const bool misdirected = std::ranges::count(diagnosis_.misdirected, name) > 0;
+            // If the survivor was promoted by hand, its file may still name its previous master.
             const bool survivor = name == plan_.to && (diagnosis_.promote || !diagnosis_.losers.empty());
             // A Sentinel's CONFIG REWRITE may have saved a temporary setting.
             const bool restored = std::ranges::count(diagnosis_.leftovers, name, &Leftover::node) > 0;
-            const bool touched = diagnosis_.save_roles || (stays && (survivor || misled || is_loser(name))) ||
+            const bool touched = diagnosis_.save_roles || (stays && (survivor || misdirected || is_loser(name))) ||
                                  (restored && (stays || !facts_.sentinels.empty()));
-            if (touched && player.has_config_file) send.to.push_back({name, {{"CONFIG", "REWRITE"}}});
+            if (touched && node.has_config_file) send.to.push_back({name, {{"CONFIG", "REWRITE"}}});
         }
         if (send.to.empty()) return;
         add_step(plan_, "persist", "Save the roles in the configuration files, so that a restart keeps them.", "",
@@ -386,8 +370,8 @@ class Healer {
     const Facts& facts_;
     const Diagnosis& diagnosis_;
     const HealOptions& options_;
-    std::map<std::string, SwitchNode> players_;
-    std::set<std::string> detached_;  // replicas that are masters for the moment, so that they can be read
+    std::map<std::string, SwitchNode> nodes_;
+    std::set<std::string> detached_;  // replicas that are promoted temporarily, so that their writes can be read
     net::HostPort master_;
     Plan plan_;
 };
@@ -395,7 +379,7 @@ class Healer {
 }  // namespace
 
 Plan plan_heal(const Facts& facts, const Diagnosis& diagnosis, const HealOptions& options) {
-    return Healer(facts, diagnosis, options).plan();
+    return HealPlanner(facts, diagnosis, options).plan();
 }
 
 }  // namespace redisctl::heal

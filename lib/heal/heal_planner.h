@@ -1,5 +1,5 @@
-// A diagnosis → the plan that cures it. Pure. The losers of a split are fenced, what only they wrote is saved, then all
-// of them follow the survivor at once: the point of no return. Everything before it is undone when something fails.
+// Turns a diagnosis into a plan. Pure. The plan fences the losers, saves their divergent writes, and then makes them
+// all follow the survivor, which is the point of no return. A failure before that point undoes every step.
 #pragma once
 
 #include "changes/executor/divergent_writes.h"
@@ -14,14 +14,14 @@ namespace redisctl::heal {
 
 struct HealOptions {
     std::string operation;
-    std::string folder;                // where lost writes are saved: <folder>/<operation>-lost-<node>.resp, or an RDB
-    std::vector<std::string> give_up;  // nodes whose own writes may be lost for good, where they cannot be saved
+    std::string directory;             // for lost writes: <directory>/<operation>-lost-<node>.resp, or an RDB
+    std::vector<std::string> give_up;  // nodes whose divergent writes are discarded if they cannot be saved
     ReadLimits limits;
-    Millis patience{60'000};  // for the replicas to have everything
+    Millis patience{60'000};  // timeout until the replicas are in sync
     bool probe = true;        // write a key at the end
 };
 
-// facts.master is the survivor, where the diagnosis has one; without one the plan has no steps.
+// facts.master must be the survivor. Without a survivor the plan has no steps.
 Plan plan_heal(const Facts& facts, const Diagnosis& diagnosis, const HealOptions& options);
 
 }  // namespace redisctl::heal

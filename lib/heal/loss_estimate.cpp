@@ -13,15 +13,15 @@ namespace redisctl::heal {
 
 namespace {
 
-std::string counted(const std::map<std::string, int64_t>& counts) {
-    constexpr size_t enough = 5;
+std::string most_frequent(const std::map<std::string, int64_t>& counts) {
+    constexpr size_t max_shown = 5;
     std::vector<std::pair<int64_t, std::string>> sorted;
     for (const auto& [name, count] : counts) sorted.emplace_back(-count, name);
     std::sort(sorted.begin(), sorted.end());
     std::vector<std::string> parts;
-    for (size_t i = 0; i < std::min(enough, sorted.size()); i++)
+    for (size_t i = 0; i < std::min(max_shown, sorted.size()); i++)
         parts.push_back(fmt::format("{} {}", -sorted[i].first, sorted[i].second));
-    if (sorted.size() > enough) parts.push_back("…");
+    if (sorted.size() > max_shown) parts.push_back("…");
     return fmt::format("{}", fmt::join(parts, ", "));
 }
 
@@ -33,12 +33,12 @@ std::string loss_text(const DivergentWrites& one) {
         return fmt::format("{} does not have {} bytes of its writes, and they cannot be read: {}", one.versus,
                            *one.bytes, one.reason);
     return fmt::format("{} does not have {} ({} bytes): {}; keys: {}", one.versus, amount_of(one), *one.bytes,
-                       counted(one.commands), counted(one.prefixes));
+                       most_frequent(one.commands), most_frequent(one.prefixes));
 }
 
 }  // namespace
 
-std::vector<Score> histories(const Facts& facts, const Diagnosis& diagnosis) {
+std::vector<Score> master_histories(const Facts& facts, const Diagnosis& diagnosis) {
     const std::vector<std::string> masters = masters_of(facts);
     std::vector<Score> scores;
     if (masters.size() < 2) return scores;
@@ -63,7 +63,7 @@ std::vector<Score> histories(const Facts& facts, const Diagnosis& diagnosis) {
     return scores;
 }
 
-void state_loss(Plan& plan) {
+void estimate_loss(Plan& plan) {
     plan.loss_bound = 0;
     std::vector<std::string> parts;
     for (const DivergentWrites& one : plan.unshared) {

@@ -1,4 +1,4 @@
-// What a heal gives up, and whose it is, as the plan says it before it is done. Inside failover/ only. Pure.
+// Describes, for the plan, which writes a heal would discard. Pure.
 #pragma once
 
 #include "changes/plan/plan.h"
@@ -9,11 +9,11 @@
 
 namespace redisctl::heal {
 
-// Whoever calls itself master, side by side: its history, its keys, and what each other lacks of them. Empty when there
-// are less than two. The points are the offset; they decide nothing.
-std::vector<Score> histories(const Facts& facts, const Diagnosis& diagnosis);
+// Compares the masters: the history and keys of each, and which of its writes the others lack. Empty with fewer than
+// two masters. The points are the offsets, and decide nothing.
+std::vector<Score> master_histories(const Facts& facts, const Diagnosis& diagnosis);
 
-// plan.unshared → its bound and its reason; where a part of it is unknown there is no bound, and it is an emergency.
-void state_loss(Plan& plan);
+// Sets the loss bound and its reason from plan.unshared. An unknown amount leaves no bound, and makes it an emergency.
+void estimate_loss(Plan& plan);
 
 }  // namespace redisctl::heal

@@ -1,27 +1,129 @@
 #include "heal/resync.h"
 
+#include "changes/executor/divergent_writes.h"
 #include "changes/plan/journal.h"
+#include "changes/plan/steps.h"
 #include "failover/access_needed.h"
+#include "failover/planner.h"
+#include "failover/pre_checks_parts.h"
+#include "failover/save_steps.h"
+#include "failover/switch_input.h"
+#include "fleet/replication_stream.h"
 #include "heal/diagnosis.h"
+#include "health/logins.h"
 #include "health/one_instance.h"
 #include "health/survey_redis.h"
+#include "redis/history.h"
+#include "redis/node_view.h"
 #include "session/node_names.h"
+#include "topology/lag.h"
 #include "topology/system.h"
+#include "topology/system_traits.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <string>
 #include <utility>
-#include <vector>
 
 namespace redisctl::heal {
 
 namespace {
 
-using changes::Check;
-using failover::Facts;
+using redis::NodeView;
+using redis::Role;
+
+class ReplicaState {
+  public:
+    ReplicaState(const Facts& facts, const ResyncOptions& options)
+        : facts_(facts), options_(options), node_(*facts.find(options.node)), master_(*facts.find(facts.master)) {}
+
+    bool follows_master() const {
+        const std::optional<size_t> i = facts_.index_of(options_.node);
+        return node_.view && node_.view->role == Role::replica && facts_.picture.nodes[*i].master_node == facts_.master;
+    }
+
+    bool linked() const { return follows_master() && is_copy(*node_.view); }
+
+    // The other replicas that hold a complete copy of the data.
+    std::vector<std::string> other_copies() const {
+        std::vector<std::string> names;
+        for (size_t i = 0; i < facts_.nodes.size(); i++) {
+            const std::string& name = facts_.instance.nodes[i].name;
+            const Result<NodeView>& view = facts_.nodes[i].view;
+            if (name == options_.node || name == facts_.master || !view || view->role != Role::replica) continue;
+            if (view->run_id != node_.view->run_id && is_copy(*view)) names.push_back(name);
+        }
+        return names;
+    }
+
+    // Why a full resync is needed; empty if a partial one is enough.
+    std::string why_full() const {
+        if (options_.full) return "as requested";
+        const NodeView& view = *node_.view;
+        const std::optional<int64_t> offset = redis::offset_of(view);
+        if (!offset || view.replid.empty()) return "it has no replication history";
+        return fleet::why_not_in_backlog(*master_.view, {view.replid, *offset + 1});
+    }
+
+    // The writes that the replica has and the master lacks.
+    DivergentWrites own_writes() const {
+        redis::Divergence divergence = redis::compare(*node_.view, *master_.view);
+        // Data replicated from another system is not lost, because that system still has it.
+        const bool copied = linked() || (node_.view->link_up == true && facts_.instance.stranger_over(options_.node));
+        if (redis::keys_by_database(node_.info).empty() || (copied && !divergence.only_first))
+            divergence.only_first = 0;
+        return unshared_by_offsets(options_.node, facts_.master, divergence);
+    }
+
+    const Facts& facts() const { return facts_; }
+    const NodeFacts& node() const { return node_; }
+    const NodeFacts& master() const { return master_; }
+
+  private:
+    bool is_copy(const NodeView& view) const {
+        return view.link_up == true && view.sync_in_progress == false && topology::same_history(view, *master_.view);
+    }
+
+    const Facts& facts_;
+    const ResyncOptions& options_;
+    const NodeFacts& node_;
+    const NodeFacts& master_;
+};
+
+void check_master_has_data(const ReplicaState& state, Checks& out) {
+    const std::string& master = state.facts().master;
+    const int64_t master_keys = redis::count_keys(state.master().info),
+                  replica_keys = redis::count_keys(state.node().info);
+    Verdicts data(out, "master-data", master, "not empty if the replica has data",
+                  "the master lost its data, and the replica would copy that: use " + Hint("failover") +
+                      ", or restore the master first");
+    data.good_if(master_keys > 0 || replica_keys == 0,
+                 fmt::format("{} keys, {} on the replica", master_keys, replica_keys));
+}
+
+// Attaching the replica again would restart a running full resync.
+void check_no_full_resync(const ReplicaState& state, const std::string& node, Checks& out) {
+    const bool copies = state.follows_master() && copies_now(state.facts(), node);
+    Verdicts(out, "full-copy", node, "none running", Hint("wait", "--for", "healthy", "--timeout", "10m"))
+        .good_if(!copies, copies ? fmt::format("it is copying all data from {}", state.facts().master) : "none");
+}
+
+void check_replica_login(const ReplicaState& state, const std::string& node, Checks& out) {
+    const std::optional<Result<void>>& tried = state.node().admitted_by_master;
+    Verdicts login(out, "login", node, fmt::format("can log in to {}", state.facts().master),
+                   command_that_mends_login(state.node(), node));
+    if (!tried)
+        login.warn("not tested, because its settings could not be read");
+    else if (*tried)
+        login.good_if(true, "logged in");
+    else
+        login.block(shown(tried->error()));
+}
+
+std::string own_writes_text(const DivergentWrites& own) {
+    return own.bytes ? fmt::format("{} bytes", *own.bytes) : "unknown: " + own.reason;
+}
 
 Result<void> find_only_master(Facts& facts, const std::string& replica) {
     const std::vector<std::string> masters = masters_of(facts);
@@ -30,7 +132,7 @@ Result<void> find_only_master(Facts& facts, const std::string& replica) {
         return fail({ErrorCode::refused, fmt::format("{} is a master", replica),
                      "as a replica it would lose its own data",
                      masters.size() > 1         ? to_one_master
-                     : facts.names().size() > 1 ? "redisctl failover"
+                     : facts.names().size() > 1 ? Hint("failover").text()
                                                 : "",
                      "IS_MASTER"});
     if (masters.size() != 1)
@@ -44,29 +146,142 @@ Result<void> find_only_master(Facts& facts, const std::string& replica) {
 
 }  // namespace
 
-Result<changes::Ended> resync_replica(Context& context, ResyncOptions options, changes::ChangeObserver& observer) {
-    changes::Change change(context, "resync-replica", observer);
+std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& options) {
+    Checks out;
+    const NodeFacts& node = *facts.find(options.node);
+    Verdicts replica(
+        out, "is-replica", options.node, "a replica",
+        fmt::format("a master cannot be attached to another one: use {}, or {}", Hint("failover"), Hint("heal")));
+    if (!node.view) {
+        replica.unknown(node.view.error());
+        return out;
+    }
+    replica.good_if(node.view->role == Role::replica, std::string(redis::role_name(node.view->role)));
+    if (node.view->role != Role::replica) return out;
+    const ReplicaState state(facts, options);
+    check_loading("master-loading", facts.master, state.master(), out);
+    check_cluster_mode(facts, out);
+    check_other_operations(facts, out);
+    check_sentinels_agree(facts.picture, facts.master, out);
+    check_address(facts, facts.master, out);
+    check_no_full_resync(state, options.node, out);
+    check_master_has_data(state, out);
+    check_replica_login(state, options.node, out);
+    const DivergentWrites own = state.own_writes();
+    Verdicts(out, "own-writes", options.node, fmt::format("none that {} does not have", facts.master),
+             "see whose they are: " + Hint("heal"))
+        .warn_unless(own.bytes == 0, own.bytes == 0 ? "nothing" : own_writes_text(own));
+    const std::string why_full = state.why_full();
+    const std::vector<std::string> copies = state.other_copies();
+    Verdicts copy(out, "other-copy", "", "another complete copy during the resync",
+                  "wait for another replica, or make a backup first");
+    if (why_full.empty())
+        copy.good_if(true, "not needed: a partial resync is enough");
+    else
+        copy.warn_unless(!copies.empty(), copies.empty() ? "none" : fmt::format("{}", fmt::join(copies, ", ")));
+    const int64_t sub_replicas = node.view->connected_replicas.value_or(0);
+    if (sub_replicas > 0)
+        Verdicts(out, "replicas-of-its-own", options.node, "none", "to attach them to the master: " + Hint("heal"))
+            .warn(fmt::format("{}: they will copy all data too", sub_replicas));
+    return out;
+}
+
+bool is_attached(const Facts& facts, const ResyncOptions& options) {
+    return !options.full && ReplicaState(facts, options).linked();
+}
+
+bool resync_risks_data(const Facts& facts, const ResyncOptions& options) {
+    const ReplicaState state(facts, options);
+    return state.own_writes().bytes != 0 ||
+           (!state.why_full().empty() && state.other_copies().empty() && redis::count_keys(state.node().info) > 0);
+}
+
+Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
+    const ReplicaState state(facts, options);
+    Plan plan = begin_plan(facts, "resync-replica", facts.master);
+    plan.replica = options.node;
+    const net::HostPort master = address_to_follow(facts, facts.master);
+    plan.loss_bound = 0;
+    const SwitchNode replica = switch_node_for(facts, *facts.index_of(options.node));
+    DivergentWrites own = state.own_writes();
+    const bool saves = own.bytes != 0;
+    if (saves) {
+        SaveUnshared save{options.node, facts.master,
+                          fmt::format("{}/{}-lost-{}.resp", options.directory, options.operation, options.node)};
+        save.must = true;
+        save.all = !own.bytes;
+        add_saving_of_replica(plan, replica, *state.node().view, *state.master().view, std::move(save));
+        plan.loss_bound = own.bytes;
+        plan.loss_reason = fmt::format("writes that {} has and {} does not have: {}", options.node, facts.master,
+                                       own_writes_text(own));
+        if (!own.bytes) plan.mode = Mode::emergency;
+        plan.unshared.push_back(std::move(own));
+    }
+    const std::string why_full = state.why_full();
+    plan.notes.push_back(why_full.empty()
+                             ? "the backlog of the master has the missing bytes, so a partial resync is enough"
+                             : fmt::format("a full copy is needed ({}); until it ends, {} has no data or old data",
+                                           why_full, options.node));
+
+    const NodeView& view = *state.node().view;
+    const Words follow = replicaof(master.host, master.port);
+    const bool moves = !state.follows_master();
+    std::vector<Words> commands{follow};
+    // Redis ignores REPLICAOF with the current address, so a detour through another address forces a reconnect. NO ONE
+    // starts a new history, which the master cannot continue, and so forces a full resync.
+    if (saves)
+        commands = follow_after_saving(replica, follow);
+    else if (options.full)
+        commands = {{"MULTI"}, {"REPLICAOF", "NO", "ONE"}, follow, {"EXEC"}};
+    else if (!moves)
+        commands = {{"MULTI"}, replicaof(redis::parking_host, redis::parking_port), follow, {"EXEC"}};
+    Step& attach = add_step(
+        plan, "attach",
+        fmt::format("Make {} a replica of {}{}.", options.node, facts.master, options.full ? ", with a full copy" : ""),
+        options.node, send_to(options.node, std::move(commands)));
+    attach.before = {SameProcess{options.node, view.run_id}, RoleIs{options.node, saves ? "master" : "replica"},
+                     SameProcess{facts.master, state.master().view->run_id}, RoleIs{facts.master, "master"}};
+    attach.after = {FollowsAddress{options.node, master.host, master.port}};
+    if (moves && !saves) {
+        attach.already = attach.after;
+        attach.undo = {send_to(options.node, {replicaof(view.master_host, view.master_port.value_or(0))})};
+        attach.undone = {FollowsAddress{options.node, view.master_host, view.master_port.value_or(0)}};
+    }
+    attach.commits = true;
+    Step& linked =
+        add_step(plan, "linked", fmt::format("Wait until {} is in sync with {}.", options.node, facts.master),
+                 options.node, Wait{});
+    linked.after = {Follows{options.node, facts.master}};
+    linked.patience_ms = options.patience.count();
+    if (moves && topology::traits_of(plan.system).config_stays && replica.has_config_file)
+        add_step(plan, "persist", "Save the role in the configuration file, so that a restart keeps it.", options.node,
+                 send_to(options.node, {{"CONFIG", "REWRITE"}}))
+            .essential = false;
+    return plan;
+}
+
+Result<Ended> resync_replica(Context& context, ResyncOptions options, ChangeObserver& observer) {
+    Change change(context, "resync-replica", observer);
     options.operation = change.id();
-    options.folder = changes::journal_folder(context.environment());
+    options.directory = journal_folder(context.environment());
     TRY_ASSIGN(OneInstance one, one_instance(context));
-    TRY(survey(context, one, failover::access_for({})));
+    TRY(survey(context, one, access_for({})));
     Facts& facts = one.facts;
     change.examined(facts.instance, facts.picture);
     change.result().replica = options.node;
     if (facts.find(options.node) == nullptr) return fail(unknown_node(options.node, facts.names()));
     if (const Result<void> found = find_only_master(facts, options.node); !found) return change.refuse(found.error());
     change.result().to = facts.master;
-    TRY(failover::survey_logins(context.fleet(), facts, Deadline::after(Millis(5'000))));
+    TRY(survey_logins(context.fleet(), facts, Deadline::after(Millis(5'000))));
 
     const std::vector<Check> checks = resync_checks(facts, options);
-    // Without an answer of its own there is nothing to plan with.
-    if (facts.view_of(options.node) == nullptr)
-        return change.refuse(changes::refused_by(context, "the resync", checks));
-    if (attached(facts, options)) return change.nothing_to_do();
-    changes::Plan plan = plan_resync(facts, options);
+    // A plan needs the state of the replica.
+    if (facts.view_of(options.node) == nullptr) return change.refuse(refused_by(context, "the resync", checks));
+    if (is_attached(facts, options)) return change.nothing_to_do();
+    Plan plan = plan_resync(facts, options);
     plan.checks = checks;
-    changes::Proposal proposal{.what = "the resync"};
-    if (gives_something_up(facts, options)) proposal.consent.warning = "Recent writes can be lost. ";
+    Proposal proposal{.what = "the resync"};
+    if (resync_risks_data(facts, options)) proposal.consent.warning = "Recent writes can be lost. ";
     return change.run(std::move(plan), proposal);
 }
 

@@ -1,16 +1,35 @@
-// One replica attached to the master again.
+// Attaches one replica to the master again. The master's data replaces the replica's, so most checks are about the
+// cases in which that would destroy data.
 #pragma once
 
 #include "base/result.h"
 #include "changes/runner/change.h"
-#include "changes/runner/observer.h"
-#include "heal/resync_planner.h"
+#include "health/facts.h"
 #include "session/context.h"
+
+#include <string>
+#include <vector>
 
 namespace redisctl::heal {
 
-// `options`: all but its operation and folder, which are filled in. What refuses it is in the result. Errors:
-// not_found, for the node; those of the look and of the survey; output's own.
+struct ResyncOptions {
+    std::string node, operation;
+    bool full = false;           // force a full resync, even if a partial one is possible
+    Millis patience{600'000};    // timeout until the link is up
+    std::string directory = {};  // for the replica's divergent writes
+};
+
+// Sets the operation and the directory of `options` itself. A refusal is in the result.
+// Errors: not_found, for an unknown node; those of the observation, the survey and the output.
 Result<changes::Ended> resync_replica(Context& context, ResyncOptions options, changes::ChangeObserver& observer);
+
+// The pure parts of resync_replica(). facts.master must be the only master that answers, survey_logins() must have
+// run, and options.node must be in the facts.
+std::vector<changes::Check> resync_checks(const failover::Facts& facts, const ResyncOptions& options);
+changes::Plan plan_resync(const failover::Facts& facts, const ResyncOptions& options);
+// True if the replica is already linked to the master, and no full resync was requested.
+bool is_attached(const failover::Facts& facts, const ResyncOptions& options);
+// True if the replica has divergent writes, or a full resync would erase the only other copy of the data.
+bool resync_risks_data(const failover::Facts& facts, const ResyncOptions& options);
 
 }  // namespace redisctl::heal

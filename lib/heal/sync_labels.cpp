@@ -1,41 +1,142 @@
 #include "heal/sync_labels.h"
 
-#include "heal/label_sync.h"
+#include "changes/lock/lease_lock.h"
+#include "changes/plan/steps.h"
+#include "failover/pre_checks.h"
+#include "failover/pre_checks_parts.h"
+#include "kube/access_review.h"
+#include "kube/changes.h"
 #include "session/look.h"
 #include "topology/role_labels.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace redisctl::heal {
 
+using namespace failover;
+
 namespace {
 
-constexpr Millis review_in{5'000};
+using topology::NodePicture;
+using topology::Picture;
+using topology::WrongLabel;
+
+std::vector<const NodePicture*> masters_in(const Picture& picture) {
+    std::vector<const NodePicture*> masters;
+    for (const NodePicture& node : picture.nodes)
+        if (node.view && node.view->role == redis::Role::master) masters.push_back(&node);
+    return masters;
+}
+
+std::string shown_value(const std::string& value) {
+    return value.empty() ? "absent" : value;
+}
+
+std::vector<kube::Access> label_access(const fleet::Instance& instance, const std::vector<WrongLabel>& wrong) {
+    namespace resource = kube::resource;
+    const std::string lease = LeaseLock::lease_name(instance.name);
+    std::vector<kube::Access> needed = {kube::access_to("get", resource::leases, instance.ns, lease),
+                                        kube::access_to("create", resource::leases, instance.ns, ""),
+                                        kube::access_to("update", resource::leases, instance.ns, lease)};
+    std::set<std::string> pods;
+    for (const WrongLabel& one : wrong) pods.insert(one.pod);
+    for (const std::string& pod : pods)
+        for (const char* verb : {"get", "patch"})
+            needed.push_back(kube::access_to(verb, resource::pods, instance.ns, pod));
+    return needed;
+}
+
+Result<std::vector<Check>> label_checks(const Picture& picture, const std::vector<kube::Review>& reviews,
+                                        const std::vector<std::string>& overrides) {
+    std::vector<Check> checks;
+    const std::vector<const NodePicture*> masters = masters_in(picture);
+    std::vector<std::string> names, silent;
+    for (const NodePicture* master : masters) names.push_back(master->name);
+    Verdicts(checks, "one-master", {}, "exactly one node reports the role master",
+             Hint(masters.size() > 1 ? "heal" : "failover"))
+        .good_if(masters.size() == 1, names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", ")));
+
+    for (const NodePicture& node : picture.nodes)
+        if (!node.view) silent.push_back(node.name);
+    Verdicts(checks, "nodes-answer", {}, "all, because a node that does not answer may be a master too", Hint("ping"))
+        .good_if(silent.empty(), silent.empty() ? "all" : fmt::format("silent: {}", fmt::join(silent, ", ")));
+    checks.back().overridable = true;
+
+    if (masters.size() == 1) {
+        check_sentinels_agree(picture, masters.front()->name, checks);
+        check_replicas_agree(picture, masters.front()->name, checks);
+    }
+    check_permissions(reviews, checks);
+    TRY(apply_overrides(checks, overrides, {"nodes-answer"}));
+    return checks;
+}
+
+// One step for each label. Wrong master labels are removed first, because no master is safer than two.
+Plan plan_label_sync(const fleet::Instance& instance, const Picture& picture, std::vector<WrongLabel> wrong) {
+    Plan plan;
+    plan.command = "label sync";
+    plan.instance = picture.name;
+    plan.ns = picture.ns;
+    plan.system = picture.system;
+    plan.loss_bound = 0;
+    plan.expected_outage = "writes are not interrupted, because no role changes";
+    for (const NodePicture& node : picture.nodes) plan.addresses[node.name] = {node.address};
+
+    std::ranges::stable_partition(wrong, [](const WrongLabel& one) { return !one.is_master; });
+    std::set<std::string> keys;
+    for (const WrongLabel& one : wrong) {
+        const auto node = std::ranges::find(picture.nodes, one.node, &NodePicture::name);
+        Step& step = add_step(
+            plan, fmt::format("label-{}-{}", one.key, one.pod),
+            fmt::format("Set the label of {} ({}): {} from {} to {}.", one.node, one.is_master ? "master" : "replica",
+                        one.key, shown_value(one.from), shown_value(one.to)),
+            "", PatchLabel{one.pod, one.key, one.from, one.to});
+        step.before = {RoleIs{one.node, one.is_master ? "master" : "replica"},
+                       SameProcess{one.node, node->view->run_id}};
+        step.already = step.after = {LabelIs{one.pod, one.key, one.to}};
+        step.undo = {PatchLabel{one.pod, one.key, one.to, one.from}};
+        step.undone = {LabelIs{one.pod, one.key, one.from}};
+        step.achieved = fmt::format("pod {} has {}={}", one.pod, one.key, shown_value(one.to));
+        keys.insert(one.key);
+    }
+    const std::vector<const NodePicture*> masters = masters_in(picture);
+    if (masters.size() != 1 || masters.front()->pod.empty()) return plan;
+    plan.master = masters.front()->name;
+    for (const std::string& key : keys)
+        for (const std::string& service : topology::services_led_by(instance, key))
+            add_endpoints(plan, service, masters.front()->pod, 0);
+    if (const std::string_view log = picture.traits().labels_by; !log.empty())
+        plan.notes.emplace_back("to find out why these labels were not set, see: " + std::string(log));
+    return plan;
+}
 
 }  // namespace
 
-Result<changes::Ended> sync_labels(Context& context, const std::vector<std::string>& overrides,
-                                   changes::ChangeObserver& observer) {
+Result<Ended> sync_labels(Context& context, const std::vector<std::string>& overrides, ChangeObserver& observer) {
     if (context.globals().without_kubernetes())
         return fail(ErrorCode::not_found, "plain hosts have no labels",
                     "labels exist only in Kubernetes, which --host and --sentinel do not use",
-                    "redisctl label sync -n NAMESPACE");
-    changes::Change change(context, "label sync", observer);
+                    Hint("label sync", "-n", "NAMESPACE"));
+    Change change(context, "label sync", observer);
     TRY_ASSIGN(const Look seen, look_at_one(context, "label sync works on one at a time"));
-    const topology::Picture& picture = seen.pictures.front();
+    const Picture& picture = seen.pictures.front();
     const fleet::Instance& instance = seen.found.inventory.instances.front();
-    // Whether a Service leads by a label decides what the label has to be.
+    // The correct value of a label depends on whether a Service selects by it.
     if (seen.found.services_error) return fail(*seen.found.services_error);
-    const std::vector<topology::WrongLabel> wrong = topology::wrong_labels(instance, picture);
+    const std::vector<WrongLabel> wrong = topology::wrong_labels(instance, picture);
     change.examined(instance, picture);
-    const auto answered = [](const topology::NodePicture& node) { return node.view.has_value(); };
+    const auto answered = [](const NodePicture& node) { return node.view.has_value(); };
     if (wrong.empty() && std::ranges::all_of(picture.nodes, answered)) return change.nothing_to_do();
-    changes::Plan plan = plan_label_sync(instance, picture, wrong);
+    Plan plan = plan_label_sync(instance, picture, wrong);
     TRY_ASSIGN(const auto reviews,
-               kube::review_access(*context.client(), label_access(instance, wrong), Deadline::after(review_in)));
+               kube::review_access(*context.client(), label_access(instance, wrong), Deadline::after(Millis(5'000))));
     TRY_ASSIGN(plan.checks, label_checks(picture, reviews, overrides));
-    if (wrong.empty() && std::ranges::none_of(plan.checks, changes::refuses)) return change.nothing_to_do();
+    if (wrong.empty() && std::ranges::none_of(plan.checks, refuses)) return change.nothing_to_do();
     return change.run(std::move(plan), {});
 }
 

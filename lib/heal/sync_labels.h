@@ -1,4 +1,5 @@
-// The pods' role labels set to what the nodes themselves say.
+// Sets the role labels of the pods to the roles that the nodes report, so that a Service that selects by them routes to
+// the master again. No role changes.
 #pragma once
 
 #include "base/result.h"
@@ -11,8 +12,8 @@
 
 namespace redisctl::heal {
 
-// What refuses it is in the result. Errors: not_found, without Kubernetes; usage, for an override; those of the look;
-// output's own.
+// A refusal is in the result. Errors: not_found, without Kubernetes; usage, for a check that cannot be overridden;
+// those of the observation and the output.
 Result<changes::Ended> sync_labels(Context& context, const std::vector<std::string>& overrides,
                                    changes::ChangeObserver& observer);
 

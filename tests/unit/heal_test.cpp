@@ -1,7 +1,7 @@
 #include "failover/planner.h"
 #include "heal/diagnosis.h"
 #include "heal/heal_planner.h"
-#include "heal/resync_planner.h"
+#include "heal/resync.h"
 #include "tests/unit/healthy_facts.h"
 
 #include <doctest/doctest.h>
@@ -17,7 +17,7 @@ namespace {
 
 using Lines = std::vector<std::string>;
 
-DivergentWrites unshared(const std::string& node, const std::string& versus, int64_t writes) {
+DivergentWrites divergent(const std::string& node, const std::string& versus, int64_t writes) {
     DivergentWrites one;
     one.node = node;
     one.versus = versus;
@@ -35,9 +35,9 @@ struct SplitWorld : FactsWorld {
     }
 
     Diagnosis diagnosed(int64_t only_0, int64_t only_1, const std::string& keep = {}) {
-        hearsay.keep = keep;
-        hearsay.unshared = {unshared("redis-0", "redis-1", only_0), unshared("redis-1", "redis-0", only_1)};
-        Diagnosis diagnosis = diagnose(facts, hearsay);
+        input.keep = keep;
+        input.divergent_writes = {divergent("redis-0", "redis-1", only_0), divergent("redis-1", "redis-0", only_1)};
+        Diagnosis diagnosis = diagnose(facts, input);
         if (!diagnosis.survivor.empty()) facts.master = diagnosis.survivor;
         return diagnosis;
     }
@@ -45,11 +45,11 @@ struct SplitWorld : FactsWorld {
     Plan planned(const Diagnosis& diagnosis) {
         HealOptions options;
         options.operation = "3f9c1a02b7d4";
-        options.folder = "/state/ops";
+        options.directory = "/state/ops";
         return plan_heal(facts, diagnosis, options);
     }
 
-    HealInput hearsay;
+    HealInput input;
 };
 
 std::string ids(const Plan& plan) {
@@ -72,7 +72,7 @@ Lines names(const std::vector<Check>& checks) {
 
 }  // namespace
 
-TEST_CASE("Where all is well there is nothing to heal") {
+TEST_CASE("A healthy instance needs no heal") {
     FactsWorld world;
     const Diagnosis diagnosis = diagnose(world.facts, {});
     CHECK(diagnosis.healthy());
@@ -80,7 +80,7 @@ TEST_CASE("Where all is well there is nothing to heal") {
     CHECK_FALSE(diagnosis.loses());
 }
 
-TEST_CASE("Two masters with the same data: the one to which the Services lead stays") {
+TEST_CASE("Two masters with the same data: the one that the Services route to stays") {
     SplitWorld world;
     const Diagnosis diagnosis = world.diagnosed(0, 0);
     CHECK(diagnosis.survivor == "redis-0");
@@ -92,23 +92,23 @@ TEST_CASE("Two masters with the same data: the one to which the Services lead st
     CHECK(ids(plan) == "fence save-redis-1 demote! move-clients replicas-linked write");
 }
 
-TEST_CASE("Who is rightly called a replica keeps that label") {
+TEST_CASE("A correct replica label is kept") {
     SplitWorld world;
-    const char* said[] = {"true", "true", "false"};
+    const char* labels[] = {"true", "true", "false"};
     for (size_t i = 0; i < 3; i++) {
-        world.facts.instance.nodes[i].labels["isMaster"] = said[i];
-        world.facts.picture.nodes[i].role_label = std::string("isMaster=") + said[i];
+        world.facts.instance.nodes[i].labels["isMaster"] = labels[i];
+        world.facts.picture.nodes[i].role_label = std::string("isMaster=") + labels[i];
     }
     CHECK(ids(world.planned(world.diagnosed(0, 0))) ==
           "fence save-redis-1 demote! unlabel-redis-1 move-clients replicas-linked write");
     world.facts.picture.nodes[1].role_label = "isMaster=false";
     CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients replicas-linked write");
-    // The survivor itself is called a replica, and nobody the master.
+    // The survivor is labelled as a replica, and no pod as the master.
     world.facts.picture.nodes[0].role_label = "isMaster=false";
     CHECK(ids(world.planned(world.diagnosed(0, 0))) == "fence save-redis-1 demote! move-clients replicas-linked write");
 }
 
-TEST_CASE("Two masters: nothing is lost beside the one that has all, whoever names the other") {
+TEST_CASE("Two masters: the one with all writes stays, whatever the witnesses name") {
     SplitWorld world;
     const Diagnosis diagnosis = world.diagnosed(0, 7);
     CHECK(diagnosis.survivor == "redis-1");
@@ -116,7 +116,7 @@ TEST_CASE("Two masters: nothing is lost beside the one that has all, whoever nam
     CHECK_FALSE(diagnosis.loses());
 }
 
-TEST_CASE("Two masters with writes of their own: nobody is chosen unasked") {
+TEST_CASE("Two masters with divergent writes: the user must choose") {
     SplitWorld world;
     const Diagnosis diagnosis = world.diagnosed(3, 7);
     CHECK(diagnosis.survivor == "");
@@ -125,7 +125,7 @@ TEST_CASE("Two masters with writes of their own: nobody is chosen unasked") {
     CHECK(world.planned(diagnosis).steps.empty());
 }
 
-TEST_CASE("The Services lead to the survivor before the loser is fenced, and what it has is saved before it follows") {
+TEST_CASE("Services move before the loser is fenced, and its writes are saved before it is demoted") {
     SplitWorld world;
     const Diagnosis diagnosis = world.diagnosed(3, 7, "redis-1");
     CHECK(diagnosis.survivor == "redis-1");
@@ -146,8 +146,8 @@ TEST_CASE("The Services lead to the survivor before the loser is fenced, and wha
     CHECK(lines(plan, "repoint") == Lines{"redis-2> REPLICAOF redis-1.redis-headless.default.svc 6379"});
 }
 
-// redis-1 was the master, and its pod was made anew: the chart makes it follow redis-0, and the others still follow the
-// address that it had.
+// redis-1 was the master, and its pod was recreated. The chart makes it follow redis-0, and the others still follow its
+// old address.
 struct RestartedWorld : FactsWorld {
     static constexpr const char* pod_name = "statefulset.kubernetes.io/pod-name";
 
@@ -167,35 +167,37 @@ struct RestartedWorld : FactsWorld {
     }
 };
 
-TEST_CASE("The master's pod was made anew: one that still has its data becomes the master, and what is gone is not known") {
+TEST_CASE("The master's pod was recreated: a replica with data is promoted, and the loss is unknown") {
     RestartedWorld world;
     const Diagnosis diagnosis = diagnose(world.facts, {});
     CHECK(names(diagnosis.checks) == Lines{});
     CHECK(diagnosis.survivor == "redis-0");
     CHECK(diagnosis.promote);
     CHECK(diagnosis.loses());
-    REQUIRE(diagnosis.unshared.size() == 1);
-    CHECK(diagnosis.unshared.front().node == "the previous process of redis-1");
-    CHECK(diagnosis.unshared.front().reason == "10.0.0.77:6379 is gone, and so are the writes that it had not sent");
+    REQUIRE(diagnosis.lost_writes.size() == 1);
+    CHECK(diagnosis.lost_writes.front().node == "the previous process of redis-1");
+    CHECK(diagnosis.lost_writes.front().reason == "10.0.0.77:6379 is gone, and so are the writes that it had not sent");
 }
 
-TEST_CASE("An address that nobody has may be a master outside, as long as no pod is known to have had it") {
+TEST_CASE("An unknown address may be an external master, unless a pod is known to have had it") {
     RestartedWorld world;
     SUBCASE("the pod is older than the broken link") { world.view("redis-1").uptime_seconds = 3600; }
     SUBCASE("the Services name different pods") {
         for (topology::ServicePicture& service : world.facts.picture.services)
             if (service.name == "redis") service.selector = {std::string(RestartedWorld::pod_name) + "=redis-2"};
     }
-    SUBCASE("nobody knows since when") { world.view("redis-0").link_down_seconds.reset(); }
+    SUBCASE("the age of the broken link is unknown") {
+        world.view("redis-0").link_down_seconds.reset();
+    }
     const Diagnosis diagnosis = diagnose(world.facts, {});
     CHECK(names(diagnosis.checks) == Lines{"silent"});
     CHECK(diagnosis.survivor == "");
 }
 
-TEST_CASE("What a fence was before is read from the newest journal that tells it") {
+TEST_CASE("The value before a fence comes from the newest journal that records it") {
     FactsWorld world;
     world.node("redis-0").settings->values["min-replicas-to-write"] = "1000";
-    HealInput hearsay;
+    HealInput input;
     const auto recorded = [&](const std::string& value) {
         Recorded one;
         one.ended = true;
@@ -204,17 +206,17 @@ TEST_CASE("What a fence was before is read from the newest journal that tells it
         one.plan.steps = {fence};
         return one;
     };
-    hearsay.journals = {recorded("1000"), recorded("2"), recorded("1")};
-    const Diagnosis diagnosis = diagnose(world.facts, hearsay);
+    input.journals = {recorded("1000"), recorded("2"), recorded("1")};
+    const Diagnosis diagnosis = diagnose(world.facts, input);
     REQUIRE(diagnosis.leftovers.size() == 1);
     CHECK(diagnosis.leftovers.front().back == "2");
     CHECK_FALSE(diagnosis.leftovers.front().assumed);
-    CHECK(diagnosis.troubles == Lines{"redis-0 has min-replicas-to-write 1000: a killed run left its writes blocked"});
-    hearsay.journals.clear();
-    CHECK(diagnose(world.facts, hearsay).leftovers.front().assumed);
+    CHECK(diagnosis.problems == Lines{"redis-0 has min-replicas-to-write 1000: a killed run left its writes blocked"});
+    input.journals.clear();
+    CHECK(diagnose(world.facts, input).leftovers.front().assumed);
 }
 
-TEST_CASE("Where Sentinels watch, heal tells and does nothing") {
+TEST_CASE("Sentinels that cannot be reached block the heal") {
     SplitWorld world;
     world.node("redis-2").company->sentinels = {"sentinel-1f2e3d4c-cmd"};
     const Diagnosis diagnosis = world.diagnosed(0, 0);
@@ -222,19 +224,19 @@ TEST_CASE("Where Sentinels watch, heal tells and does nothing") {
     CHECK(diagnosis.checks.front().value == "sentinel-1f2e3d4c-cmd");
 }
 
-TEST_CASE("An operation that is not finished comes first") {
+TEST_CASE("An unfinished operation blocks the heal") {
     FactsWorld world;
-    HealInput hearsay;
+    HealInput input;
     Recorded open;
     open.operation = "3f9c1a02b7d4";
     open.last_step = "fence";
-    hearsay.journals = {open};
-    const Diagnosis diagnosis = diagnose(world.facts, hearsay);
-    CHECK(diagnosis.troubles == Lines{"an operation is not finished: 3f9c1a02b7d4 stopped at fence"});
+    input.journals = {open};
+    const Diagnosis diagnosis = diagnose(world.facts, input);
+    CHECK(diagnosis.problems == Lines{"an operation is not finished: 3f9c1a02b7d4 stopped at fence"});
     CHECK(diagnosis.checks.front().hint == "redisctl resume 3f9c1a02b7d4");
 }
 
-TEST_CASE("A follower that cannot log in stands in the way") {
+TEST_CASE("A follower that cannot log in blocks the heal") {
     SplitWorld world;
     Diagnosis diagnosis = world.diagnosed(0, 0);
     world.node("redis-1").admitted_by_master = fail(ErrorCode::unauthenticated, "WRONGPASS");
@@ -243,14 +245,14 @@ TEST_CASE("A follower that cannot log in stands in the way") {
     CHECK(diagnosis.checks.front().value == "WRONGPASS");
 }
 
-TEST_CASE("A former master that would go to the survivor without TLS is told to use it") {
+TEST_CASE("A former master that would replicate without TLS is switched to TLS") {
     SplitWorld world;
     for (const char* name : {"redis-0", "redis-2"}) world.node(name).settings->values["tls-replication"] = "yes";
     Diagnosis diagnosis = world.diagnosed(0, 0);
     check_logins(world.facts, diagnosis);
     CHECK(names(diagnosis.checks).empty());
     CHECK(followers_without_tls(world.facts, diagnosis) == Lines{"redis-1"});
-    // The other way round it is for a person to say which of them is right.
+    // In the opposite case the user must decide which setting is right.
     for (const char* name : {"redis-0", "redis-2"}) world.node(name).settings->values["tls-replication"] = "no";
     world.node("redis-1").settings->values["tls-replication"] = "yes";
     check_logins(world.facts, diagnosis);
@@ -259,12 +261,12 @@ TEST_CASE("A former master that would go to the survivor without TLS is told to 
     CHECK(followers_without_tls(world.facts, diagnosis).empty());
 }
 
-TEST_CASE("A replica that is linked is attached, a full copy is another matter") {
+TEST_CASE("A linked replica is already attached, unless a full resync is requested") {
     FactsWorld world;
     const ResyncOptions options{"redis-1", "3f9c1a02b7d4"}, full{"redis-1", "3f9c1a02b7d4", true};
-    CHECK(attached(world.facts, options));
-    CHECK_FALSE(attached(world.facts, full));
-    CHECK_FALSE(gives_something_up(world.facts, full));
+    CHECK(is_attached(world.facts, options));
+    CHECK_FALSE(is_attached(world.facts, full));
+    CHECK_FALSE(resync_risks_data(world.facts, full));
     CHECK(verdict(resync_checks(world.facts, full), "other-copy") == "ok: redis-2");
     const Plan plan = plan_resync(world.facts, full);
     CHECK(ids(plan) == "attach! linked");
@@ -284,19 +286,19 @@ TEST_CASE("A replica whose link is down gets a new one, and its history is kept"
     CHECK(lines(plan, "attach") == Lines{"redis-1> MULTI", "redis-1> REPLICAOF 127.0.0.1 1",
                                          "redis-1> REPLICAOF " + master + " 6379", "redis-1> EXEC"});
     CHECK(plan.notes == Lines{"the backlog of the master has the missing bytes, so a partial resync is enough"});
-    CHECK_FALSE(gives_something_up(world.facts, options));
+    CHECK_FALSE(resync_risks_data(world.facts, options));
 }
 
-TEST_CASE("The only other copy, and what only the replica has, are not given up unasked") {
+TEST_CASE("Erasing the only other copy, or a replica's divergent writes, needs confirmation") {
     FactsWorld world;
     const ResyncOptions full{"redis-1", "3f9c1a02b7d4", true};
     for (NodeFacts& node : world.facts.nodes) node.info["db0"] = "keys=5,expires=0,avg_ttl=0";
     world.view("redis-2").link_up = false;
     CHECK(verdict(resync_checks(world.facts, full), "other-copy") == "warn: none");
-    CHECK(gives_something_up(world.facts, full));
+    CHECK(resync_risks_data(world.facts, full));
 
     world.view("redis-2").link_up = true;
-    CHECK_FALSE(gives_something_up(world.facts, full));
+    CHECK_FALSE(resync_risks_data(world.facts, full));
     redis::NodeView& own = world.view("redis-1");
     own.link_up = false;
     own.replid = history_b;
@@ -304,7 +306,7 @@ TEST_CASE("The only other copy, and what only the replica has, are not given up 
     own.second_offset = 951;
     own.applied_offset = 1200;
     CHECK(verdict(resync_checks(world.facts, full), "own-writes") == "warn: 250 bytes");
-    CHECK(gives_something_up(world.facts, full));
+    CHECK(resync_risks_data(world.facts, full));
     CHECK(plan_resync(world.facts, full).loss_bound == 250);
 }
 
