@@ -54,11 +54,11 @@ class LockConnection {
 
     // Connects first if necessary. Never waits.
     void send(std::vector<redis::Request> requests) {
-        if (!line_) {
-            line_ = request_.connect(node_);
+        if (!pipeline_) {
+            pipeline_ = request_.connect(node_);
             requests.insert(requests.begin(), {"CLIENT", "SETNAME", lock_connection_name(request_.holder)});
         }
-        for (const redis::Request& request : requests) (void)line_->put(redis::encode(request));
+        for (const redis::Request& request : requests) (void)pipeline_->put(redis::encode(request));
         awaited_ += requests.size();
         replies_.clear();
         sent_at_ = SteadyClock::now();
@@ -66,12 +66,12 @@ class LockConnection {
 
     // Takes the replies that have arrived. True while some are missing.
     bool poll() {
-        if (!line_) return false;
-        for (const redis::Value& reply : line_->take().value_or(std::vector<redis::Value>())) {
+        if (!pipeline_) return false;
+        for (const redis::Value& reply : pipeline_->take().value_or(std::vector<redis::Value>())) {
             replies_.push_back(reply);
             awaited_ -= std::min<size_t>(awaited_, 1);
         }
-        if (!line_->put({}) || (awaited_ > 0 && SteadyClock::now() - sent_at_ > lock_renewal_period)) close();
+        if (!pipeline_->put({}) || (awaited_ > 0 && SteadyClock::now() - sent_at_ > lock_renewal_period)) close();
         return awaited_ > 0;
     }
 
@@ -83,11 +83,11 @@ class LockConnection {
     }
 
     void close() {
-        line_.reset();
+        pipeline_.reset();
         if (std::exchange(awaited_, 0) > 0) replies_.clear();
     }
 
-    bool is_open() const { return line_ != nullptr; }
+    bool is_open() const { return pipeline_ != nullptr; }
     bool is_waiting() const { return awaited_ > 0; }
     TimePoint sent_at() const { return sent_at_; }
 
@@ -96,7 +96,7 @@ class LockConnection {
   private:
     const fleet::Node node_;
     const HostLockRequest& request_;
-    std::unique_ptr<fleet::Pipeline> line_;
+    std::unique_ptr<fleet::Pipeline> pipeline_;
     std::vector<redis::Value> replies_;
     size_t awaited_ = 0;
     TimePoint sent_at_{};
@@ -117,7 +117,7 @@ class HostLock final : public Lock, private net::Task {
 
     ~HostLock() override {
         loop_.remove(*this);
-        const interrupt::Patience to_the_end(std::numeric_limits<int>::max());
+        const interrupt::Patience uninterruptible(std::numeric_limits<int>::max());
         if (acquired_) release();
         // Unlinking the file would let two processes lock two files of one name.
         if (file_) (void)!::ftruncate(file_.get(), 0);
@@ -131,7 +131,7 @@ class HostLock final : public Lock, private net::Task {
             TRY_ASSIGN(const std::optional<Rival> rival, find_rival());
             if (!rival) break;
             if (!rival->is_starting || rival->holder < request_.holder || end.passed())
-                return fail(held_by(rival->holder));
+                return fail(held_error(rival->holder));
             TRY(loop_.pause(Deadline::after(lock_retry_delay)));
         }
         acquired_ = true;
@@ -164,10 +164,10 @@ class HostLock final : public Lock, private net::Task {
         bool is_starting = false;
     };
 
-    Error held_by(const std::string& holder) const {
+    Error held_error(const std::string& holder) const {
         return {ErrorCode::refused, fmt::format("another change of {} is running", printable(request_.instance)),
                 fmt::format("{} holds the lock", printable(holder)),
-                fmt::format("redisctl history; if its process was killed, the lock is free after {} s",
+                fmt::format("{}; if its process was killed, the lock is free after {} s", Hint("history"),
                             lock_lifetime.count() / 1000),
                 reasons::locked};
     }
@@ -186,7 +186,7 @@ class HostLock final : public Lock, private net::Task {
         if (!file) return {};
         const bool locked = ::flock(file.get(), LOCK_EX | LOCK_NB) == 0;
         last_on_machine_ = holder_in_file(file);
-        if (!locked) return fail(held_by(last_on_machine_.empty() ? "a process on this machine" : last_on_machine_));
+        if (!locked) return fail(held_error(last_on_machine_.empty() ? "a process on this machine" : last_on_machine_));
         file_ = std::move(file);
         if (::ftruncate(file_.get(), 0) == 0)
             (void)!::pwrite(file_.get(), request_.holder.data(), request_.holder.size(), 0);
@@ -237,7 +237,7 @@ class HostLock final : public Lock, private net::Task {
         TRY(await_replies());
         const std::vector<redis::Value> replies = master->take(1);
         if (!replies.empty() && !replies[0].is_error() && is_rival(replies[0].text))
-            return fail(held_by(replies[0].text));
+            return fail(held_error(replies[0].text));
         return {};
     }
 

@@ -16,13 +16,13 @@ namespace redisctl::changes {
 namespace {
 
 constexpr const char* operation_annotation = "redisctl.io/operation";
-constexpr Millis one_request{2'000};
-constexpr Millis look_again{1'000};
+constexpr Millis lease_request_timeout{2'000};
+constexpr Millis lease_poll_interval{1'000};
 constexpr size_t max_object_name = 253;
 constexpr int max_conflicts = 5;
 
-Deadline soon() {
-    return Deadline::after(one_request);
+Deadline lease_request_deadline() {
+    return Deadline::after(lease_request_timeout);
 }
 
 std::string note_of(const kube::Lease& lease) {
@@ -37,13 +37,13 @@ void set_note(kube::Lease& lease, const std::string& note) {
         lease.meta.annotations[operation_annotation] = note;
 }
 
-// The Lease may have been written, or not: only a look can tell.
-bool must_look(const Error& error) {
+// The write may or may not have happened; only reading the Lease shows which.
+bool must_reread(const Error& error) {
     return error.code == ErrorCode::conflict || error.reason == kube::unknown_outcome;
 }
 
-Result<std::optional<kube::Lease>> look(kube::Client& client, const std::string& ns, const std::string& name,
-                                        Deadline deadline) {
+Result<std::optional<kube::Lease>> find_lease(kube::Client& client, const std::string& ns, const std::string& name,
+                                              Deadline deadline) {
     auto reading = kube::read_lease(client, ns, name, deadline);
     Result<kube::Lease> lease = kube::await(client, reading, Deadline::never());
     if (lease) return std::optional(std::move(*lease));
@@ -55,11 +55,11 @@ Millis duration_of(const kube::Lease& lease) {
     return lease.duration_seconds > 0 ? Millis(1000 * lease.duration_seconds) : lock_lifetime;
 }
 
-Error held(const std::string& instance, const kube::Lease& lease) {
+Error lease_held_error(const std::string& instance, const kube::Lease& lease) {
     return {ErrorCode::refused, fmt::format("another change of {} is running", printable(instance)),
             fmt::format("{} has held the lock since {}, renewed {}", printable(lease.holder), printable(lease.acquired),
                         printable(lease.renewed)),
-            fmt::format("redisctl history; if its process was killed, the lock is free after {} s",
+            fmt::format("{}; if its process was killed, the lock is free after {} s", Hint("history"),
                         duration_of(lease).count() / 1000),
             reasons::locked};
 }
@@ -87,7 +87,7 @@ bool LeaseLock::has_note(const kube::Lease& lease) {
 
 Result<std::optional<LockHolder>> LeaseLock::peek(kube::Client& client, const std::string& ns,
                                                   const std::string& instance, Deadline deadline) {
-    TRY_ASSIGN(const std::optional<kube::Lease> lease, look(client, ns, lease_name(instance), deadline));
+    TRY_ASSIGN(const std::optional<kube::Lease> lease, find_lease(client, ns, lease_name(instance), deadline));
     if (!lease) return std::nullopt;
     return LockHolder{lease->holder, lease->acquired, lease->renewed, note_of(*lease)};
 }
@@ -100,11 +100,11 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
     TimePoint seen_at = began;
     std::string seen_version;
     int versions = 0;
-    bool told = false;
+    bool notified = false;
     for (int conflicts = 0;;) {
-        TRY_ASSIGN(const std::optional<kube::Lease> found, look(client, ns, name, Deadline::never()));
+        TRY_ASSIGN(const std::optional<kube::Lease> found, find_lease(client, ns, name, Deadline::never()));
         const TimePoint asked = SteadyClock::now();
-        // Only when a request that we sent was done without our hearing of it.
+        // An earlier write succeeded, but its response was lost.
         if (found && found->holder == holder)
             return std::unique_ptr<LeaseLock>(new LeaseLock(client, *found, instance, began));
         if (found && found->holder + found->renewed != seen_version) {
@@ -116,10 +116,11 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
         if (held_by_other && asked - seen_at < duration_of(*found)) {
             const bool is_watched = takeover.wait && (takeover.any || (may_have_expired(*found) && !has_note(*found)));
             // A renewal shows that its holder runs; with `any` it may still release the Lease in time.
-            const bool lives = versions > 1 && (!takeover.any || asked - began >= duration_of(*found));
-            if (!is_watched || lives) return fail(held(instance, *found));
-            if (!std::exchange(told, true)) takeover.wait(found->holder);
-            TRY(client.loop().pause(Deadline::after(look_again).earlier(Deadline(seen_at + duration_of(*found)))));
+            const bool is_alive = versions > 1 && (!takeover.any || asked - began >= duration_of(*found));
+            if (!is_watched || is_alive) return fail(lease_held_error(instance, *found));
+            if (!std::exchange(notified, true)) takeover.wait(found->holder);
+            TRY(client.loop().pause(
+                Deadline::after(lease_poll_interval).earlier(Deadline(seen_at + duration_of(*found)))));
             continue;
         }
         kube::Lease next = found.value_or(kube::Lease{});
@@ -133,7 +134,7 @@ Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, cons
         Result<kube::Lease> taken = found ? kube::update_lease(client, next, Deadline::never())
                                           : kube::create_lease(client, next, Deadline::never());
         if (taken) return std::unique_ptr<LeaseLock>(new LeaseLock(client, std::move(*taken), instance, asked));
-        if (!must_look(taken.error()) || ++conflicts == max_conflicts) return fail(std::move(taken).error());
+        if (!must_reread(taken.error()) || ++conflicts == max_conflicts) return fail(std::move(taken).error());
     }
 }
 
@@ -158,19 +159,19 @@ void LeaseLock::start_write() {
     sent_ = SteadyClock::now();
     lease_.renewed = rfc3339_micros_now();
     is_reading_ = false;
-    request_ = kube::start_lease_update(client_, lease_, soon(), *this);
+    request_ = kube::start_lease_update(client_, lease_, lease_request_deadline(), *this);
 }
 
 // A conflict is no loss yet: another program may only have added a label. The Lease is ours while it names us.
 void LeaseLock::take_answer(Result<kube::Lease> answer) {
     if (!answer && answer.error().code == ErrorCode::not_found) {
         lost_ = lock_lost(instance_, "its Lease was deleted");
-    } else if (!answer && !is_reading_ && !is_retry_ && must_look(answer.error())) {
+    } else if (!answer && !is_reading_ && !is_retry_ && must_reread(answer.error())) {
         is_reading_ = true;
-        request_ = kube::start_lease_read(client_, lease_, soon(), *this);
+        request_ = kube::start_lease_read(client_, lease_, lease_request_deadline(), *this);
     } else if (!answer) {
         failure_ = std::move(answer).error();
-        renew_at_ = Deadline::after(look_again);
+        renew_at_ = Deadline::after(lease_poll_interval);
     } else if (!is_reading_) {
         lease_.meta.resource_version = answer->meta.resource_version;
         failure_.reset();
@@ -198,9 +199,9 @@ void LeaseLock::advance() {
     start_write();
 }
 
-// Each request has its own deadline. One that is under way was sent with the state of before.
+// Each request has its own deadline. A request in flight carries the older state, so write again after it.
 void LeaseLock::write_now() {
-    const interrupt::Patience to_the_end(std::numeric_limits<int>::max());
+    const interrupt::Patience uninterruptible(std::numeric_limits<int>::max());
     const auto is_idle = [this] { return request_ == nullptr; };
     renew_at_ = Deadline::never();
     (void)client_.loop().run(is_idle, Deadline::never());

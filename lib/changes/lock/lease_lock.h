@@ -1,6 +1,6 @@
-// The lock of an instance on Kubernetes: a Lease beside it, which colleagues on other machines see too. Its rules are
-// those of client-go's leader election: whether a holder is dead is judged by our own clock only, never by the times
-// that the Lease carries. A Lease cannot fence Redis.
+// The lock of an instance on Kubernetes: a Lease in its namespace, visible from other machines. As in client-go's
+// leader election, only the local clock decides whether a holder is dead, never the times in the Lease. A Lease cannot
+// fence Redis.
 #pragma once
 
 #include "base/result.h"
@@ -16,11 +16,11 @@
 
 namespace redisctl::changes {
 
-// Who holds the lock of an instance, and what for.
+// The holder of an instance's lock, and its operation.
 struct LockHolder {
     std::string holder;          // "user@host/pid/operation"; empty: it is free
     std::string since, renewed;  // RFC 3339, by the holder's clock
-    std::string essence;         // what note() left; outlives the holder when the change was not finished
+    std::string essence;         // the text of note(); it outlives the holder of an unfinished change
 };
 
 class LeaseLock final : public Lock, private net::Task {
@@ -35,10 +35,10 @@ class LeaseLock final : public Lock, private net::Task {
     static bool may_have_expired(const kube::Lease& lease);
     // Its holder noted a plan that `resume` can finish.
     static bool has_note(const kube::Lease& lease);
-    // Who holds it; nullopt when nobody ever did.
+    // nullopt: the Lease does not exist.
     static Result<std::optional<LockHolder>> peek(kube::Client& client, const std::string& ns,
                                                   const std::string& instance, Deadline deadline);
-    // "redisctl-<instance>", as an object may be called.
+    // "redisctl-<instance>", as a valid object name.
     static std::string lease_name(const std::string& instance);
 
     // Empties the holder, also after a signal; the note stays. If that fails, the Lease expires.
@@ -60,7 +60,7 @@ class LeaseLock final : public Lock, private net::Task {
     void write_now();
 
     kube::Client& client_;
-    kube::Lease lease_;  // as it is to be
+    kube::Lease lease_;  // the desired state
     const std::string instance_, holder_;
     std::unique_ptr<kube::Request> request_;
     bool is_reading_ = false, is_retry_ = false;

@@ -25,7 +25,7 @@ std::string operation_of_holder(const std::string& holder) {
 
 Error lock_lost(const std::string& instance, std::string why) {
     return {ErrorCode::conflict, fmt::format("the lock of {} was lost", printable(instance)), std::move(why),
-            "redisctl history", reasons::lock_lost};
+            Hint("history"), reasons::lock_lost};
 }
 
 }  // namespace redisctl::changes
