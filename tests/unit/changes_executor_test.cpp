@@ -1,4 +1,6 @@
 #include "changes/executor/executor.h"
+#include "changes/plan/steps.h"
+#include "stub_instance_client.h"
 
 #include <doctest/doctest.h>
 #include <fmt/core.h>
@@ -22,38 +24,21 @@ namespace {
 using Lines = std::vector<std::string>;
 using Selector = std::map<std::string, std::string>;
 
-// Services whose selector is one word, patched as the API server would, and whatever goes wrong on the way.
-class Services : public InstanceClient {
+// Services with a one-word selector, patched as by the API server, with injectable faults.
+class Services : public StubInstanceClient {
   public:
     std::map<std::string, std::string> now;
     std::map<std::string, Error> broken;  // by service: patching it fails, and nothing is done
-    std::map<std::string, Error> silent;  // by service: it is patched, and nobody says so
+    std::map<std::string, Error> silent;  // by service: the patch is applied, but its response is lost
     std::map<std::string, Error> unread;
     std::optional<Error> lock_lost;
-    bool hurried = false;
-    Lines patched, heard_at;
+    bool interrupted = false;
+    Lines patched, probed_addresses;
     Answer direct = fail(ErrorCode::unreachable, "there is no Redis here"), through = direct;
 
     std::vector<Answer> ask(std::span<const Ask> asks, Deadline) override { return {asks.size(), direct}; }
-    Result<fleet::HistoryPart> history(const std::string&, const fleet::HistoryRange&, Deadline) override {
-        return fail(ErrorCode::unreachable, "there is no Redis here");
-    }
-    Result<std::string> save_all(const std::string&, const std::string&) override {
-        return fail(ErrorCode::unreachable, "there is no Redis here");
-    }
-    Result<std::optional<redis::Login>> login(const std::string&) override { return std::nullopt; }
-    Result<Secret> password(const PasswordAt&) override {
-        return fail(ErrorCode::unreachable, "there is no Redis here");
-    }
-    Result<void> keep_password(const KeepPassword&) override {
-        return fail(ErrorCode::unreachable, "there is no Redis here");
-    }
-    Result<void> copy_keys(const CopyKeys&) override { return fail(ErrorCode::unreachable, "there is no Redis here"); }
-    Answer ask_as(const Ask&, const redis::Login&, Deadline) override {
-        return fail(ErrorCode::unreachable, "there is no Redis here");
-    }
     Result<void> pause(Millis) override {
-        if (hurried) return fail(ErrorCode::interrupted, "nobody waits any more");
+        if (interrupted) return fail(ErrorCode::interrupted, "nobody waits any more");
         return {};
     }
     Result<void> check_lock() override {
@@ -66,7 +51,7 @@ class Services : public InstanceClient {
         service.selector = {{"to", now[name]}};
         return service;
     }
-    Result<void> patch(ObjectKind, const std::string& name, const std::vector<PatchOp>& ops) override {
+    Result<void> patch(ObjectKind, const std::string& name, const std::vector<kube::PatchOp>& ops) override {
         if (broken.contains(name)) return fail(broken.at(name));
         const auto wanted = nlohmann::json::parse(ops.front().value), value = nlohmann::json::parse(ops.back().value);
         if (wanted["to"] != now[name]) return fail(ErrorCode::conflict, "somebody else changed " + name);
@@ -75,30 +60,25 @@ class Services : public InstanceClient {
         if (silent.contains(name)) return fail(silent.at(name));
         return {};
     }
-    Result<kube::Pod> pod(const std::string&) override { return fail(ErrorCode::not_found, "no pod"); }
-    Result<void> annotate(const std::string&, const std::map<std::string, std::string>&) override { return {}; }
-    Result<std::vector<kube::EndpointSlice>> endpoints(const std::string&) override { return {}; }
-    Result<void> await_endpoints(const std::string&,
-                                 const std::function<bool(const std::vector<kube::EndpointSlice>&)>&,
-                                 Deadline) override {
-        return {};
-    }
     Answer ask_through(const net::HostPort& address, const Ask&, Deadline) override {
-        heard_at.push_back(net::to_string(address));
+        probed_addresses.push_back(net::to_string(address));
         return through;
     }
     Result<void> delete_pod(const std::string&, const std::string&) override { return {}; }
-    Result<void> lead_operator(const LeadOperator&) override { return {}; }
+    Result<void> merge_patch(const MergePatch& patch) override {
+        patched.push_back(fmt::format("{} {}/{} {}", patch.plural, patch.ns, patch.name, patch.json));
+        return {};
+    }
 };
 
 class Watcher final : public Observer {
   public:
-    Lines heard;
+    Lines events;
     std::string stop_before;
 
     void on(const Step& step, const StepReport& report) override {
         if (report.status != StepStatus::started)
-            heard.push_back(fmt::format("{} {}", step.id, status_name(report.status)));
+            events.push_back(fmt::format("{} {}", step.id, status_name(report.status)));
     }
     bool may_go_on(const Step& step) override { return step.id != stop_before; }
 };
@@ -115,52 +95,53 @@ Step move(const std::string& service) {
     return step;
 }
 
-// a and b can be undone, c is the point of no return, d and e come behind it.
+// a and b can be undone, c is the point of no return, d and e follow it.
 struct Bench {
     Bench() {
         for (const char* name : {"a", "b", "c", "d", "e"}) {
             plan.steps.push_back(move(name));
-            world.now[name] = "old";
+            client.now[name] = "old";
         }
         at("c").commits = true;
         at("c").undo.clear();
-        std::filesystem::create_directories(folder);
+        std::filesystem::create_directories(directory);
     }
-    ~Bench() { std::filesystem::remove_all(folder); }
+    ~Bench() { std::filesystem::remove_all(directory); }
 
     Step& at(const std::string& id) {
         return *std::find_if(plan.steps.begin(), plan.steps.end(), [&](const Step& step) { return step.id == id; });
     }
     Journal journal() {
-        const std::string home = folder;
+        const std::string home = directory;
         return *Journal::create([home](const char*) { return home; }, new_operation(), plan);
     }
     Report forward(const std::set<std::string>& begun = {}) {
         Journal journal = this->journal();
-        return execute(world, journal, watcher, plan, begun);
+        return execute(client, journal, watcher, plan, begun);
     }
     Report backward(const std::set<std::string>& begun) {
         Journal journal = this->journal();
-        return undo(world, journal, watcher, plan, begun);
+        return undo(client, journal, watcher, plan, begun);
     }
     std::string state() {
         std::string text;
-        for (const auto& [name, to] : world.now) text += fmt::format("{}{}={}", text.empty() ? "" : " ", name, to);
+        for (const auto& [name, to] : client.now) text += fmt::format("{}{}={}", text.empty() ? "" : " ", name, to);
         return text;
     }
 
-    std::string folder = (std::filesystem::temp_directory_path() / ("redisctl-executor-" + new_operation())).string();
-    Services world;
+    std::string directory =
+        (std::filesystem::temp_directory_path() / ("redisctl-executor-" + new_operation())).string();
+    Services client;
     Watcher watcher;
     Plan plan;
 };
 
 }  // namespace
 
-// Where somebody sets replica-priority back once it was seen, and a Sentinel sees it only when it was set twice.
-class SetBack : public Services {
+// Reverts replica-priority after its first read. The awaited condition holds only after it was set twice.
+class RevertingNode : public Services {
   public:
-    int times = 0, looks = 0;
+    int times = 0, reads = 0;
     std::string value = "100";
 
     std::vector<Answer> ask(std::span<const Ask> asks, Deadline) override {
@@ -178,7 +159,7 @@ class SetBack : public Services {
                                        "",
                                        0,
                                        {{Type::string, "replica-priority", 0, {}}, {Type::string, value, 0, {}}}});
-                    if (++looks == 1) value = "100";
+                    if (++reads == 1) value = "100";
                 }
             }
             answers.emplace_back(std::move(replies));
@@ -187,9 +168,9 @@ class SetBack : public Services {
     }
 };
 
-TEST_CASE("A setting that somebody sets back while others shall see it is set again") {
-    SetBack world;
-    world.now["seen"] = "old";
+TEST_CASE("A setting that is reverted during a wait is set again") {
+    RevertingNode client;
+    client.now["seen"] = "old";
     Bench bench;
     bench.plan.steps.clear();
     Step set, seen;
@@ -204,43 +185,77 @@ TEST_CASE("A setting that somebody sets back while others shall see it is set ag
     seen.patience_ms = 3'000;
     bench.plan.steps = {set, seen};
     Journal journal = bench.journal();
-    const Report report = execute(world, journal, bench.watcher, bench.plan, {});
+    const Report report = execute(client, journal, bench.watcher, bench.plan, {});
     CHECK(report.outcome == Outcome::done);
-    CHECK(world.times == 2);
-    CHECK(world.value == "0");
-    CHECK(bench.watcher.heard == Lines{"prefer done", "preferred done"});
+    CHECK(client.times == 2);
+    CHECK(client.value == "0");
+    CHECK(bench.watcher.events == Lines{"prefer done", "preferred done"});
 }
 
-TEST_CASE("Every step is done, in order, and what is so already is passed over") {
+TEST_CASE("A wait that times out reports the unmet condition, because its last poll has time to finish") {
+    struct Slow : RevertingNode {
+        std::vector<Answer> ask(std::span<const Ask> asks, Deadline deadline) override {
+            if (deadline.left() < Millis(10)) return {asks.size(), fail(ErrorCode::timeout, "no answer")};
+            return RevertingNode::ask(asks, deadline);
+        }
+    } client;
+    client.reads = 1;  // the setting is never reverted
     Bench bench;
-    bench.world.now["b"] = "new";
+    bench.plan.steps.clear();
+    add_step(bench.plan, "prefer", "", "", send_to("redis-2", {config_set("replica-priority", "0")})).after = {
+        SettingIs{"redis-2", "replica-priority", "0"}};
+    Step& wait = add_step(bench.plan, "preferred", "", "", Wait{});
+    wait.after = {SettingIs{"redis-2", "replica-priority", "7"}};
+    wait.patience_ms = 5;
+    Journal journal = bench.journal();
+    const Report report = execute(client, journal, bench.watcher, bench.plan, {});
+    REQUIRE(report.errors.size() == 1);
+    CHECK(report.errors.front().message == "preferred: redis-2 has replica-priority 0");
+}
+
+TEST_CASE("A stored leadOperator action runs as the merge patch that its dry run shows") {
+    Bench bench;
+    bench.plan = *plan_from_json(nlohmann::ordered_json::parse(R"({"command":"migrate","instance":"cache","steps":[
+        {"action":{"type":"leadOperator","namespace":"shop","failover":"cache","host":"db","port":6379}},
+        {"action":{"type":"leadOperator","namespace":"shop","failover":"cache"}}]})"));
+    const std::string set = R"({"spec":{"bootstrapNode":{"host":"db","port":"6379","allowSentinels":false}}})";
+    CHECK(lines_of(bench.plan.steps[0].action) ==
+          Lines{"kubectl patch redisfailover cache -n shop --type=merge -p '" + set + "'"});
+    CHECK(bench.forward().outcome == Outcome::done);
+    CHECK(bench.client.patched ==
+          Lines{"redisfailovers shop/cache " + set, R"(redisfailovers shop/cache {"spec":{"bootstrapNode":null}})"});
+}
+
+TEST_CASE("Every step is done, in order, and completed steps are skipped") {
+    Bench bench;
+    bench.client.now["b"] = "new";
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::done);
     CHECK(report.committed);
-    CHECK(bench.watcher.heard == Lines{"a done", "b already", "c done", "d done", "e done"});
-    CHECK(bench.world.patched == Lines{"a=new", "c=new", "d=new", "e=new"});
+    CHECK(bench.watcher.events == Lines{"a done", "b already", "c done", "d done", "e done"});
+    CHECK(bench.client.patched == Lines{"a=new", "c=new", "d=new", "e=new"});
 }
 
 TEST_CASE("Nothing was to be done: noop") {
     Bench bench;
-    for (auto& [name, to] : bench.world.now) to = "new";
+    for (auto& [name, to] : bench.client.now) to = "new";
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::noop);
     CHECK_FALSE(report.changed);
-    CHECK(bench.world.patched.empty());
+    CHECK(bench.client.patched.empty());
 }
 
 TEST_CASE("A failure before the point of no return is undone, newest first, and verified") {
     Bench bench;
-    bench.world.broken["c"] = Error{ErrorCode::server, "c said no", "", "", ""};
+    bench.client.broken["c"] = Error{ErrorCode::server, "c said no", "", "", ""};
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::rolled_back);
     CHECK(report.errors.front().message == "c said no");
-    CHECK(bench.watcher.heard == Lines{"a done", "b done", "c failed", "b undone", "a undone"});
+    CHECK(bench.watcher.events == Lines{"a done", "b done", "c failed", "b undone", "a undone"});
     CHECK(bench.state() == "a=old b=old c=old d=old e=old");
 }
 
-TEST_CASE("Replicas that were detached for the deletion of their master's pod are not led back when a step fails") {
+TEST_CASE("Replicas that were detached for the deletion of their master's pod are not reattached when a step fails") {
     Bench it;
     Step detach, gone;
     detach.id = "detach";
@@ -250,7 +265,7 @@ TEST_CASE("Replicas that were detached for the deletion of their master's pod ar
     gone.id = "delete";
     gone.action = DeletePod{"redis-0", "uid-0"};
     it.plan.steps.insert(it.plan.steps.begin() + 1, {detach, gone});
-    it.world.direct = fail(Error{ErrorCode::timeout, "no answer", {}, {}, std::string(uncertain)});
+    it.client.direct = fail(Error{ErrorCode::timeout, "no answer", {}, {}, std::string(uncertain)});
     const Report before = it.forward();
     CHECK(before.outcome == Outcome::rolled_back);  // nothing was deleted yet
     CHECK(it.state() == "a=old b=old c=old d=old e=old");
@@ -260,33 +275,33 @@ TEST_CASE("Replicas that were detached for the deletion of their master's pod ar
     CHECK(it.state() == "a=new b=old c=old d=old e=old");
 }
 
-TEST_CASE("What is not as planned before a step ends it: nothing was changed, it is refused") {
+TEST_CASE("A failed precondition before the first change refuses the plan") {
     Bench bench;
-    bench.world.now["a"] = "elsewhere";
+    bench.client.now["a"] = "elsewhere";
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::refused);
     CHECK(report.errors.front().code == ErrorCode::conflict);
     CHECK(report.errors.front().message == R"(a: Service a selects to=elsewhere)");
-    CHECK(bench.world.patched.empty());
+    CHECK(bench.client.patched.empty());
 }
 
-TEST_CASE("An undo that cannot be verified is said: incomplete, with the way to try again") {
+TEST_CASE("An undo that cannot be verified is incomplete, with a hint to retry") {
     Bench bench;
     bench.at("b").undone = {SelectorIs{"b", {{"to", "never"}}}};
     bench.at("b").undo = {Wait{}};
-    bench.world.broken["c"] = Error{ErrorCode::server, "c said no", "", "", ""};
-    bench.world.hurried = true;
+    bench.client.broken["c"] = Error{ErrorCode::server, "c said no", "", "", ""};
+    bench.client.interrupted = true;
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::incomplete);
     CHECK(report.errors.back().message == "it is unknown whether b was undone: b: Service b selects to=new");
     CHECK(report.errors.back().hint == "redisctl abort");
-    CHECK(bench.watcher.heard == Lines{"a done", "b done", "c failed", "b undo-failed", "a undone"});
+    CHECK(bench.watcher.events == Lines{"a done", "b done", "c failed", "b undo-failed", "a undone"});
     CHECK(bench.state() == "a=old b=new c=old d=old e=old");
 }
 
-TEST_CASE("Behind the point of no return the rest is finished, whatever fails") {
+TEST_CASE("After the point of no return the rest is finished, whatever fails") {
     Bench bench;
-    bench.world.broken["d"] = Error{ErrorCode::server, "d said no", "", "", ""};
+    bench.client.broken["d"] = Error{ErrorCode::server, "d said no", "", "", ""};
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::incomplete);
     CHECK(report.committed);
@@ -297,53 +312,53 @@ TEST_CASE("Behind the point of no return the rest is finished, whatever fails") 
 TEST_CASE("A step that is not essential is a warning") {
     Bench bench;
     bench.at("e").essential = false;
-    bench.world.broken["e"] = Error{ErrorCode::server, "e said no", "", "", ""};
+    bench.client.broken["e"] = Error{ErrorCode::server, "e said no", "", "", ""};
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::done);
     CHECK(report.errors.empty());
     CHECK(report.warnings.front().message == "e said no");
 }
 
-TEST_CASE("Nobody says whether the point of no return was passed: unknown, and nothing is undone behind its back") {
+TEST_CASE("If it is unknown whether the point of no return was passed, nothing is undone") {
     Bench bench;
-    bench.world.silent["c"] = Error{ErrorCode::timeout, "no answer", "", "", std::string(uncertain)};
-    bench.world.unread["c"] = Error{ErrorCode::timeout, "no answer", "", "", ""};
+    bench.client.silent["c"] = Error{ErrorCode::timeout, "no answer", "", "", std::string(uncertain)};
+    bench.client.unread["c"] = Error{ErrorCode::timeout, "no answer", "", "", ""};
     bench.at("c").before.clear();
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::unknown);
     CHECK(bench.state() == "a=new b=new c=new d=old e=old");
 }
 
-TEST_CASE("An answer that was lost on the way is made up for by looking") {
+TEST_CASE("A step whose response is lost succeeds if its postconditions hold") {
     Bench bench;
-    bench.world.silent["c"] = Error{ErrorCode::timeout, "no answer", "", "", std::string(uncertain)};
+    bench.client.silent["c"] = Error{ErrorCode::timeout, "no answer", "", "", std::string(uncertain)};
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::done);
     CHECK(bench.state() == "a=new b=new c=new d=new e=new");
 }
 
-TEST_CASE("No to a step stops there: before anything was changed it is refused, later undone") {
-    for (const auto& [before, outcome, heard] :
+TEST_CASE("Declining a step refuses the plan before the first change, and undoes it afterwards") {
+    for (const auto& [before, outcome, events] :
          {std::tuple{"a", Outcome::refused, Lines{}},
           std::tuple{"b", Outcome::rolled_back, Lines{"a done", "a undone"}},
           std::tuple{"d", Outcome::done, Lines{"a done", "b done", "c done", "d done", "e done"}}}) {
         Bench bench;
         bench.watcher.stop_before = before;
         CHECK(bench.forward().outcome == outcome);
-        CHECK(bench.watcher.heard == heard);
+        CHECK(bench.watcher.events == events);
     }
 }
 
 TEST_CASE("Without the lock nothing is changed any more") {
     Bench bench;
-    bench.world.lock_lost = Error{ErrorCode::conflict, "the lease is another's", "", "", ""};
+    bench.client.lock_lost = Error{ErrorCode::conflict, "the lease is another's", "", "", ""};
     const Report report = bench.forward();
     CHECK(report.outcome == Outcome::refused);
     CHECK(report.errors.front().message == "the lease is another's");
-    CHECK(bench.world.patched.empty());
+    CHECK(bench.client.patched.empty());
 }
 
-TEST_CASE("A write through a Service is found on the new master, or it is said what became of it") {
+TEST_CASE("A write through a Service is found on the new master, or the cause is reported") {
     Bench bench;
     bench.at("e").action = ServiceProbe{"e", "10.96.0.7:6379", "redis-1", "redisctl:probe:1", 1};
     bench.at("e").before = bench.at("e").after = bench.at("e").already = {};
@@ -353,19 +368,19 @@ TEST_CASE("A write through a Service is found on the new master, or it is said w
     };
     using Type = redis::Value::Type;
     SUBCASE("it is there") {
-        bench.world.through = reply(Type::status, "OK");
-        bench.world.direct = reply(Type::integer, "", 1);
+        bench.client.through = reply(Type::status, "OK");
+        bench.client.direct = reply(Type::integer, "", 1);
         CHECK(bench.forward().warnings.empty());
-        CHECK(bench.world.heard_at == Lines{"10.96.0.7:6379"});
+        CHECK(bench.client.probed_addresses == Lines{"10.96.0.7:6379"});
     }
     std::string cause;
     SUBCASE("somebody else took it") {
-        bench.world.through = reply(Type::status, "OK");
-        bench.world.direct = reply(Type::integer, "", 0);
+        bench.client.through = reply(Type::status, "OK");
+        bench.client.direct = reply(Type::integer, "", 0);
         cause = "another node accepted it";
     }
     SUBCASE("a replica refused it") {
-        bench.world.through = reply(Type::error, "READONLY You can't write against a read only replica.");
+        bench.client.through = reply(Type::error, "READONLY You can't write against a read only replica.");
         cause = "READONLY You can't write against a read only replica.";
     }
     SUBCASE("nobody is behind it") {
@@ -379,31 +394,31 @@ TEST_CASE("A write through a Service is found on the new master, or it is said w
     CHECK(report.warnings.front().cause == cause);
 }
 
-TEST_CASE("Continued: what the killed run did is passed over, and found by looking") {
+TEST_CASE("A resumed run skips the steps whose effect it observes") {
     for (const size_t done : {0U, 1U, 2U, 3U, 4U, 5U}) {
         Bench bench;
         std::set<std::string> begun;
         for (size_t i = 0; i < done; i++) {
             begun.insert(bench.plan.steps[i].id);
-            bench.world.now[bench.plan.steps[i].id] = "new";
+            bench.client.now[bench.plan.steps[i].id] = "new";
         }
         if (begun.empty()) begun.insert("a");  // intended, and killed before it was sent
         const Report report = bench.forward(begun);
         CAPTURE(done);
         CHECK(report.outcome == Outcome::done);
         CHECK(bench.state() == "a=new b=new c=new d=new e=new");
-        CHECK(bench.world.patched.size() == 5 - done);
+        CHECK(bench.client.patched.size() == 5 - done);
     }
 }
 
-TEST_CASE("Undone later: only what was begun, and not behind the point of no return") {
+TEST_CASE("Undone later: only what was begun, and not after the point of no return") {
     Bench bench;
-    bench.world.now["a"] = bench.world.now["b"] = "new";
+    bench.client.now["a"] = bench.client.now["b"] = "new";
     Report report = bench.backward({"a"});
     CHECK(report.outcome == Outcome::rolled_back);
     CHECK(bench.state() == "a=old b=new c=old d=old e=old");
 
-    bench.world.now["c"] = "new";
+    bench.client.now["c"] = "new";
     report = bench.backward({"a", "b", "c"});
     CHECK(report.outcome == Outcome::refused);
     CHECK(bench.state() == "a=old b=new c=new d=old e=old");
@@ -418,10 +433,10 @@ TEST_CASE("A journal that cannot be written keeps everything as it is") {
     const auto handler = std::signal(SIGXFSZ, SIG_IGN);
     const rlimit full{static_cast<rlim_t>(std::filesystem::file_size(journal.path())), before.rlim_max};
     setrlimit(RLIMIT_FSIZE, &full);
-    const Report report = execute(bench.world, journal, bench.watcher, bench.plan, {});
+    const Report report = execute(bench.client, journal, bench.watcher, bench.plan, {});
     setrlimit(RLIMIT_FSIZE, &before);
     std::signal(SIGXFSZ, handler);
     CHECK(report.outcome == Outcome::refused);
     CHECK(report.errors.front().code == ErrorCode::refused);
-    CHECK(bench.world.patched.empty());
+    CHECK(bench.client.patched.empty());
 }

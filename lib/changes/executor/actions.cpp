@@ -8,11 +8,11 @@
 #include "changes/executor/passwords.h"
 #include "changes/executor/sentinel_login.h"
 #include "changes/executor/switch_record.h"
+#include "kube/changes.h"
 #include "net/endpoint.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -21,23 +21,24 @@ namespace redisctl::changes {
 
 namespace {
 
-constexpr Millis action_answered_in{3'000}, one_look{100};
-constexpr Millis promoted_at_once{250}, busy_at_most{60'000};
+constexpr Millis action_timeout{3'000}, action_poll_interval{100};
+constexpr Millis promotion_precheck_timeout{250}, resync_busy_timeout{60'000}, endpoints_timeout{30'000};
 
-Error unsure(Error error) {
+// Marks a connection error as UNCERTAIN if the request may have reached the server.
+Error with_uncertainty(Error error) {
+    if (!may_have_arrived(error)) return error;
     error.reason = uncertain;
-    if (error.hint.empty()) error.hint = "redisctl resume";
+    if (error.hint.empty()) error.hint = Hint("resume");
     return error;
 }
 
-std::string pointer_part(std::string text) {
-    std::string escaped;
-    for (const char c : text) escaped += c == '~' ? "~0" : c == '/' ? "~1" : std::string(1, c);
-    return escaped;
+Error at_node(const std::string& node, Error error) {
+    error.message = fmt::format("{}: {}", node, error.message);
+    return error;
 }
 
-std::string json_text(const std::map<std::string, std::string>& values) {
-    return nlohmann::json(values).dump();
+std::string selector_json(const std::map<std::string, std::string>& selector) {
+    return kube::json_object(kube::Labels(selector.begin(), selector.end()));
 }
 
 // A short pause of all clients only avoids a race. After a temporary setting, CONFIG REWRITE only cleans up, and a
@@ -53,92 +54,80 @@ bool may_be_refused(const std::vector<Words>& commands, size_t index) {
 
 class Performer {
   public:
-    Performer(InstanceClient& world, Readings& readings) : world_(world), readings_(readings) {}
+    Performer(InstanceClient& client, Readings& readings) : client_(client), readings_(readings) {}
 
-    // The conditions behind it are awaited by who runs the step.
+    // The executor waits for the step's postconditions.
     Result<void> operator()(const Wait&) { return {}; }
 
     Result<void> operator()(const Send& send) {
         std::vector<Ask> asks;
         for (const Send::To& to : send.to) asks.push_back({to.node, to.commands});
-        const std::vector<Answer> answers = world_.ask(asks, Deadline::after(action_answered_in));
+        const std::vector<Answer> answers = client_.ask(asks, Deadline::after(action_timeout));
         std::optional<Error> worst;
         for (size_t i = 0; i < answers.size(); i++) {
             if (!answers[i]) {
-                worst = may_have_arrived(answers[i].error()) ? unsure(answers[i].error()) : answers[i].error();
-                worst->message = fmt::format("{}: {}", send.to[i].node, worst->message);
+                worst = at_node(send.to[i].node, with_uncertainty(answers[i].error()));
                 continue;
             }
             for (size_t c = 0; c < answers[i]->size(); c++) {
                 const redis::Value* reply = &(*answers[i])[c];
                 // EXEC carries the errors of its commands inside.
-                const auto inner = std::find_if(reply->elements.begin(), reply->elements.end(),
-                                                [](const redis::Value& one) { return one.is_error(); });
+                const auto inner = std::ranges::find_if(reply->elements, &redis::Value::is_error);
                 if (inner != reply->elements.end()) reply = &*inner;
                 if (!reply->is_error() || worst || may_be_refused(send.to[i].commands, c)) continue;
-                worst = redis::reply_error(*reply, send.to[i].commands[c].front());
-                worst->message = fmt::format("{}: {}", send.to[i].node, worst->message);
+                worst = at_node(send.to[i].node, redis::reply_error(*reply, send.to[i].commands[c].front()));
             }
         }
         if (worst) return fail(std::move(*worst));
         return {};
     }
 
-    Result<void> operator()(const HandOver& over) { return hand_over(world_, over, readings_); }
+    Result<void> operator()(const HandOver& over) { return hand_over(client_, over, readings_); }
 
-    Result<void> operator()(const SentinelFailover& failover) { return sentinel_failover(world_, failover, readings_); }
+    Result<void> operator()(const SentinelFailover& failover) {
+        return sentinel_failover(client_, failover, readings_);
+    }
 
     Result<void> operator()(const SentinelsAgree& agree) {
-        TellSentinels tell{
+        TellSentinels notification{
             {}, agree.master, agree.node, 0, false, SentinelsAgree::tries * agree.patience_ms, agree.addresses};
-        for (const std::string& sentinel : agree.sentinels) tell.words.emplace_back().sentinel = sentinel;
-        return tell_sentinels(world_, std::move(tell));
+        for (const std::string& sentinel : agree.sentinels) notification.words.emplace_back().sentinel = sentinel;
+        return tell_sentinels(client_, std::move(notification));
     }
 
     Result<void> operator()(const CloseClients& close) {
-        TRY(world_.pause(Millis(close.after_ms)));
-        return close_connections(world_, close.node, &redis::ConnectedClient::is_application);
+        TRY(client_.pause(Millis(close.after_ms)));
+        return close_connections(client_, close.node, &redis::ConnectedClient::is_application);
     }
 
-    Result<void> operator()(const TellSentinels& tell) { return tell_sentinels(world_, tell); }
+    Result<void> operator()(const TellSentinels& notification) { return tell_sentinels(client_, notification); }
 
-    Result<void> operator()(const TakeBack& back) { return take_back(world_, back); }
+    Result<void> operator()(const TakeBack& back) { return take_back(client_, back); }
 
     Result<void> operator()(const Promote& promote) {
-        // Writers are refused: one that hangs at this moment must not hear of its promotion when they write to the old
-        // master again.
+        // Writes are refused at this point. A node that hangs now must not receive its promotion later, after clients
+        // have returned to the old master.
         if (readings_.window_opened) {
-            const Ask question{promote.node, {{"ROLE"}}};
-            const std::vector<Answer> there = world_.ask(std::span(&question, 1), Deadline::after(promoted_at_once));
-            if (!there[0])
+            if (const Answer role = client_.ask_one({promote.node, {{"ROLE"}}}, promotion_precheck_timeout); !role)
                 return fail(ErrorCode::timeout, fmt::format("{} does not answer, and was not promoted", promote.node),
-                            there[0].error().message, "redisctl status");
+                            role.error().message, Hint("status"));
         }
         readings_.last_blocked = SteadyClock::now();
         Ask ask{promote.node, {{"REPLICAOF", "NO", "ONE"}}};
         if (!promote.probe_key.empty()) ask.requests.push_back(probe_words(promote.probe_key));
-        const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), Deadline::after(action_answered_in));
-        if (!answers[0])
-            return fail(may_have_arrived(answers[0].error()) ? unsure(answers[0].error()) : answers[0].error());
-        const redis::Value& reply = answers[0]->front();
-        if (reply.is_error()) return fail(redis::reply_error(reply, "REPLICAOF"));
-        const bool written = answers[0]->size() > 1 && !(*answers[0])[1].is_error();
+        TRY_ASSIGN(const auto replies, send_change(ask));
+        if (replies.front().is_error()) return fail(redis::reply_error(replies.front(), "REPLICAOF"));
+        const bool written = replies.size() > 1 && !replies[1].is_error();
         if (written && !readings_.first_write) readings_.first_write = SteadyClock::now();
         return {};
     }
 
-    // Where writers are refused meanwhile the time runs since then, whatever else it was needed for.
-    Deadline limit_of(Millis timeout) const {
-        if (!readings_.window_opened) return Deadline::after(timeout);
-        return Deadline(std::max(*readings_.window_opened + timeout, SteadyClock::now() + one_look));
-    }
-
     Result<void> operator()(const CatchUp& catch_up) {
-        const Deadline deadline = limit_of(Millis(catch_up.timeout_ms));
+        const Deadline deadline = window_deadline(Millis(catch_up.timeout_ms));
         const std::vector<std::string> nodes{catch_up.master, catch_up.replica};
         std::optional<int64_t> before, gap;
         for (bool extended = false;;) {
-            const auto views = look_at(world_, nodes, deadline);
+            const auto views = look_at(client_, nodes, deadline);
             const Result<redis::NodeView>& master = views.at(catch_up.master);
             const Result<redis::NodeView>& replica = views.at(catch_up.replica);
             if (master && replica && master->replid == replica->replid && master->master_offset &&
@@ -151,79 +140,83 @@ class Performer {
                     return {};
                 }
                 before = *gap == 0 ? master->master_offset : std::nullopt;
-                // Parked, it writes nothing that a pause could bring to light; and writers wait.
+                // A detached master writes nothing that a delay could reveal, and clients are waiting.
                 if (before && redis::is_parked(*master) && !deadline.passed()) continue;
             } else {
                 before.reset();
             }
-            // Equal offsets get their second reading, however late it is.
+            // Equal offsets get their second poll, even after the deadline.
             if (deadline.passed() && (!before || std::exchange(extended, true))) break;
-            (void)world_.pause(Millis(1));
+            (void)client_.pause(Millis(1));
         }
         return fail(ErrorCode::timeout,
                     fmt::format("{} did not catch up within {} ms", catch_up.replica, catch_up.timeout_ms),
                     gap ? fmt::format("{} bytes are missing", *gap) : "one of the two nodes does not answer",
-                    "redisctl replica-lag");
+                    Hint("replica-lag"));
     }
 
-    Result<void> operator()(const LeadOperator& lead) { return world_.lead_operator(lead); }
+    // Any action that the plan translates to a merge patch.
+    template <class T>
+    requires requires(const T& action) { merge_patch_of(action); }
+    Result<void> operator()(const T& action) { return client_.merge_patch(merge_patch_of(action)); }
 
     Result<void> operator()(const AwaitCopy& copy) {
         const std::vector<std::string> nodes{copy.node};
-        Deadline silent_until = Deadline::after(Millis(copy.silent_ms)), busy_until = Deadline::after(busy_at_most);
+        Deadline silent_until = Deadline::after(Millis(copy.silent_ms)),
+                 busy_until = Deadline::after(resync_busy_timeout);
         for (;;) {
-            const auto views = look_at(world_, nodes, Deadline::after(action_answered_in));
+            const auto views = look_at(client_, nodes, Deadline::after(action_timeout));
             const Result<redis::NodeView>& replica = views.at(copy.node);
             if (replica && replica->link_up == true) return {};
-            if (replica) busy_until = Deadline::after(busy_at_most);
-            // One that loads what it has got may be too busy to answer.
-            const bool at_it = replica ? replica->sync_in_progress == true || replica->loading == true
-                                       : replica.error().code == ErrorCode::timeout && !busy_until.passed();
-            if (at_it) silent_until = Deadline::after(Millis(copy.silent_ms));
+            if (replica) busy_until = Deadline::after(resync_busy_timeout);
+            // A replica that is loading the RDB may be too busy to answer.
+            const bool syncing = replica ? replica->sync_in_progress == true || replica->loading == true
+                                         : replica.error().code == ErrorCode::timeout && !busy_until.passed();
+            if (syncing) silent_until = Deadline::after(Millis(copy.silent_ms));
             if (silent_until.passed() && !replica) return fail(replica.error());
             if (silent_until.passed())
                 return fail(ErrorCode::unreachable, fmt::format("nobody sends {} the data any more", copy.node), {},
-                            "redisctl status");
-            // It can take hours: the first Ctrl-C ends it, and all is undone.
+                            Hint("status"));
+            // A resync can take hours, so the first Ctrl-C stops it and the change is undone.
             if (interrupt::count() > 0)
                 return fail(ErrorCode::interrupted, fmt::format("stopped before {} had all data", copy.node));
-            TRY(world_.pause(one_look));
+            TRY(client_.pause(action_poll_interval));
         }
     }
 
     Result<void> operator()(const PatchSelector& patch) {
-        return world_.patch(
-            ObjectKind::service, patch.service,
-            {{"test", "/spec/selector", json_text(patch.from)}, {"replace", "/spec/selector", json_text(patch.to)}});
+        return client_.patch(ObjectKind::service, patch.service,
+                             {{"test", "/spec/selector", selector_json(patch.from)},
+                              {"replace", "/spec/selector", selector_json(patch.to)}});
     }
 
     Result<void> operator()(const AwaitEndpoints& wait) {
-        const auto leads_there = [&](const std::vector<kube::EndpointSlice>& slices) {
-            bool there = false;
+        const auto routes_only_to_pod = [&](const std::vector<kube::EndpointSlice>& slices) {
+            bool found = false;
             for (const kube::EndpointSlice& slice : slices)
                 for (const kube::Endpoint& endpoint : slice.endpoints) {
                     if (!endpoint.ready) continue;
                     if (endpoint.pod != wait.pod) return false;
-                    there = true;
+                    found = true;
                 }
-            return there;
+            return found;
         };
-        TRY(world_.await_endpoints(wait.service, leads_there, Deadline::after(endpoints_in)));
-        return wait.settle_ms > 0 ? world_.pause(Millis(wait.settle_ms)) : Result<void>{};
+        TRY(client_.await_endpoints(wait.service, routes_only_to_pod, Deadline::after(endpoints_timeout)));
+        return wait.settle_ms > 0 ? client_.pause(Millis(wait.settle_ms)) : Result<void>{};
     }
 
     Result<void> operator()(const PatchLabel& patch) {
-        const std::string path = "/metadata/labels/" + pointer_part(patch.key);
-        std::vector<PatchOp> ops;
-        if (!patch.from.empty()) ops.push_back({"test", path, nlohmann::json(patch.from).dump()});
+        const std::string path = kube::json_pointer({"metadata", "labels", patch.key});
+        std::vector<kube::PatchOp> ops;
+        if (!patch.from.empty()) ops.push_back({"test", path, kube::json_text(patch.from)});
         if (patch.to.empty())
             ops.push_back({"remove", path, ""});
         else
-            ops.push_back({"add", path, nlohmann::json(patch.to).dump()});
-        return world_.patch(ObjectKind::pod, patch.pod, ops);
+            ops.push_back({"add", path, kube::json_text(patch.to)});
+        return client_.patch(ObjectKind::pod, patch.pod, ops);
     }
 
-    Result<void> operator()(const Annotate& annotate) { return world_.annotate(annotate.service, annotate.values); }
+    Result<void> operator()(const Annotate& annotate) { return client_.annotate(annotate.service, annotate.values); }
 
     Result<void> operator()(const WriteProbe& probe) {
         const Deadline deadline = Deadline::after(Millis(probe.timeout_ms));
@@ -231,52 +224,48 @@ class Performer {
         if (probe.replicas > 0)
             ask.requests.push_back({"WAIT", std::to_string(probe.replicas), std::to_string(probe.timeout_ms / 2)});
         for (;;) {
-            const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), deadline);
-            Error error = answers[0] ? Error{} : answers[0].error();
-            if (answers[0] && !answers[0]->front().is_error()) {
+            const Answer answer = client_.ask_one(ask, deadline);
+            Error error = answer ? Error{} : answer.error();
+            if (answer && !answer->front().is_error()) {
                 if (readings_.window_opened && !readings_.first_write) readings_.first_write = SteadyClock::now();
-                if (probe.replicas == 0 || (*answers[0])[1].integer >= probe.replicas) return {};
-                error = {
-                    ErrorCode::timeout,
-                    fmt::format("a write on {} did not reach a replica", probe.node),
-                    fmt::format("only {} of {} replicas acknowledged it", (*answers[0])[1].integer, probe.replicas),
-                    "redisctl replica-lag",
-                    {}};
-            } else if (answers[0]) {
-                error = redis::reply_error(answers[0]->front(), "SET");
-                // Before a switch: a master that takes nobody's writes has none to lose, and is what many want to
-                // leave.
+                if (probe.replicas == 0 || (*answer)[1].integer >= probe.replicas) return {};
+                error = {ErrorCode::timeout,
+                         fmt::format("a write on {} did not reach a replica", probe.node),
+                         fmt::format("only {} of {} replicas acknowledged it", (*answer)[1].integer, probe.replicas),
+                         Hint("replica-lag"),
+                         {}};
+            } else if (answer) {
+                error = redis::reply_error(answer->front(), "SET");
+                // A master that refuses all writes has none to lose, and is a common reason for a switch.
                 if (probe.replicas > 0 && (error.reason == reasons::misconf || error.reason == reasons::oom)) return {};
             }
             if (deadline.passed()) return fail(std::move(error));
-            TRY(world_.pause(Millis(5)));
+            TRY(client_.pause(Millis(5)));
         }
     }
 
     Result<void> operator()(const ServiceProbe& probe) {
         TRY_ASSIGN(const net::HostPort address, net::parse_host_port(probe.address, 0));
         const Deadline deadline = Deadline::after(Millis(probe.timeout_ms));
-        const Ask write{probe.node, {probe_words(probe.key)}}, look{probe.node, {{"EXISTS", probe.key}}};
         for (;;) {
-            const Answer written = world_.ask_through(address, write, deadline);
-            const std::vector<Answer> found = world_.ask(std::span(&look, 1), deadline);
-            if (written && found[0] && found[0]->front().integer == 1) return {};
-            Error error{ErrorCode::conflict,
-                        fmt::format("a write through Service {} did not reach {}", probe.service, probe.node),
-                        !written                      ? written.error().message
-                        : written->front().is_error() ? written->front().text
-                                                      : "another node accepted it",
-                        "redisctl status",
-                        {}};
-            if (deadline.passed()) return fail(std::move(error));
-            TRY(world_.pause(Millis(50)));
+            const Answer written = client_.ask_through(address, {probe.node, {probe_words(probe.key)}}, deadline);
+            const Answer found = client_.ask_one({probe.node, {{"EXISTS", probe.key}}}, deadline);
+            if (written && found && found->front().integer == 1) return {};
+            if (deadline.passed())
+                return fail(ErrorCode::conflict,
+                            fmt::format("a write through Service {} did not reach {}", probe.service, probe.node),
+                            !written                      ? written.error().message
+                            : written->front().is_error() ? written->front().text
+                                                          : "another node accepted it",
+                            Hint("status"));
+            TRY(client_.pause(Millis(50)));
         }
     }
 
-    Result<void> operator()(const DeletePod& pod) { return world_.delete_pod(pod.pod, pod.uid); }
+    Result<void> operator()(const DeletePod& pod) { return client_.delete_pod(pod.pod, pod.uid); }
 
     Result<void> operator()(const SaveUnshared& save) {
-        Result<DivergentWrites> unshared = save_unshared(world_, save);
+        Result<DivergentWrites> unshared = save_unshared(client_, save);
         if (unshared) {
             readings_.saved.push_back(std::move(*unshared));
             return {};
@@ -294,82 +283,81 @@ class Performer {
         return {};
     }
 
-    // One round trip: between REMOVE and MONITOR the Sentinel watches nothing.
+    // One round trip, because the Sentinel monitors nothing between REMOVE and MONITOR.
     Result<void> operator()(const Monitor& monitor) {
         Ask ask{monitor.node, monitor_words(monitor)};
         if (!monitor.auth_of.empty()) {
-            TRY_ASSIGN(const std::optional<redis::Login> login, login_for_sentinels(world_, monitor.auth_of));
+            TRY_ASSIGN(const std::optional<redis::Login> login, login_for_sentinels(client_, monitor.auth_of));
             if (login && !login->user.empty())
                 ask.requests.push_back({"SENTINEL", "SET", monitor.master, "auth-user", login->user});
             if (login && !login->password.empty())
                 ask.requests.push_back(
                     {"SENTINEL", "SET", monitor.master, "auth-pass", std::string(login->password.reveal())});
         }
-        const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), Deadline::after(action_answered_in));
-        if (!answers[0])
-            return fail(may_have_arrived(answers[0].error()) ? unsure(answers[0].error()) : answers[0].error());
-        for (size_t i = 0; i < answers[0]->size(); i++) {
-            const redis::Value& reply = (*answers[0])[i];
-            // One that it did not watch any more is forgotten all the same.
-            if (!reply.is_error() || i < monitor.forget.size()) continue;
-            Error error = redis::reply_error(reply, "SENTINEL " + ask.requests[i][1]);
-            error.message = fmt::format("{}: {}", monitor.node, error.message);
-            return fail(std::move(error));
-        }
+        TRY_ASSIGN(const auto replies, send_change(ask));
+        // REMOVE may fail: the Sentinel then did not monitor that name.
+        for (size_t i = monitor.forget.size(); i < replies.size(); i++)
+            if (replies[i].is_error())
+                return fail(at_node(monitor.node, redis::reply_error(replies[i], "SENTINEL " + ask.requests[i][1])));
         return {};
     }
 
     Result<void> operator()(const LogInAs& login) {
-        std::optional<redis::Login> as;
+        std::optional<redis::Login> credentials;
         if (!login.of.empty()) {
-            TRY_ASSIGN(as, world_.login(login.of));
+            TRY_ASSIGN(credentials, client_.login(login.of));
         }
-        const std::string user = as ? as->user : "", password = as ? std::string(as->password.reveal()) : "";
+        const std::string user = credentials ? credentials->user : "",
+                          password = credentials ? std::string(credentials->password.reveal()) : "";
         const Ask ask{login.node, {{"CONFIG", "SET", "masterauth", password}, {"CONFIG", "SET", "masteruser", user}}};
-        const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), Deadline::after(action_answered_in));
-        if (!answers[0])
-            return fail(may_have_arrived(answers[0].error()) ? unsure(answers[0].error()) : answers[0].error());
-        for (size_t i = 0; i < answers[0]->size(); i++) {
-            const redis::Value& reply = (*answers[0])[i];
-            // Before 6.0 there are no users.
-            if (!reply.is_error() || (i == 1 && user.empty())) continue;
-            Error error = redis::reply_error(reply, "CONFIG SET");
-            error.message = fmt::format("{}: {}", login.node, error.message);
-            return fail(std::move(error));
-        }
+        TRY_ASSIGN(const auto replies, send_change(ask));
+        // masteruser does not exist before 6.0.
+        for (size_t i = 0; i < replies.size(); i++)
+            if (replies[i].is_error() && (i == 0 || !user.empty()))
+                return fail(at_node(login.node, redis::reply_error(replies[i], "CONFIG SET")));
         return {};
     }
 
-    Result<void> operator()(const KeepPassword& keep) { return world_.keep_password(keep); }
+    Result<void> operator()(const KeepPassword& keep) { return client_.keep_password(keep); }
 
     Result<void> operator()(const SendPassword& send) {
-        TRY_ASSIGN(const Send filled, with_password(world_, send));
+        TRY_ASSIGN(const Send filled, with_password(client_, send));
         return (*this)(filled);
     }
 
     Result<void> operator()(const CopyUsers& copy) {
-        TRY_ASSIGN(const Send filled, with_rules(world_, copy, Deadline::after(action_answered_in)));
+        TRY_ASSIGN(const Send filled, with_rules(client_, copy, Deadline::after(action_timeout)));
         return (*this)(filled);
     }
 
-    Result<void> operator()(const CopyKeys& copy) { return world_.copy_keys(copy); }
+    Result<void> operator()(const CopyKeys& copy) { return client_.copy_keys(copy); }
 
   private:
-    static constexpr Millis endpoints_in{30'000};
+    Answer send_change(const Ask& ask) { return client_.ask_one(ask, action_timeout).map_error(with_uncertainty); }
 
-    InstanceClient& world_;
+    // While writes are refused, the timeout counts from the start of the outage.
+    Deadline window_deadline(Millis timeout) const {
+        if (!readings_.window_opened) return Deadline::after(timeout);
+        return Deadline(std::max(*readings_.window_opened + timeout, SteadyClock::now() + action_poll_interval));
+    }
+
+    InstanceClient& client_;
     Readings& readings_;
 };
 
 }  // namespace
+
+Error uncertain_error(std::string message, std::string cause) {
+    return {ErrorCode::timeout, std::move(message), std::move(cause), Hint("resume"), std::string(uncertain)};
+}
 
 bool may_have_arrived(const Error& error) {
     const bool refused = error.code == ErrorCode::unreachable && error.reason.empty();
     return !refused && error.reason != reasons::connect_timeout && error.reason != reasons::not_running;
 }
 
-Result<void> perform(InstanceClient& world, const Action& action, Readings& readings) {
-    Performer performer(world, readings);
+Result<void> perform(InstanceClient& client, const Action& action, Readings& readings) {
+    Performer performer(client, readings);
     return std::visit(performer, action);
 }
 

@@ -1,5 +1,5 @@
-// How each action of a plan is done. Errors with the reason UNCERTAIN: it may have been done, and who knows does not
-// answer; then nothing may be undone behind its back.
+// Performs the actions of a plan. An error with the reason UNCERTAIN means that the action may have taken effect and
+// the node does not answer. Nothing may be undone until that is known.
 #pragma once
 
 #include "base/result.h"
@@ -15,35 +15,37 @@ namespace redisctl::changes {
 
 inline constexpr std::string_view uncertain = "UNCERTAIN";
 
-// What is measured on the way.
+// A timeout with the reason UNCERTAIN, and `resume` as its hint.
+Error uncertain_error(std::string message, std::string cause);
+
+// Measurements taken during a run.
 struct Readings {
     std::optional<TimePoint> window_opened;  // the fence or FAILOVER was sent
     std::optional<TimePoint> first_write;    // the new master acknowledged a write
     std::optional<TimePoint> last_blocked;   // the last moment at which writes were known to be blocked
-    std::optional<int64_t> final_offset;     // the old master's, read after the fence, twice the same
+    std::optional<int64_t> final_offset;     // the old master's, equal in two polls after the fence
     bool fenced_at_reading = false;
-    std::vector<DivergentWrites> saved;  // what losers of a split had of their own
+    std::vector<DivergentWrites> saved;  // from the demoted masters of a split brain
 };
 
-// A connection that broke says how (CLOSED, TLS); unreachable and nothing else: there was none to send anything by.
+// False only if no connection existed. A connection that broke has a reason (CLOSED, TLS).
 bool may_have_arrived(const Error& error);
 
-Result<void> perform(InstanceClient& world, const Action& action, Readings& readings);
+Result<void> perform(InstanceClient& client, const Action& action, Readings& readings);
 
-// FAILOVER TO + GETACK, supervised until it ends one way or the other. Errors: server (the server refused or gave up:
-// the old master is master as before), UNCERTAIN.
-Result<void> hand_over(InstanceClient& world, const HandOver& over, Readings& readings);
+// Runs FAILOVER TO with GETACK, and polls until it ends. Errors: server (refused or aborted; the old master is still
+// master), UNCERTAIN.
+Result<void> hand_over(InstanceClient& client, const HandOver& over, Readings& readings);
 
-// SENTINEL FAILOVER, watched until the replica is the master or the Sentinel has given up; where writes are refused
-// meanwhile for as long as that may be, then the Sentinel is told to forget it. Errors: server, timeout (it refused,
-// gave up or was told to, and nobody was promoted), UNCERTAIN (another replica was promoted). Before an undo,
-// promotion.h decides whether the target can still be promoted.
-Result<void> sentinel_failover(InstanceClient& world, const SentinelFailover& failover, Readings& readings);
+// Runs SENTINEL FAILOVER, and polls until the replica is master, the Sentinel gives up, or writes have been refused for
+// too long. Errors: server, timeout (no replica was promoted), UNCERTAIN (another replica was promoted). Before an
+// undo, promotion.h cancels the failover and decides whether the target can still be promoted.
+Result<void> sentinel_failover(InstanceClient& client, const SentinelFailover& failover, Readings& readings);
 
-// Errors: forbidden, server (one does not take it, and all must), conflict (one names a third node), timeout.
-Result<void> tell_sentinels(InstanceClient& world, TellSentinels tell);
+// Errors: forbidden, server (a Sentinel refuses the hello, with `all`), conflict (one names a third node), timeout.
+Result<void> tell_sentinels(InstanceClient& client, TellSentinels notification);
 
-// Errors: conflict (the replica was promoted all the same), UNCERTAIN.
-Result<void> take_back(InstanceClient& world, const TakeBack& back);
+// Errors: conflict (the replica was promoted nevertheless), UNCERTAIN.
+Result<void> take_back(InstanceClient& client, const TakeBack& back);
 
 }  // namespace redisctl::changes

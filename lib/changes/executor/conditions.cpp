@@ -19,26 +19,23 @@ namespace {
 using redis::NodeView;
 using redis::Role;
 
-constexpr Millis condition_look{500};
+constexpr Millis min_condition_timeout{500};
 
-Holds yes() {
-    return {Truth::yes, {}};
-}
-Holds no(std::string found) {
-    return {Truth::no, std::move(found)};
-}
 Holds unknown(const Error& error) {
     return {Truth::unknown, error.cause.empty() ? error.message : fmt::format("{} ({})", error.message, error.cause)};
 }
-Holds yes_if(bool holds, std::string found) {
-    return holds ? yes() : no(std::move(found));
-}
 
-// Which nodes a condition reads, and which of their settings.
-struct Needs {
+// The conditions that what_differs() evaluates.
+template <class T>
+concept SentinelCondition = requires(T condition, SentinelAnswer answer) {
+    what_differs(condition, answer);
+};
+
+// The nodes, settings and Sentinels that the conditions read in the first round trip.
+struct ConditionInputs {
     std::set<std::string> nodes;
     std::set<std::pair<std::string, std::string>> settings;
-    std::set<std::pair<std::string, std::string>> councils;  // a Sentinel, and the name of a master
+    std::set<std::pair<std::string, std::string>> sentinels;  // a Sentinel, and the name of a master
 
     void operator()(const RoleIs& c) { nodes.insert(c.node); }
     void operator()(const SameProcess& c) { nodes.insert(c.node); }
@@ -49,13 +46,10 @@ struct Needs {
     void operator()(const WritesRefused& c) { nodes.insert(c.node), settings.insert({c.node, minimum}); }
     void operator()(const HandsOver& c) { nodes.insert(c.node); }
     void operator()(const OffsetGapAtMost& c) { nodes.insert(c.master), nodes.insert(c.replica); }
-    void operator()(const SentinelCalm& c) { councils.insert({c.node, c.master}); }
-    void operator()(const SentinelKnows& c) { councils.insert({c.node, c.master}); }
-    void operator()(const SentinelForgot& c) { councils.insert({c.node, c.master}); }
-    void operator()(const SentinelWatches& c) { councils.insert({c.node, c.master}); }
-    void operator()(const SentinelSettings& c) { councils.insert({c.node, c.master}); }
     template <class T>
-    void operator()(const T&) {}
+    void operator()(const T& c) {
+        if constexpr (SentinelCondition<T>) sentinels.insert({c.node, c.master});
+    }
 
     static constexpr const char* minimum = "min-replicas-to-write";
 };
@@ -66,53 +60,53 @@ std::string role_of(const std::string& node, const NodeView& view) {
                        view.link_up.value_or(false) ? "up" : "down");
 }
 
-class Examiner {
+class ConditionEvaluator {
   public:
-    Examiner(InstanceClient& world, const Plan& plan, const Needs& needs, Deadline deadline)
-        : world_(world), plan_(plan), deadline_(deadline) {
+    ConditionEvaluator(InstanceClient& client, const Plan& plan, const ConditionInputs& inputs, Deadline deadline)
+        : client_(client), plan_(plan), deadline_(deadline) {
         std::vector<Ask> asks;
-        for (const std::string& node : needs.nodes) asks.push_back({node, redis::node_view_requests()});
-        for (const auto& [node, name] : needs.settings) asks.push_back({node, {{"CONFIG", "GET", name}}});
-        for (const auto& [node, name] : needs.councils) asks.push_back(sentinel_question(node, name));
-        const std::vector<Answer> answers = world.ask(asks, deadline);
+        for (const std::string& node : inputs.nodes) asks.push_back({node, redis::node_view_requests()});
+        for (const auto& [node, name] : inputs.settings) asks.push_back({node, {{"CONFIG", "GET", name}}});
+        for (const auto& [node, name] : inputs.sentinels) asks.push_back(sentinel_question(node, name));
+        const std::vector<Answer> answers = client.ask(asks, deadline);
         size_t i = 0;
-        for (const std::string& node : needs.nodes)
+        for (const std::string& node : inputs.nodes)
             views_.emplace(node, answers[i] ? redis::parse_node_view(*answers[i]) : fail(answers[i].error())), i++;
-        for (const auto& setting : needs.settings) settings_.emplace(setting, value(answers[i++]));
-        for (const auto& council : needs.councils)
-            sentinels_.emplace(council, read_sentinel(answers[i++], council.second));
+        for (const auto& setting : inputs.settings) settings_.emplace(setting, value(answers[i++]));
+        for (const auto& sentinel : inputs.sentinels)
+            sentinels_.emplace(sentinel, read_sentinel(answers[i++], sentinel.second));
     }
 
     Holds operator()(const RoleIs& c) const {
         return with(c.node, [&](const NodeView& view) {
-            return yes_if(redis::role_name(view.role) == c.role, role_of(c.node, view));
+            return Holds::yes_if(redis::role_name(view.role) == c.role, role_of(c.node, view));
         });
     }
     Holds operator()(const SameProcess& c) const {
         return with(c.node, [&](const NodeView& view) {
-            return yes_if(view.run_id == c.run_id, fmt::format("{} was restarted", c.node));
+            return Holds::yes_if(view.run_id == c.run_id, fmt::format("{} was restarted", c.node));
         });
     }
     Holds operator()(const Follows& c) const {
         return with(c.node, [&](const NodeView& view) {
-            const bool of_it = view.role == Role::replica &&
-                               is_address_of(plan_, c.master, view.master_host, view.master_port.value_or(0));
-            if (!of_it || !c.linked) return yes_if(of_it, role_of(c.node, view));
+            const bool follows = view.role == Role::replica &&
+                                 is_address_of(plan_, c.master, view.master_host, view.master_port.value_or(0));
+            if (!follows || !c.linked) return Holds::yes_if(follows, role_of(c.node, view));
             const auto master = views_.find(c.master);
             if (!master->second) return unknown(master->second.error());
             const bool linked = view.link_up.value_or(false) && !view.sync_in_progress.value_or(true) &&
                                 view.replid == master->second->replid;
-            return yes_if(linked, role_of(c.node, view));
+            return Holds::yes_if(linked, role_of(c.node, view));
         });
     }
     Holds operator()(const FollowsAddress& c) const {
         return with(c.node, [&](const NodeView& view) {
-            return yes_if(view.role == Role::replica && view.master_host == c.host && view.master_port == c.port,
-                          role_of(c.node, view));
+            return Holds::yes_if(view.role == Role::replica && view.master_host == c.host && view.master_port == c.port,
+                                 role_of(c.node, view));
         });
     }
-    // By any address of the node; or by one that is nobody else's, with its port, or none where redisctl stands between
-    // the two: the master sees where it comes from.
+    // Matches any address of the node. The master lists the source address, so an address of no other node matches too,
+    // if it has the node's port, or port 0 (redisctl relays the link).
     Holds operator()(const ListedBy& c) const {
         return with(c.master, [&](const NodeView& master) {
             return with(c.node, [&](const NodeView& node) {
@@ -125,155 +119,156 @@ class Examiner {
                     return is_address_of(plan_, c.node, line.host, line.port) ||
                            ((line.port == node.tcp_port || line.port == 0) && !of_another(line));
                 });
-                return yes_if(listed, fmt::format("{} does not reach {}, or is not let in", c.node, c.master));
+                return Holds::yes_if(listed, fmt::format("{} does not reach {}, or is not let in", c.node, c.master));
             });
         });
     }
     Holds operator()(const SettingIs& c) const {
         const Result<std::string>& found = settings_.at({c.node, c.name});
         if (!found) return unknown(found.error());
-        return yes_if(*found == c.value, fmt::format("{} has {} {}", c.node, c.name, *found));
+        return Holds::yes_if(*found == c.value, fmt::format("{} has {} {}", c.node, c.name, *found));
     }
     Holds operator()(const WritesRefused& c) const {
         return with(c.node, [&](const NodeView& view) {
-            if (view.role == Role::replica) return yes();
-            const Result<std::string>& minimum = settings_.at({c.node, Needs::minimum});
+            if (view.role == Role::replica) return Holds::yes();
+            const Result<std::string>& minimum = settings_.at({c.node, ConditionInputs::minimum});
             if (!minimum) return unknown(minimum.error());
             const bool refused = view.good_replicas && *view.good_replicas < std::atoll(minimum->c_str());
-            return yes_if(refused, fmt::format("{} accepts writes", c.node));
+            return Holds::yes_if(refused, fmt::format("{} accepts writes", c.node));
         });
     }
     Holds operator()(const HandsOver& c) const {
         return with(c.node, [&](const NodeView& view) {
             // Servers before 6.2 have no such field, and no such command.
             const std::string state = view.failover_state.empty() ? "no-failover" : view.failover_state;
-            return yes_if((state != "no-failover") == c.under_way, fmt::format("{} reports {}", c.node, state));
+            return Holds::yes_if((state != "no-failover") == c.under_way, fmt::format("{} reports {}", c.node, state));
         });
     }
     Holds operator()(const OffsetGapAtMost& c) const {
         return with(c.master, [&](const NodeView& master) {
             return with(c.replica, [&](const NodeView& replica) {
                 if (!master.master_offset || !replica.applied_offset)
-                    return no(fmt::format("{} is not a replica any more", c.replica));
+                    return Holds::no(fmt::format("{} is not a replica any more", c.replica));
                 const int64_t gap = *master.master_offset - *replica.applied_offset;
-                return yes_if(gap <= c.bytes, fmt::format("{} is {} bytes behind", c.replica, gap));
+                return Holds::yes_if(gap <= c.bytes, fmt::format("{} is {} bytes behind", c.replica, gap));
             });
         });
     }
     Holds operator()(const SelectorIs& c) const {
-        const Result<kube::Service> service = world_.service(c.service);
+        const Result<kube::Service> service = client_.service(c.service);
         if (!service) return unknown(service.error());
-        const std::map<std::string, std::string> found(service->selector.begin(), service->selector.end());
         std::vector<std::string> pairs;
-        for (const auto& [key, value] : found) pairs.push_back(key + "=" + value);
-        return yes_if(found == c.selector, fmt::format("Service {} selects {}", c.service, fmt::join(pairs, ",")));
+        for (const auto& [key, value] : service->selector) pairs.push_back(key + "=" + value);
+        return Holds::yes_if(std::ranges::equal(service->selector, c.selector),
+                             fmt::format("Service {} selects {}", c.service, fmt::join(pairs, ",")));
     }
     Holds operator()(const EndpointsAre& c) const {
-        const Result<std::vector<kube::EndpointSlice>> slices = world_.endpoints(c.service);
+        const Result<std::vector<kube::EndpointSlice>> slices = client_.endpoints(c.service);
         if (!slices) return unknown(slices.error());
         std::set<std::string> pods;
         for (const kube::EndpointSlice& slice : *slices)
             for (const kube::Endpoint& endpoint : slice.endpoints)
                 if (endpoint.ready) pods.insert(endpoint.pod.empty() ? endpoint.address : endpoint.pod);
-        return yes_if(pods == std::set{c.pod},
-                      fmt::format("Service {} leads to {}", c.service,
-                                  pods.empty() ? "nothing" : fmt::format("{}", fmt::join(pods, ", "))));
+        return Holds::yes_if(pods == std::set{c.pod},
+                             fmt::format("Service {} leads to {}", c.service,
+                                         pods.empty() ? "nothing" : fmt::format("{}", fmt::join(pods, ", "))));
     }
     Holds operator()(const LabelIs& c) const {
-        const Result<kube::Pod> pod = world_.pod(c.pod);
+        const Result<kube::Pod> pod = client_.pod(c.pod);
         if (!pod) return unknown(pod.error());
         const auto found = pod->meta.labels.find(c.key);
         const std::string value = found == pod->meta.labels.end() ? "" : found->second;
-        return yes_if(value == c.value, fmt::format("pod {} has {}={}", c.pod, c.key, value));
+        return Holds::yes_if(value == c.value, fmt::format("pod {} has {}={}", c.pod, c.key, value));
     }
     Holds operator()(const AnnotationIs& c) const {
-        const Result<kube::Service> service = world_.service(c.service);
+        const Result<kube::Service> service = client_.service(c.service);
         if (!service) return unknown(service.error());
         const auto found = service->meta.annotations.find(c.key);
         const std::string value = found == service->meta.annotations.end() ? "" : found->second;
-        return yes_if(value == c.value, fmt::format("Service {} has {}={}", c.service, c.key, value));
+        return Holds::yes_if(value == c.value, fmt::format("Service {} has {}={}", c.service, c.key, value));
     }
 
     Holds operator()(const SentinelsName& c) const {
         std::vector<Ask> asks;
         for (const std::string& sentinel : c.sentinels) asks.push_back({sentinel, {{"SENTINEL", "MASTER", c.master}}});
-        const std::vector<Answer> answers = world_.ask(asks, deadline_);
+        const std::vector<Answer> answers = client_.ask(asks, deadline_);
         int64_t agree = 0, silent = 0;
-        std::vector<std::string> said;
+        std::vector<std::string> objections;
         for (size_t i = 0; i < answers.size(); i++) {
             const auto master = answers[i] ? redis::parse_sentinel_master(answers[i]->front())
                                            : Result<redis::SentinelMaster>(fail(answers[i].error()));
             if (!master) {
                 silent += answers[i] ? 0 : 1;
-                said.push_back(fmt::format("{}: {}", c.sentinels[i], master.error().message));
+                objections.push_back(fmt::format("{}: {}", c.sentinels[i], master.error().message));
                 continue;
             }
             const bool settled = !redis::has_flag(master->flags, "failover_in_progress");
             if (settled && is_address_of(plan_, c.node, master->host, master->port.value_or(0)))
                 agree++;
             else
-                said.push_back(fmt::format("{} {} {}:{}", c.sentinels[i],
-                                           settled ? "names" : "is still running a failover of", master->host,
-                                           master->port.value_or(0)));
+                objections.push_back(fmt::format("{} {} {}:{}", c.sentinels[i],
+                                                 settled ? "names" : "is still running a failover of", master->host,
+                                                 master->port.value_or(0)));
         }
-        if (agree >= c.needed) return yes();
-        return {agree + silent >= c.needed ? Truth::unknown : Truth::no, fmt::format("{}", fmt::join(said, ", "))};
+        if (agree >= c.needed) return Holds::yes();
+        return {agree + silent >= c.needed ? Truth::unknown : Truth::no,
+                fmt::format("{}", fmt::join(objections, ", "))};
     }
     Holds operator()(const SentinelSees& c) const {
-        const auto judge = [&](std::optional<int64_t> priority) {
-            return yes_if(priority == c.priority, fmt::format("Sentinel {} knows another priority of {}: {}",
-                                                              c.sentinel, c.node, priority.value_or(-1)));
+        const auto compare = [&](std::optional<int64_t> priority) {
+            return Holds::yes_if(priority == c.priority, fmt::format("Sentinel {} knows another priority of {}: {}",
+                                                                     c.sentinel, c.node, priority.value_or(-1)));
         };
-        Holds listed = as_they_remember({c.sentinel}, c.master, c.node,
-                                        [&](const redis::Remembered& replica) { return judge(replica.priority); });
+        Holds listed = check_sentinel_entries({c.sentinel}, c.master, c.node, [&](const redis::Remembered& replica) {
+            return compare(replica.priority);
+        });
         if (listed.truth != Truth::no) return listed;
         const std::optional<int64_t> unlisted = unlisted_priority(c);
-        return unlisted ? judge(unlisted) : listed;
+        return unlisted ? compare(unlisted) : listed;
     }
     Holds operator()(const SentinelsSeeReplica& c) const {
-        return as_they_remember(c.sentinels, c.master, c.node, [&](const redis::Remembered& replica) {
-            return yes_if(replica.reported_role != "master",
-                          fmt::format("a Sentinel still considers {} a second master", c.node));
+        return check_sentinel_entries(c.sentinels, c.master, c.node, [&](const redis::Remembered& replica) {
+            return Holds::yes_if(replica.reported_role != "master",
+                                 fmt::format("a Sentinel still considers {} a second master", c.node));
         });
     }
 
     Holds operator()(const SentinelAtIt& c) const {
-        const Ask ask{c.node, {{"SENTINEL", "MASTER", c.master}}};
-        const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), deadline_);
-        if (!answers[0]) return unknown(answers[0].error());
-        const auto master = redis::parse_sentinel_master(answers[0]->front());
+        const Answer answer = client_.ask_one({c.node, {{"SENTINEL", "MASTER", c.master}}}, deadline_);
+        if (!answer) return unknown(answer.error());
+        const auto master = redis::parse_sentinel_master(answer->front());
         if (!master) return unknown(master.error());
-        return yes_if(redis::has_flag(master->flags, "failover_in_progress"),
-                      fmt::format("Sentinel {} is not running a failover of {}", c.node, c.master));
+        return Holds::yes_if(redis::has_flag(master->flags, "failover_in_progress"),
+                             fmt::format("Sentinel {} is not running a failover of {}", c.node, c.master));
     }
 
     Holds operator()(const PodGone& c) const {
-        const Result<kube::Pod> pod = world_.pod(c.pod);
-        if (!pod) return pod.error().code == ErrorCode::not_found ? yes() : unknown(pod.error());
-        return yes_if(pod->meta.uid != c.uid, fmt::format("pod {} still exists", c.pod));
+        const Result<kube::Pod> pod = client_.pod(c.pod);
+        if (!pod) return pod.error().code == ErrorCode::not_found ? Holds::yes() : unknown(pod.error());
+        return Holds::yes_if(pod->meta.uid != c.uid, fmt::format("pod {} still exists", c.pod));
     }
 
-    Holds operator()(const SentinelCalm& c) const { return by_word_of(c); }
-    Holds operator()(const SentinelKnows& c) const { return by_word_of(c); }
-    Holds operator()(const SentinelForgot& c) const { return by_word_of(c); }
-    Holds operator()(const SentinelWatches& c) const { return by_word_of(c); }
-    Holds operator()(const SentinelSettings& c) const { return by_word_of(c); }
+    Holds operator()(const SentinelCondition auto& c) const {
+        const Result<SentinelAnswer>& answer = sentinels_.at({c.node, c.master});
+        if (!answer) return unknown(answer.error());
+        const std::string found = what_differs(c, *answer);
+        return Holds::yes_if(found.empty(), found);
+    }
 
-    Holds operator()(const PasswordKept& c) const { return holds(world_, c); }
-    Holds operator()(const SamePassword& c) const { return holds(world_, c); }
-    Holds operator()(const LogsIn& c) const { return holds(world_, c, deadline_); }
-    Holds operator()(const OnePassword& c) const { return holds(world_, c, deadline_); }
+    Holds operator()(const PasswordKept& c) const { return holds(client_, c); }
+    Holds operator()(const SamePassword& c) const { return holds(client_, c); }
+    Holds operator()(const LogsIn& c) const { return holds(client_, c, deadline_); }
+    Holds operator()(const OnePassword& c) const { return holds(client_, c, deadline_); }
 
   private:
-    // One with `replica-announced no` is in no list of a Sentinel, and can be promoted all the same. What it last told
-    // the Sentinel stands in SENTINEL INFO-CACHE.
+    // A replica with `replica-announced no` is missing from the Sentinel's lists, but can still be promoted. SENTINEL
+    // INFO-CACHE has its last INFO.
     std::optional<int64_t> unlisted_priority(const SentinelSees& c) const {
         const auto run_id = plan_.baseline.run_ids.find(c.node);
         if (run_id == plan_.baseline.run_ids.end()) return std::nullopt;
-        const Ask ask{c.sentinel, {{"SENTINEL", "INFO-CACHE", c.master}}};
-        const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), deadline_);
-        if (!answers[0] || answers[0]->front().elements.size() < 2) return std::nullopt;
-        for (const redis::Value& one : answers[0]->front().elements[1].elements) {
+        const Answer answer = client_.ask_one({c.sentinel, {{"SENTINEL", "INFO-CACHE", c.master}}}, deadline_);
+        if (!answer || answer->front().elements.size() < 2) return std::nullopt;
+        for (const redis::Value& one : answer->front().elements[1].elements) {
             if (one.elements.size() < 2) continue;
             const auto info = redis::read_info(one.elements[1], "replication");
             if (info && redis::text_of(*info, "run_id") == run_id->second)
@@ -282,33 +277,26 @@ class Examiner {
         return std::nullopt;
     }
 
-    // By what each of the Sentinels remembers of the node; the first that does not hold says why.
+    // Evaluates each Sentinel's entry for the replica, and returns the first failure.
     template <class F>
-    Holds as_they_remember(const std::vector<std::string>& sentinels, const std::string& master,
-                           const std::string& node, F examine) const {
+    Holds check_sentinel_entries(const std::vector<std::string>& sentinels, const std::string& master,
+                                 const std::string& node, F examine) const {
         std::vector<Ask> asks;
         for (const std::string& sentinel : sentinels) asks.push_back({sentinel, {{"SENTINEL", "SLAVES", master}}});
-        const std::vector<Answer> answers = world_.ask(asks, deadline_);
+        const std::vector<Answer> answers = client_.ask(asks, deadline_);
         for (size_t i = 0; i < answers.size(); i++) {
             if (!answers[i]) return unknown(answers[i].error());
             const auto replicas = redis::parse_sentinel_replicas(answers[i]->front());
             if (!replicas) return unknown(replicas.error());
-            const auto found = std::find_if(replicas->begin(), replicas->end(), [&](const redis::Remembered& one) {
+            const auto found = std::ranges::find_if(*replicas, [&](const redis::Remembered& one) {
                 return is_address_of(plan_, node, one.host, one.port.value_or(0));
             });
-            if (found == replicas->end()) return no(fmt::format("Sentinel {} does not know {}", sentinels[i], node));
+            if (found == replicas->end())
+                return Holds::no(fmt::format("Sentinel {} does not know {}", sentinels[i], node));
             Holds holds = examine(*found);
             if (holds.truth != Truth::yes) return holds;
         }
-        return yes();
-    }
-
-    template <class T>
-    Holds by_word_of(const T& condition) const {
-        const Result<SentinelAnswer>& word = sentinels_.at({condition.node, condition.master});
-        if (!word) return unknown(word.error());
-        std::string found = what_differs(condition, *word);
-        return found.empty() ? yes() : no(std::move(found));
+        return Holds::yes();
     }
 
     static Result<std::string> value(const Answer& answer) {
@@ -326,7 +314,7 @@ class Examiner {
         return view ? examine(*view) : unknown(view.error());
     }
 
-    InstanceClient& world_;
+    InstanceClient& client_;
     const Plan& plan_;
     Deadline deadline_;
     std::map<std::string, Result<NodeView>> views_;
@@ -338,50 +326,48 @@ class Examiner {
 
 bool is_address_of(const Plan& plan, const std::string& node, const std::string& host, int64_t port) {
     const auto found = plan.addresses.find(node);
-    if (found == plan.addresses.end()) return false;
-    const std::string address = fmt::format("{}:{}", host, port);
-    return std::find(found->second.begin(), found->second.end(), address) != found->second.end();
+    return found != plan.addresses.end() && std::ranges::count(found->second, fmt::format("{}:{}", host, port)) > 0;
 }
 
-std::map<std::string, Result<NodeView>> look_at(InstanceClient& world, std::span<const std::string> nodes,
+std::map<std::string, Result<NodeView>> look_at(InstanceClient& client, std::span<const std::string> nodes,
                                                 Deadline deadline) {
     std::vector<Ask> asks;
     for (const std::string& node : nodes) asks.push_back({node, redis::node_view_requests()});
-    const std::vector<Answer> answers = world.ask(asks, deadline);
+    const std::vector<Answer> answers = client.ask(asks, deadline);
     std::map<std::string, Result<NodeView>> views;
     for (size_t i = 0; i < nodes.size(); i++)
         views.emplace(nodes[i], answers[i] ? redis::parse_node_view(*answers[i]) : fail(answers[i].error()));
     return views;
 }
 
-std::vector<Holds> examine(InstanceClient& world, const Plan& plan, std::span<const Condition> conditions,
+std::vector<Holds> examine(InstanceClient& client, const Plan& plan, std::span<const Condition> conditions,
                            Deadline deadline) {
-    Needs needs;
-    for (const Condition& condition : conditions) std::visit(needs, condition);
-    const Examiner examiner(world, plan, needs, deadline);
+    ConditionInputs inputs;
+    for (const Condition& condition : conditions) std::visit(inputs, condition);
+    const ConditionEvaluator evaluator(client, plan, inputs, deadline);
     std::vector<Holds> all;
-    for (const Condition& condition : conditions) all.push_back(std::visit(examiner, condition));
+    for (const Condition& condition : conditions) all.push_back(std::visit(evaluator, condition));
     return all;
 }
 
-Holds all_hold(InstanceClient& world, const Plan& plan, std::span<const Condition> conditions, Deadline deadline) {
-    Holds result = yes();
+Holds all_hold(InstanceClient& client, const Plan& plan, std::span<const Condition> conditions, Deadline deadline) {
+    Holds result = Holds::yes();
     if (conditions.empty()) return result;
-    for (Holds& one : examine(world, plan, conditions, deadline)) {
+    for (Holds& one : examine(client, plan, conditions, deadline)) {
         if (one.truth == Truth::no) return std::move(one);
         if (one.truth == Truth::unknown && result.truth == Truth::yes) result = std::move(one);
     }
     return result;
 }
 
-Holds await(InstanceClient& world, const Plan& plan, std::span<const Condition> conditions, Deadline deadline) {
+Holds await(InstanceClient& client, const Plan& plan, std::span<const Condition> conditions, Deadline deadline) {
     Millis interval(1);
     for (;;) {
-        // A look that begins just before the end is given its time: cut short, it would make a plain no an unknown.
-        Holds last = all_hold(world, plan, conditions,
-                              deadline.left() < condition_look ? Deadline::after(condition_look) : deadline);
-        if (last.truth == Truth::yes || deadline.passed()) return last;
-        if (!world.pause(interval)) return last;
+        // The last poll gets a minimum timeout. Otherwise a condition that does not hold would be reported as unknown.
+        Holds last =
+            all_hold(client, plan, conditions,
+                     deadline.left() < min_condition_timeout ? Deadline::after(min_condition_timeout) : deadline);
+        if (last.truth == Truth::yes || deadline.passed() || !client.pause(interval)) return last;
         interval = std::min(interval * 2, Millis(50));
     }
 }

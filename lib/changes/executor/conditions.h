@@ -1,4 +1,4 @@
-// Conditions of a plan against fresh views: all nodes that they name are asked at once.
+// Evaluates a plan's conditions against the current state. All nodes that they name are queried in parallel.
 #pragma once
 
 #include "changes/executor/instance_client.h"
@@ -8,32 +8,37 @@
 #include <map>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace redisctl::changes {
 
-enum class Truth { yes, no, unknown };  // unknown: who should know did not answer
+enum class Truth { yes, no, unknown };  // unknown: the node or the API did not answer
 
 struct Holds {
     Truth truth = Truth::unknown;
-    std::string found;  // what was found instead: "redis-1 is a replica, its link is down"; empty when it holds
+    std::string found;  // the actual state: "redis-1 is a replica, its link is down"; empty if the condition holds
+
+    static Holds yes() { return {Truth::yes, {}}; }
+    static Holds no(std::string found) { return {Truth::no, std::move(found)}; }
+    static Holds yes_if(bool holds, std::string found) { return holds ? yes() : no(std::move(found)); }
 };
 
-// What the nodes say, in one round trip. Those that do not answer have an error.
-std::map<std::string, Result<redis::NodeView>> look_at(InstanceClient& world, std::span<const std::string> nodes,
+// Reads the nodes' state in one round trip. A node that does not answer has an error.
+std::map<std::string, Result<redis::NodeView>> look_at(InstanceClient& client, std::span<const std::string> nodes,
                                                        Deadline deadline);
 
-// One each, in order.
-std::vector<Holds> examine(InstanceClient& world, const Plan& plan, std::span<const Condition> conditions,
+// One result for each condition, in order.
+std::vector<Holds> examine(InstanceClient& client, const Plan& plan, std::span<const Condition> conditions,
                            Deadline deadline);
 
-// Yes when all hold; no when one certainly does not; else unknown. `found` tells of the first that does not hold.
-Holds all_hold(InstanceClient& world, const Plan& plan, std::span<const Condition> conditions, Deadline deadline);
+// The first condition that does not hold; otherwise the first unknown one; otherwise yes.
+Holds all_hold(InstanceClient& client, const Plan& plan, std::span<const Condition> conditions, Deadline deadline);
 
-// Asks again and again until all hold. The last answer otherwise; `unknown` too when the wait was interrupted.
-Holds await(InstanceClient& world, const Plan& plan, std::span<const Condition> conditions, Deadline deadline);
+// Polls until all conditions hold. Returns the last result at the deadline, or when interrupted.
+Holds await(InstanceClient& client, const Plan& plan, std::span<const Condition> conditions, Deadline deadline);
 
-// Is this one of the addresses by which the plan knows the node?
+// Whether the plan lists this address for the node.
 bool is_address_of(const Plan& plan, const std::string& node, const std::string& host, int64_t port);
 
 }  // namespace redisctl::changes

@@ -23,82 +23,81 @@ namespace redisctl::changes {
 
 namespace {
 
-constexpr Millis history_look{3'000};
+constexpr Millis divergence_request_timeout{3'000};
 
-// By database; nullopt when the node does not tell.
-std::optional<std::map<std::string, int64_t>> keys_of(InstanceClient& world, const std::string& node) {
-    const Ask ask{node, {{"INFO", "keyspace"}}};
-    const std::vector<Answer> answers = world.ask(std::span(&ask, 1), Deadline::after(history_look));
-    if (!answers[0] || answers[0]->front().is_error()) return std::nullopt;
-    return redis::keys_by_database(redis::parse_info(answers[0]->front().text));
+// Key counts by database; nullopt if the node does not report them.
+std::optional<std::map<std::string, int64_t>> keys_of(InstanceClient& client, const std::string& node) {
+    const Answer answer = client.ask_one({node, {{"INFO", "keyspace"}}}, divergence_request_timeout);
+    if (!answer || answer->front().is_error()) return std::nullopt;
+    return redis::keys_by_database(redis::parse_info(answer->front().text));
 }
 
-// The only database that holds keys; nullopt when there are several, or none, or the node does not tell.
-std::optional<int64_t> only_database(InstanceClient& world, const std::string& node) {
-    const auto keys = keys_of(world, node);
+// The only database that holds keys; nullopt if there are several or none, or the node does not answer.
+std::optional<int64_t> only_database(InstanceClient& client, const std::string& node) {
+    const auto keys = keys_of(client, node);
     if (!keys || keys->size() != 1) return std::nullopt;
     return parse_int(std::string_view(keys->begin()->first).substr(2));
 }
 
-struct Read {
-    DivergentWrites unshared;
+struct BacklogWrites {
+    DivergentWrites divergent;
     std::string text;  // for redis-cli --pipe
 };
 
-// `known`: the last byte that both have, where their views do not tell.
-Result<Read> read(InstanceClient& world, const std::string& node, const std::string& versus, const ReadLimits& limits,
-                  std::optional<int64_t> known = {}) {
+// `known`: the last common offset, used if the nodes no longer report it.
+Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::string& node, const std::string& versus,
+                                          const ReadLimits& limits, std::optional<int64_t> known = {}) {
     const std::vector<std::string> both{node, versus};
-    const auto views = look_at(world, both, Deadline::after(history_look));
+    const auto views = look_at(client, both, Deadline::after(divergence_request_timeout));
     for (const auto& [name, view] : views) TRY(view);
     const redis::NodeView& view = *views.at(node);
-    redis::Divergence parted = redis::compare(view, *views.at(versus));
-    if (!parted.only_first && known && view.master_offset)
-        parted = {view.replid, *known, {}, std::max<int64_t>(0, *view.master_offset - *known), {}};
-    Read result;
-    DivergentWrites& unshared = result.unshared;
-    unshared.node = node;
-    unshared.versus = versus;
-    unshared.bytes = parted.only_first;
-    if (!parted.only_first) {
-        // Whatever its history is: what holds nothing has no write to give up. A pod that came back without a disk.
-        if (const auto keys = keys_of(world, node); keys && keys->empty()) {
-            unshared.bytes = unshared.writes = 0;
+    redis::Divergence divergence = redis::compare(view, *views.at(versus));
+    if (!divergence.only_first && known && view.master_offset)
+        divergence = {view.replid, *known, {}, std::max<int64_t>(0, *view.master_offset - *known), {}};
+    BacklogWrites result;
+    DivergentWrites& divergent = result.divergent;
+    divergent.node = node;
+    divergent.versus = versus;
+    divergent.bytes = divergence.only_first;
+    if (!divergence.only_first) {
+        // An empty node has no writes to lose, whatever its history: a pod that restarted without a volume.
+        if (const auto keys = keys_of(client, node); keys && keys->empty()) {
+            divergent.bytes = divergent.writes = 0;
             return result;
         }
-        unshared.reason = parted.replid.empty()
-                              ? parted.why
-                              : fmt::format("{} keeps no backlog, so its offset cannot be compared", node);
+        divergent.reason = divergence.replid.empty()
+                               ? divergence.why
+                               : fmt::format("{} keeps no backlog, so its offset cannot be compared", node);
         return result;
     }
-    if (*parted.only_first == 0) {
-        unshared.writes = 0;
+    if (*divergence.only_first == 0) {
+        divergent.writes = 0;
         return result;
     }
     fleet::HistoryRange range;
-    range.replid = parted.replid;
-    range.from = parted.shared + 1;
+    range.replid = divergence.replid;
+    range.from = divergence.shared + 1;
     range.most = limits.bytes;
-    Result<fleet::HistoryPart> part = world.history(node, range, Deadline::after(limits.time));
+    Result<fleet::HistoryPart> part = client.history(node, range, Deadline::after(limits.time));
     if (!part) {
         const Error& error = part.error();
         if (error.code == ErrorCode::interrupted) return fail(error);
-        unshared.reason = error.cause.empty() ? error.message : error.cause;
+        divergent.reason = error.cause.empty() ? error.message : error.cause;
         return result;
     }
-    unshared.bytes = std::max<int64_t>(0, *part->view.master_offset - parted.shared);
+    divergent.bytes = std::max<int64_t>(0, *part->view.master_offset - divergence.shared);
     TRY_ASSIGN(redis::Commands commands, redis::read_commands(part->bytes));
-    unshared.writes = commands.writes;
-    unshared.commands = std::move(commands.by_name);
-    unshared.prefixes = std::move(commands.by_prefix);
-    unshared.whole = !part->cut && !commands.cut;
-    if (part->cut) unshared.reason = fmt::format("only the first {} bytes were read", limits.bytes);
+    divergent.writes = commands.writes;
+    divergent.commands = std::move(commands.by_name);
+    divergent.prefixes = std::move(commands.by_prefix);
+    divergent.whole = !part->cut && !commands.cut;
+    if (part->cut) divergent.reason = fmt::format("only the first {} bytes were read", limits.bytes);
     result.text = std::move(commands.text);
     std::optional<int64_t> database = redis::last_selected(part->before);
-    if (!database) database = only_database(world, node);
-    // redis-cli begins in database 0.
+    if (!database) database = only_database(client, node);
+    // redis-cli starts in database 0.
     if (database && *database != 0) result.text.insert(0, redis::encode({"SELECT", std::to_string(*database)}));
-    if (!database && unshared.reason.empty()) unshared.reason = "the database of the first writes is unknown";
+    if (!database && divergent.reason.empty()) divergent.reason = "the database of the first writes is unknown";
     return result;
 }
 
@@ -108,13 +107,13 @@ Error cannot_save(const std::string& path, int number) {
 }
 
 Result<void> write_file(const std::string& path, std::string_view text) {
-    const std::filesystem::path folder = std::filesystem::path(path).parent_path();
+    const std::filesystem::path directory = std::filesystem::path(path).parent_path();
     std::error_code failed;
-    std::filesystem::create_directories(folder, failed);
+    std::filesystem::create_directories(directory, failed);
     if (failed) return fail(cannot_save(path, failed.value()));
-    const std::string begun = path + ".part";
+    const std::string partial = path + ".part";
     {
-        const Fd file(::open(begun.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+        const Fd file(::open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
         if (!file) return fail(cannot_save(path, errno));
         while (!text.empty()) {
             const ssize_t n = ::write(file.get(), text.data(), text.size());
@@ -124,8 +123,8 @@ Result<void> write_file(const std::string& path, std::string_view text) {
         }
         if (::fsync(file.get()) != 0) return fail(cannot_save(path, errno));
     }
-    if (::rename(begun.c_str(), path.c_str()) != 0) return fail(cannot_save(path, errno));
-    const Fd entry(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (::rename(partial.c_str(), path.c_str()) != 0) return fail(cannot_save(path, errno));
+    const Fd entry(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!entry || ::fsync(entry.get()) != 0) return fail(cannot_save(path, errno));
     return {};
 }
@@ -133,51 +132,52 @@ Result<void> write_file(const std::string& path, std::string_view text) {
 }  // namespace
 
 DivergentWrites unshared_by_offsets(const std::string& node, const std::string& versus,
-                                    const redis::Divergence& parted) {
-    DivergentWrites unshared;
-    unshared.node = node;
-    unshared.versus = versus;
-    unshared.bytes = parted.only_first;
-    if (unshared.bytes == 0)
-        unshared.writes = 0;
-    else if (unshared.bytes)
-        unshared.reason = "a replica without a link does not show its history";
+                                    const redis::Divergence& divergence) {
+    DivergentWrites divergent;
+    divergent.node = node;
+    divergent.versus = versus;
+    divergent.bytes = divergence.only_first;
+    if (divergent.bytes == 0)
+        divergent.writes = 0;
+    else if (divergent.bytes)
+        divergent.reason = "a replica without a link does not show its history";
     else
-        unshared.reason = parted.why.empty() ? "its offset is unknown" : parted.why;
-    return unshared;
+        divergent.reason = divergence.why.empty() ? "its offset is unknown" : divergence.why;
+    return divergent;
 }
 
-bool may_hold_writes(const DivergentWrites& unshared) {
-    return unshared.writes.value_or(unshared.bytes.value_or(1)) > 0;
+bool may_hold_writes(const DivergentWrites& divergent) {
+    return divergent.writes.value_or(divergent.bytes.value_or(1)) > 0;
 }
 
-Result<DivergentWrites> read_unshared(InstanceClient& world, const std::string& node, const std::string& versus,
+Result<DivergentWrites> read_unshared(InstanceClient& client, const std::string& node, const std::string& versus,
                                       const ReadLimits& limits) {
-    TRY_ASSIGN(Read result, read(world, node, versus, limits));
-    return std::move(result.unshared);
+    TRY_ASSIGN(BacklogWrites result, read_backlog_writes(client, node, versus, limits));
+    return std::move(result.divergent);
 }
 
-Result<DivergentWrites> save_unshared(InstanceClient& world, const SaveUnshared& save) {
-    TRY_ASSIGN(Read result, read(world, save.node, save.versus,
-                                 {static_cast<size_t>(save.max_bytes), Millis(save.timeout_ms)}, save.shared));
-    DivergentWrites& unshared = result.unshared;
-    if (save.all || !unshared.writes || !unshared.whole) {
-        const std::string folder = std::filesystem::path(save.file).parent_path();
-        TRY_ASSIGN(unshared.file, world.save_all(save.node, folder));
-    } else if (*unshared.writes > 0) {
+Result<DivergentWrites> save_unshared(InstanceClient& client, const SaveUnshared& save) {
+    TRY_ASSIGN(BacklogWrites result,
+               read_backlog_writes(client, save.node, save.versus,
+                                   {static_cast<size_t>(save.max_bytes), Millis(save.timeout_ms)}, save.shared));
+    DivergentWrites& divergent = result.divergent;
+    if (save.all || !divergent.writes || !divergent.whole) {
+        const std::string directory = std::filesystem::path(save.file).parent_path();
+        TRY_ASSIGN(divergent.file, client.save_all(save.node, directory));
+    } else if (*divergent.writes > 0) {
         TRY(write_file(save.file, result.text));
-        unshared.file = save.file;
+        divergent.file = save.file;
     }
-    return std::move(unshared);
+    return std::move(divergent);
 }
 
-bool saved_all(const DivergentWrites& unshared) {
-    return unshared.file.ends_with(".rdb");
+bool saved_all(const DivergentWrites& divergent) {
+    return divergent.file.ends_with(".rdb");
 }
 
-std::string amount_of(const DivergentWrites& unshared) {
-    if (unshared.writes) return (unshared.whole ? "" : "more than ") + counted(*unshared.writes, "write");
-    return unshared.bytes ? fmt::format("{} bytes", *unshared.bytes) : "an unknown number of writes";
+std::string amount_of(const DivergentWrites& divergent) {
+    if (divergent.writes) return (divergent.whole ? "" : "more than ") + counted(*divergent.writes, "write");
+    return divergent.bytes ? fmt::format("{} bytes", *divergent.bytes) : "an unknown number of writes";
 }
 
 }  // namespace redisctl::changes

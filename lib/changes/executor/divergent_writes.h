@@ -1,4 +1,4 @@
-// What one node wrote and another lacks: as their offsets say, or read from the servers.
+// The writes that one node has and another lacks, estimated from offsets or read from the backlog.
 #pragma once
 
 #include "base/result.h"
@@ -12,34 +12,32 @@
 
 namespace redisctl::changes {
 
-// What `node` has and `versus` lacks, of which no more is known than where the two part (node is the first of them). No
-// bytes are no writes; else how many writes they are is unknown, and the reason says why.
+// An estimate from the offsets alone; `node` is the first node of `divergence`. Zero bytes mean no writes. Otherwise
+// the number of writes is unknown, and `reason` says why.
 DivergentWrites unshared_by_offsets(const std::string& node, const std::string& versus,
-                                    const redis::Divergence& parted);
+                                    const redis::Divergence& divergence);
 
-// Can there be a write in it? What is unknown counts as one.
-bool may_hold_writes(const DivergentWrites& unshared);
+// True also if the amount is unknown.
+bool may_hold_writes(const DivergentWrites& divergent);
 
 struct ReadLimits {
     size_t bytes = 64u << 20;
     Millis time{60'000};
 };
 
-// Compares the two as they are now and reads the commands where the backlog still has them; nothing is changed by it.
-// Errors: a node does not answer; interrupted.
-Result<DivergentWrites> read_unshared(InstanceClient& world, const std::string& node, const std::string& versus,
+// Compares the two nodes, and reads the commands if the backlog still has them. Changes nothing. Errors: those of the
+// connections; interrupted.
+Result<DivergentWrites> read_unshared(InstanceClient& client, const std::string& node, const std::string& versus,
                                       const ReadLimits& limits);
 
-// The same, and the commands go to save.file (0600, on disk when it returns), or, where they cannot all be read,
-// everything that the node holds goes to an RDB beside it. Errors: also refused, when it cannot be written; those of
-// InstanceClient::save_all.
-Result<DivergentWrites> save_unshared(InstanceClient& world, const SaveUnshared& save);
+// Also saves the commands to save.file (0600, synced). If they cannot all be read, saves the whole dataset as an RDB
+// beside it. Errors: also refused, if the file cannot be written; those of InstanceClient::save_all.
+Result<DivergentWrites> save_unshared(InstanceClient& client, const SaveUnshared& save);
 
-// Is what was saved all that the node held, and not only the commands?
-bool saved_all(const DivergentWrites& unshared);
+// Whether the whole dataset was saved, and not only the commands.
+bool saved_all(const DivergentWrites& divergent);
 
-// "1 write", "12 writes", "more than 12 writes"; "77 bytes" where they could not be read; "an unknown number of
-// writes".
-std::string amount_of(const DivergentWrites& unshared);
+// "1 write", "more than 12 writes", "77 bytes" (the commands are unreadable), "an unknown number of writes".
+std::string amount_of(const DivergentWrites& divergent);
 
 }  // namespace redisctl::changes

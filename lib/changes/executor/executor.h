@@ -1,5 +1,6 @@
-// Runs a plan: each step's conditions, intent in the journal, action, conditions; on failure before the point of no
-// return the undo of what was begun, newest first, each verified. Behind it the rest is finished, never undone.
+// Runs a plan. For each step: check the preconditions, journal the intent, act, wait for the postconditions. A failure
+// before the point of no return undoes and verifies the steps, newest first. After that point the remaining steps
+// always run.
 #pragma once
 
 #include "changes/executor/actions.h"
@@ -26,23 +27,22 @@ struct StepReport {
 };
 nlohmann::ordered_json step_record(const StepReport& step);  // for the journal
 
-// done; noop: it was so already; refused: nothing was changed; rolled_back: what was changed is undone and verified,
-// without an error when that was asked for; incomplete: changed, and something is left to do; unknown: who knows
-// whether it was changed does not answer.
+// noop: nothing had to change. refused: nothing was changed. rolled_back: all changes are undone and verified (without
+// an error after `abort`). incomplete: changed, with work left. unknown: a node that would know does not answer.
 enum class Outcome { done, noop, refused, rolled_back, incomplete, unknown };
 std::string_view outcome_name(Outcome outcome);  // "done", "noop", "refused", "rolled-back", "incomplete", "unknown"
 
 struct Report {
     Outcome outcome = Outcome::noop;
-    bool changed = false;    // something was sent that changes something, undone or not
+    bool changed = false;    // a changing command was sent, even if it was undone
     bool committed = false;  // the point of no return was passed
     std::vector<StepReport> steps;
-    std::vector<Error> errors;    // why it is not done; the first is the reason
+    std::vector<Error> errors;    // the first one is the cause of the outcome
     std::vector<Error> warnings;  // unessential steps that failed
     Readings readings;
 };
 
-// Who watches, and who is asked.
+// Receives the progress of a run, and can stop it.
 class Observer {
   public:
     virtual ~Observer() = default;
@@ -51,13 +51,13 @@ class Observer {
     virtual bool may_go_on(const Step& step) = 0;
 };
 
-// `begun`: the steps that a killed run had begun, when this one continues it: what is found done is passed over, up to
-// the point of no return altogether when that was passed. Empty for a fresh run. `known`: what it had read.
-Report execute(InstanceClient& world, Journal& journal, Observer& observer, const Plan& plan,
+// `begun`: the steps of a killed run to resume; empty for a new run. Completed steps are skipped, and so are all steps
+// up to the point of no return if that was passed. `known`: the killed run's measurements.
+Report execute(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,
                const std::set<std::string>& begun, Readings known = {});
 
 // Undoes the steps that a killed run had begun. Refused when the point of no return was passed.
-Report undo(InstanceClient& world, Journal& journal, Observer& observer, const Plan& plan,
+Report undo(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,
             const std::set<std::string>& begun);
 
 }  // namespace redisctl::changes

@@ -19,27 +19,23 @@ using redis::NodeView;
 using redis::Role;
 using redis::Value;
 
-constexpr Millis hand_over_answered_in{1'000};  // to each question on the way
-constexpr Millis hand_over_grace{2'000};        // behind the server's own TIMEOUT, for the handshake
-constexpr Millis silent_at_most{10'000};        // then we stop waiting for a node that does not say what it is
-constexpr Millis of_the_silent{250};            // to each question, from one that was silent before: writes are held
-constexpr Millis given_up_late{500};            // behind the server's own TIMEOUT: it does not hold here
-constexpr Millis held_writes{2'000};            // while we look a last time at the target
+constexpr Millis hand_over_request_timeout{1'000};
+constexpr Millis hand_over_grace{2'000};      // for the handshake, after the server's own TIMEOUT
+constexpr Millis max_target_silence{10'000};  // then the outcome is reported as unknown
+constexpr Millis silent_target_timeout{250};  // short, because writes are paused
+constexpr Millis server_timeout_margin{500};  // after the server's own TIMEOUT, which may not apply
+constexpr Millis abort_write_pause{2'000};    // covers the last poll of the target
 constexpr const char* gave_up = "GAVE_UP";
 
-Error unsure_hand_over(std::string message, std::string cause) {
-    return Error{ErrorCode::timeout, std::move(message), std::move(cause), "redisctl resume", std::string(uncertain)};
-}
-
-class Supervision {
+class HandOverSupervisor {
   public:
-    Supervision(InstanceClient& world, HandOver over, Readings& readings)
-        : world_(world), over_(std::move(over)), readings_(readings) {}
+    HandOverSupervisor(InstanceClient& client, HandOver over, Readings& readings)
+        : client_(client), over_(std::move(over)), readings_(readings) {}
 
     Result<void> run() {
         TRY(supervise());
         const TimePoint promoted = SteadyClock::now(), pause_ends = started_ + Millis(over_.pause_ms);
-        const bool redirected = redirect_clients(world_, over_);
+        const bool redirected = redirect_clients(client_, over_);
         if (over_.pause_ms == 0 || !readings_.first_write) return {};
         // Clients can write again when they are closed, or else when the pause ends.
         const TimePoint now = SteadyClock::now();
@@ -50,15 +46,15 @@ class Supervision {
     }
 
     Result<void> take_back() {
-        look(true);
+        poll(true);
         if (!*old_)
-            return fail(unsure_hand_over(fmt::format("{} does not report whether FAILOVER is running", over_.from),
-                                         old_->error().message));
+            return fail(uncertain_error(fmt::format("{} does not report whether FAILOVER is running", over_.from),
+                                        old_->error().message));
         const std::string& state = (*old_)->failover_state;
         if (!promoted_ && (state.empty() || state == "no-failover")) {
             // abort_safely() demoted it again for a target that was silent, and that has stayed a replica.
             if (target_role_ == Role::replica && follows_target(**old_))
-                TRY(world_.ask_one({over_.from, {{"REPLICAOF", "NO", "ONE"}}}, hand_over_answered_in));
+                TRY(client_.ask_one({over_.from, {{"REPLICAOF", "NO", "ONE"}}}, hand_over_request_timeout));
             return {};
         }
         if (!promoted_) {
@@ -66,7 +62,7 @@ class Supervision {
             if (!aborted && aborted.error().reason == gave_up) return {};
             if (!aborted) return aborted;
         }
-        return fail(ErrorCode::conflict, fmt::format("{} was promoted nevertheless", over_.to), {}, "redisctl resume");
+        return fail(ErrorCode::conflict, fmt::format("{} was promoted nevertheless", over_.to), {}, Hint("resume"));
     }
 
   private:
@@ -75,25 +71,24 @@ class Supervision {
         readings_.window_opened = started_;
         std::vector<Words> commands;
         if (over_.pause_ms > 0) {
-            TRY_ASSIGN(commands, hold_clients(world_, over_));
+            TRY_ASSIGN(commands, hold_clients(client_, over_));
         }
         TRY(start(std::move(commands)));
         Millis interval(1);
         while (true) {
+            if (!promoted_) TRY(check_progress());
             if (promoted_) return {};
-            TRY(judge());
-            if (promoted_) return {};
-            (void)world_.pause(interval);
-            // The first look at the old master can wait: nearly always the replica is promoted within milliseconds.
+            (void)client_.pause(interval);
+            // Do not poll the old master at first: the replica is nearly always promoted within milliseconds.
             const bool early = since(started_) < Millis(50);
             if (!early) interval = std::min(interval * 2, Millis(20));
-            look(!early);
+            poll(!early);
         }
     }
 
     static Millis since(TimePoint point) { return std::chrono::duration_cast<Millis>(SteadyClock::now() - point); }
 
-    Ask question() const {
+    Ask target_request() const {
         Ask ask{over_.to, {{"REPLCONF", "GETACK", "*"}, {"ROLE"}}};
         // Refused with READONLY until the moment of the promotion, so the first OK is the first write.
         if (!over_.probe_key.empty()) ask.requests.push_back(probe_words(over_.probe_key));
@@ -107,35 +102,35 @@ class Supervision {
     Result<void> start(std::vector<Words> commands) {
         commands.push_back(
             {"FAILOVER", "TO", over_.host, std::to_string(over_.port), "TIMEOUT", std::to_string(over_.timeout_ms)});
-        const std::vector<Ask> asks{{over_.from, std::move(commands)}, question()};
+        const std::vector<Ask> asks{{over_.from, std::move(commands)}, target_request()};
         readings_.last_blocked = SteadyClock::now();
-        std::vector<Answer> answers = world_.ask(asks, Deadline::after(hand_over_answered_in));
-        // Under way already: the run that began it was killed.
+        std::vector<Answer> answers = client_.ask(asks, Deadline::after(hand_over_request_timeout));
+        // "already in progress": a killed run started it.
         if (answers[0] && answers[0]->back().is_error() &&
             answers[0]->back().text.find("already in progress") == std::string::npos)
             return fail(redis::reply_error(answers[0]->back(), "FAILOVER"));
-        // Without an answer it may have started; what the two say from now on decides.
+        // Without an answer it may have started. The next polls decide.
         if (!answers[0]) unanswered_ = answers[0].error().message;
-        take_target(answers[1]);
+        update_target(answers[1]);
         return {};
     }
 
-    void look(bool at_old) {
-        std::vector<Ask> asks{question()};
-        if (at_old) asks.push_back({over_.from, redis::node_view_requests()});
-        const Millis patience = target_silent_since_ ? of_the_silent : hand_over_answered_in;
+    void poll(bool with_old_master) {
+        std::vector<Ask> asks{target_request()};
+        if (with_old_master) asks.push_back({over_.from, redis::node_view_requests()});
+        const Millis timeout = target_silent_since_ ? silent_target_timeout : hand_over_request_timeout;
         const TimePoint asked = SteadyClock::now();
-        std::vector<Answer> answers = world_.ask(asks, Deadline::after(patience));
-        take_target(answers[0]);
+        std::vector<Answer> answers = client_.ask(asks, Deadline::after(timeout));
+        update_target(answers[0]);
         if (target_role_ == Role::replica) readings_.last_blocked = asked;
-        if (!at_old) return;
+        if (!with_old_master) return;
         old_ = answers[1] ? redis::parse_node_view(*answers[1]) : fail(answers[1].error());
-        // A target that only redisctl cannot reach: the old master is linked to it, which takes a master.
+        // If only redisctl cannot reach the target, the old master's link to it proves the promotion.
         if (*old_ && target_role_ == Role::unknown && follows_target(**old_) && (*old_)->link_up == true)
             promoted_ = true;
     }
 
-    void take_target(const Answer& answer) {
+    void update_target(const Answer& answer) {
         target_role_ = Role::unknown;
         if (!answer) {
             if (!target_silent_since_) target_silent_since_ = SteadyClock::now();
@@ -152,13 +147,13 @@ class Supervision {
     }
 
     // Errors end the supervision.
-    Result<void> judge() {
+    Result<void> check_progress() {
         if (!old_) return {};
         const Result<NodeView>& old = *old_;
         const Millis limit = Millis(over_.timeout_ms) + hand_over_grace;
         if (!old) {
             if (since(started_) < limit) return {};
-            return fail(unsure_hand_over(
+            return fail(uncertain_error(
                 fmt::format("{} has not answered since FAILOVER began", over_.from),
                 fmt::format("{}; {} {}", old.error().message, over_.to,
                             target_role_ == Role::replica ? "is still a replica" : "does not answer either")));
@@ -172,34 +167,34 @@ class Supervision {
                           ? fmt::format("the command may not have arrived: {}", unanswered_)
                           : fmt::format("{} had not received all data within {} ms, or refused the old master",
                                         over_.to, over_.timeout_ms),
-                      fmt::format("check redisctl replica-lag, then try again, or with a longer --handover-timeout"),
+                      fmt::format("check {}, then try again, or with a longer --handover-timeout", Hint("replica-lag")),
                       gave_up});
-        // Its own TIMEOUT does not hold where another run, or somebody else, began it.
+        // The server's TIMEOUT does not apply if another run or another user started the FAILOVER.
         const bool under_way = !old->failover_state.empty() && old->failover_state != "no-failover";
-        const Millis own_limit = Millis(over_.timeout_ms) + given_up_late;
+        const Millis own_limit = Millis(over_.timeout_ms) + server_timeout_margin;
         const bool stuck = under_way && since(started_) > (old->failover_state == "failover-in-progress"
                                                                ? std::min(hand_over_grace, own_limit)
                                                                : own_limit);
         if (!under_way && old->role == Role::replica && target_role_ == Role::replica && since(started_) > limit)
-            return fail(unsure_hand_over(
+            return fail(uncertain_error(
                 fmt::format("{} follows another master", over_.from),
                 fmt::format("it is a replica of {}, and {} was not promoted", old->master_host, over_.to)));
         if (stuck && target_role_ == Role::replica) return abort_safely();
         if (!target_silent_since_ || target_role_ != Role::unknown) return {};
-        // The old master may have sent PSYNC FAILOVER, and only the target knows what became of it. Until it answers,
+        // The old master may have sent PSYNC FAILOVER, and only the target knows the result. Until it answers,
         // the old master stays a replica: writes that it accepted now could be lost.
         if (old->role == Role::replica && !(stuck && target_refuses_))
-            return since(*target_silent_since_) > silent_at_most ? fail(promotion_unknown()) : Result<void>{};
+            return since(*target_silent_since_) > max_target_silence ? fail(promotion_unknown()) : Result<void>{};
         if (ended && (old->replid == waiting_replid_ || since(started_) > limit))
-            // The old master is master as before, whatever has become of the other.
+            // The old master is still master, whatever the state of the target.
             return fail(Error{ErrorCode::server, fmt::format("{} aborted FAILOVER", over_.from),
-                              fmt::format("{} does not answer", over_.to), "redisctl status", gave_up});
+                              fmt::format("{} does not answer", over_.to), Hint("status"), gave_up});
         return stuck ? abort_safely() : Result<void>{};
     }
 
     Error promotion_unknown() const {
-        return unsure_hand_over(fmt::format("it is unknown whether {} was promoted", over_.to),
-                                fmt::format("it does not answer; {} accepts no writes until it does", over_.from));
+        return uncertain_error(fmt::format("it is unknown whether {} was promoted", over_.to),
+                               fmt::format("it does not answer; {} accepts no writes until it does", over_.from));
     }
 
     // The server has no time limit for its handshake. Writes stay paused until the target confirms that it is still a
@@ -207,32 +202,33 @@ class Supervision {
     Result<void> abort_safely() {
         if (old_ && *old_ && (*old_)->failover_state == "waiting-for-sync") waiting_replid_ = (*old_)->replid;
         if (target_role_ == Role::replica) {
-            (void)close_promoters(world_, over_.to);
-            look(false);
+            (void)close_promoters(client_, over_.to);
+            poll(false);
             if (promoted_) return {};
         }
         const Answer aborted =
-            world_.ask_one({over_.from, {{"MULTI"}, {"FAILOVER", "ABORT"}, pause_writes(held_writes), {"EXEC"}}},
-                           hand_over_answered_in);
+            client_.ask_one({over_.from, {{"MULTI"}, {"FAILOVER", "ABORT"}, pause_writes(abort_write_pause), {"EXEC"}}},
+                            hand_over_request_timeout);
         if (!aborted)
-            return fail(unsure_hand_over(fmt::format("{} did not answer to FAILOVER ABORT", over_.from),
-                                         aborted.error().message));
-        if (target_role_ == Role::replica) (void)close_promoters(world_, over_.to);
-        look(true);
+            return fail(uncertain_error(fmt::format("{} did not answer to FAILOVER ABORT", over_.from),
+                                        aborted.error().message));
+        if (target_role_ == Role::replica) (void)close_promoters(client_, over_.to);
+        poll(true);
         // A master that aborts after it has become a replica starts a new replication history.
-        const bool never_told = *old_ && (*old_)->role == Role::master && (*old_)->replid == waiting_replid_;
-        const bool unknown = target_role_ == Role::unknown && !target_refuses_ && !never_told;
+        const bool target_never_contacted =
+            *old_ && (*old_)->role == Role::master && (*old_)->replid == waiting_replid_;
+        const bool unknown = target_role_ == Role::unknown && !target_refuses_ && !target_never_contacted;
         if (promoted_ || unknown) {
-            (void)world_.ask_one({over_.from, {replicaof(over_.host, over_.port)}}, hand_over_answered_in);
+            (void)client_.ask_one({over_.from, {replicaof(over_.host, over_.port)}}, hand_over_request_timeout);
             return promoted_ ? Result<void>{} : fail(promotion_unknown());
         }
-        (void)world_.ask_one({over_.from, {{"CLIENT", "UNPAUSE"}}}, hand_over_answered_in);
+        (void)client_.ask_one({over_.from, {{"CLIENT", "UNPAUSE"}}}, hand_over_request_timeout);
         return fail(Error{ErrorCode::server, fmt::format("FAILOVER to {} hung and was aborted", over_.to),
                           fmt::format("{} did not take over within {} s", over_.to, hand_over_grace.count() / 1000),
-                          "redisctl status", gave_up});
+                          Hint("status"), gave_up});
     }
 
-    InstanceClient& world_;
+    InstanceClient& client_;
     const HandOver over_;
     Readings& readings_;
     TimePoint started_{};
@@ -246,13 +242,13 @@ class Supervision {
 
 }  // namespace
 
-Result<void> take_back(InstanceClient& world, const TakeBack& back) {
+Result<void> take_back(InstanceClient& client, const TakeBack& back) {
     Readings none;
-    return Supervision(world, HandOver{back.from, back.to, back.host, back.port, 0, {}, {}}, none).take_back();
+    return HandOverSupervisor(client, HandOver{back.from, back.to, back.host, back.port, 0, {}, {}}, none).take_back();
 }
 
-Result<void> hand_over(InstanceClient& world, const HandOver& over, Readings& readings) {
-    return Supervision(world, over, readings).run();
+Result<void> hand_over(InstanceClient& client, const HandOver& over, Readings& readings) {
+    return HandOverSupervisor(client, over, readings).run();
 }
 
 }  // namespace redisctl::changes

@@ -15,40 +15,28 @@ namespace redisctl::changes {
 
 namespace {
 
-constexpr Millis api_request{10'000};
+constexpr Millis api_request_timeout{10'000};
 // TCP, TLS, a port-forward's handshake, CLIENT ID and the request itself.
 constexpr int round_trips_to_reconnect = 6;
 
-tl::unexpected<Error> no_kubernetes() {
+}  // namespace
+
+tl::unexpected<Error> LiveInstanceClient::no_kubernetes() {
     return fail(ErrorCode::internal, "Kubernetes is not used here");
 }
 
-Error no_such(const std::string& node) {
-    return {ErrorCode::not_found, fmt::format("node {} does not exist any more", node), {}, {}, {}};
-}
-
-std::vector<kube::PatchOp> kube_ops(const std::vector<PatchOp>& ops) {
-    std::vector<kube::PatchOp> result;
-    result.reserve(ops.size());
-    for (const PatchOp& op : ops) result.push_back({op.op, op.path, op.value});
-    return result;
-}
-
-}  // namespace
-
-const fleet::Node* LiveInstanceClient::find(const std::string& name) const {
+Result<const fleet::Node*> LiveInstanceClient::find(const std::string& name) const {
     for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
         for (const fleet::Node& node : *nodes)
             if (node.name == name) return &node;
-    return nullptr;
+    return fail(ErrorCode::not_found, fmt::format("node {} does not exist any more", name));
 }
 
 Answer LiveInstanceClient::ask_through(const net::HostPort& address, const Ask& ask, Deadline deadline) {
-    const fleet::Node* node = find(ask.node);
-    if (!node) return fail(no_such(ask.node));
-    fleet::Node way = *node;
-    way.address = address;
-    const fleet::Call call{.node = &way, .requests = ask.requests, .alone = true};
+    TRY_ASSIGN(const fleet::Node* node, find(ask.node));
+    fleet::Node redirected = *node;
+    redirected.address = address;
+    const fleet::Call call{.node = &redirected, .requests = ask.requests, .alone = true};
     return std::move(fleet_.exec(std::span(&call, 1), deadline).front().replies);
 }
 
@@ -56,11 +44,11 @@ std::vector<Answer> LiveInstanceClient::ask(std::span<const Ask> asks, Deadline 
     std::vector<fleet::Call> calls;
     Micros round_trip{};
     for (const Ask& ask : asks) {
-        const fleet::Node* node = find(ask.node);
-        // A plan of another day may name a node that is gone; one question then answers for all.
-        if (!node) return std::vector<Answer>(asks.size(), fail(no_such(ask.node)));
-        calls.push_back({node, ask.requests});
-        round_trip = std::max(round_trip, fleet_.round_trip(*node));
+        const Result<const fleet::Node*> node = find(ask.node);
+        // A stored plan may name a node that no longer exists. Then all asks get that error.
+        if (!node) return std::vector<Answer>(asks.size(), fail(node.error()));
+        calls.push_back({*node, ask.requests});
+        round_trip = std::max(round_trip, fleet_.round_trip(**node));
     }
     if (!deadline.is_never())
         deadline = Deadline(std::max(deadline.at(), SteadyClock::now()) + round_trips_to_reconnect * round_trip);
@@ -81,22 +69,19 @@ std::vector<std::string> LiveInstanceClient::nodes_with_abandoned_changes() cons
 
 Result<fleet::HistoryPart> LiveInstanceClient::history(const std::string& name, const fleet::HistoryRange& range,
                                                        Deadline deadline) {
-    const fleet::Node* node = find(name);
-    if (!node) return fail(no_such(name));
+    TRY_ASSIGN(const fleet::Node* node, find(name));
     return fleet_.read_history(*node, range, deadline);
 }
 
-Result<std::string> LiveInstanceClient::save_all(const std::string& name, const std::string& folder) {
-    const fleet::Node* node = find(name);
-    if (!node) return fail(no_such(name));
+Result<std::string> LiveInstanceClient::save_all(const std::string& name, const std::string& directory) {
+    TRY_ASSIGN(const fleet::Node* node, find(name));
     if (!save_) return fail(ErrorCode::internal, "this command cannot save the data");
-    return save_(*node, folder);
+    return save_(*node, directory);
 }
 
 Result<std::optional<redis::Login>> LiveInstanceClient::login(const std::string& name) {
-    const fleet::Node* node = find(name);
-    if (!node) return fail(no_such(name));
-    return fleet_.login(*node, Deadline::after(api_request));
+    TRY_ASSIGN(const fleet::Node* node, find(name));
+    return fleet_.login(*node, Deadline::after(api_request_timeout));
 }
 
 Result<void> LiveInstanceClient::pause(Millis duration) {
@@ -109,13 +94,13 @@ Result<void> LiveInstanceClient::check_lock() {
 
 Result<kube::Service> LiveInstanceClient::service(const std::string& name) {
     if (!client_) return no_kubernetes();
-    const Deadline deadline = Deadline::after(api_request);
+    const Deadline deadline = Deadline::after(api_request_timeout);
     return kube::await(*client_, kube::read_service(*client_, instance_.ns, name, deadline), deadline);
 }
 
 Result<kube::Pod> LiveInstanceClient::pod(const std::string& name) {
     if (!client_) return no_kubernetes();
-    const Deadline deadline = Deadline::after(api_request);
+    const Deadline deadline = Deadline::after(api_request_timeout);
     return kube::await(*client_, kube::read_pod(*client_, instance_.ns, name, deadline), deadline);
 }
 
@@ -137,24 +122,25 @@ Result<void> LiveInstanceClient::invalidate_abandoned_patch(ObjectKind kind, con
         const kube::PatchOp op{add ? "add" : "remove", kube::json_pointer({"metadata", "labels", marker}),
                                add ? kube::json_text("true") : ""};
         TRY(kube::guarded_patch(*client_, kube::resource::pods, instance_.ns, name, {op},
-                                Deadline::after(api_request)));
+                                Deadline::after(api_request_timeout)));
     }
     abandoned_patches_.erase({kind, name});
     return {};
 }
 
 // A patch that a proxy delivers after its undo would pass its own tests again, so it also tests the resourceVersion.
-Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name, const std::vector<PatchOp>& ops) {
+Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name,
+                                       const std::vector<kube::PatchOp>& ops) {
     constexpr int most_attempts = 5;
     if (!client_) return no_kubernetes();
     TRY(invalidate_abandoned_patch(kind, name));
     const kube::Resource& resource = kind == ObjectKind::service ? kube::resource::services : kube::resource::pods;
     TRY_ASSIGN(std::string version, resource_version(kind, name));
     for (int attempt = 1;; attempt++) {
-        std::vector<kube::PatchOp> guarded = kube_ops(ops);
+        std::vector<kube::PatchOp> guarded = ops;
         guarded.insert(guarded.begin(), {"test", "/metadata/resourceVersion", kube::json_text(version)});
         auto patched =
-            kube::guarded_patch(*client_, resource, instance_.ns, name, guarded, Deadline::after(api_request));
+            kube::guarded_patch(*client_, resource, instance_.ns, name, guarded, Deadline::after(api_request_timeout));
         if (patched) return {};
         Error& error = patched.error();
         if (error.reason == kube::unknown_outcome) {
@@ -173,7 +159,7 @@ Result<void> LiveInstanceClient::annotate(const std::string& name, const std::ma
     if (!client_) return no_kubernetes();
     TRY_ASSIGN(const kube::Service found, service(name));
     std::vector<kube::PatchOp> ops;
-    // The object may have annotations that we do not read (kubectl's own), so the list is only made when it is missing.
+    // The object may have annotations that are not parsed (kubectl's own), so create the map only if the patch fails.
     const bool none_read = found.meta.annotations.empty();
     for (const auto& [key, value] : values) {
         const std::string path = kube::json_pointer({"metadata", "annotations", key});
@@ -183,7 +169,7 @@ Result<void> LiveInstanceClient::annotate(const std::string& name, const std::ma
             ops.push_back({"remove", path, ""});
     }
     if (ops.empty()) return {};
-    const Deadline deadline = Deadline::after(api_request);
+    const Deadline deadline = Deadline::after(api_request_timeout);
     auto patched = kube::guarded_patch(*client_, kube::resource::services, instance_.ns, name, ops, deadline);
     if (!patched && none_read && patched.error().reason == reasons::patch_test) {
         ops.insert(ops.begin(), {"add", "/metadata/annotations", "{}"});
@@ -195,7 +181,7 @@ Result<void> LiveInstanceClient::annotate(const std::string& name, const std::ma
 
 Result<std::vector<kube::EndpointSlice>> LiveInstanceClient::endpoints(const std::string& name) {
     if (!client_) return no_kubernetes();
-    const Deadline deadline = Deadline::after(api_request);
+    const Deadline deadline = Deadline::after(api_request_timeout);
     TRY_ASSIGN(auto page,
                kube::await(*client_, kube::read_endpoint_slices_of(*client_, instance_.ns, name, deadline), deadline));
     return std::move(page.items);
@@ -210,21 +196,23 @@ Result<void> LiveInstanceClient::await_endpoints(
 
 Result<void> LiveInstanceClient::delete_pod(const std::string& name, const std::string& uid) {
     if (!client_) return no_kubernetes();
-    return kube::delete_pod(*client_, instance_.ns, name, uid, Deadline::after(api_request));
+    return kube::delete_pod(*client_, instance_.ns, name, uid, Deadline::after(api_request_timeout));
 }
 
-Result<void> LiveInstanceClient::lead_operator(const LeadOperator& lead) {
-    const fleet::Node* node = find(lead.node);
-    kube::Client* client = node ? fleet_.client_of(*node) : client_;
+Result<void> LiveInstanceClient::merge_patch(const MergePatch& patch) {
+    const Result<const fleet::Node*> node = find(patch.node);
+    kube::Client* client = node ? fleet_.client_of(**node) : client_;
     if (!client) return no_kubernetes();
-    const std::string path = kube::json_pointer({"spec", "bootstrapNode"});
-    const kube::PatchOp op =
-        lead.host.empty() ? kube::PatchOp{"remove", path, ""} : kube::PatchOp{"add", path, bootstrap_node(lead)};
-    const auto patched = kube::guarded_patch(*client, kube::resource::redis_failovers, lead.ns, lead.failover, {op},
-                                             Deadline::after(api_request));
-    // There was none to remove.
-    if (patched || (lead.host.empty() && patched.error().code == ErrorCode::conflict)) return {};
-    return fail(patched.error());
+    const kube::Resource resource{patch.group, patch.version, patch.plural};
+    kube::Question question;
+    question.access = kube::access_to("patch", resource, patch.ns, patch.name);
+    question.path = kube::path_of(resource, patch.ns, patch.name) + "?fieldManager=redisctl";
+    question.method = "PATCH";
+    question.body = patch.json;
+    question.content_type = "application/merge-patch+json";
+    question.only_reads = false;
+    TRY(kube::ask(*client, std::move(question), Deadline::after(api_request_timeout)));
+    return {};
 }
 
 }  // namespace redisctl::changes

@@ -1,4 +1,4 @@
-// The InstanceClient as it is: nodes over the fleet, objects over the API, waits on the loop.
+// The real InstanceClient: it reaches nodes through the fleet and objects through the API, and waits on the loop.
 #pragma once
 
 #include "changes/executor/instance_client.h"
@@ -17,13 +17,13 @@ namespace redisctl::changes {
 
 class LiveInstanceClient final : public InstanceClient {
   public:
-    // All must outlive it; client and lock may be nullptr (plain hosts; while nothing is changed).
+    // All arguments must outlive it. `client` is nullptr on plain hosts.
     LiveInstanceClient(net::Loop& loop, fleet::Fleet& fleet, const fleet::Instance& instance, kube::Client* client)
         : loop_(loop), fleet_(fleet), instance_(instance), client_(client) {}
 
     void hold(Lock* lock) { lock_ = lock; }
-    // How save_all is done: backups are made above this folder.
-    using SaveAll = std::function<Result<std::string>(const fleet::Node& node, const std::string& folder)>;
+    // The implementation of save_all is injected, because backup/ is a higher layer.
+    using SaveAll = std::function<Result<std::string>(const fleet::Node& node, const std::string& directory)>;
     void save_by(SaveAll save) { save_ = std::move(save); }
 
     std::vector<Answer> ask(std::span<const Ask> asks, Deadline deadline) override;
@@ -31,7 +31,7 @@ class LiveInstanceClient final : public InstanceClient {
     Answer ask_through(const net::HostPort& address, const Ask& ask, Deadline deadline) override;
     Result<fleet::HistoryPart> history(const std::string& node, const fleet::HistoryRange& range,
                                        Deadline deadline) override;
-    Result<std::string> save_all(const std::string& node, const std::string& folder) override;
+    Result<std::string> save_all(const std::string& node, const std::string& directory) override;
     Result<std::optional<redis::Login>> login(const std::string& node) override;
     Result<Secret> password(const PasswordAt& at) override;
     Result<void> keep_password(const KeepPassword& keep) override;
@@ -41,17 +41,19 @@ class LiveInstanceClient final : public InstanceClient {
     Result<void> check_lock() override;
     Result<kube::Service> service(const std::string& name) override;
     Result<kube::Pod> pod(const std::string& name) override;
-    Result<void> patch(ObjectKind kind, const std::string& name, const std::vector<PatchOp>& ops) override;
+    Result<void> patch(ObjectKind kind, const std::string& name, const std::vector<kube::PatchOp>& ops) override;
     Result<void> annotate(const std::string& service, const std::map<std::string, std::string>& values) override;
     Result<std::vector<kube::EndpointSlice>> endpoints(const std::string& service) override;
     Result<void> await_endpoints(const std::string& service,
                                  const std::function<bool(const std::vector<kube::EndpointSlice>&)>& predicate,
                                  Deadline deadline) override;
     Result<void> delete_pod(const std::string& node, const std::string& uid) override;
-    Result<void> lead_operator(const LeadOperator& lead) override;
+    Result<void> merge_patch(const MergePatch& patch) override;
 
   private:
-    const fleet::Node* find(const std::string& name) const;
+    static tl::unexpected<Error> no_kubernetes();
+    Result<const fleet::Node*> find(const std::string& name) const;
+    Result<kube::SecretObject> read_secret(const std::string& name);
     Result<std::string> resource_version(ObjectKind kind, const std::string& name);
     Result<void> invalidate_abandoned_patch(ObjectKind kind, const std::string& name);
 

@@ -1,4 +1,4 @@
-// The places where passwords are kept: nodes, Secrets, files.
+// LiveInstanceClient's access to passwords in nodes, Secrets and files.
 #include "base/input_text.h"
 #include "base/new_password.h"
 #include "base/text.h"
@@ -17,7 +17,7 @@ namespace redisctl::changes {
 
 namespace {
 
-constexpr Millis answered_in{10'000};
+constexpr Millis password_request_timeout{10'000};
 constexpr size_t random_bytes = 32;
 
 std::string key_path(const std::string& key) {
@@ -25,10 +25,10 @@ std::string key_path(const std::string& key) {
 }
 
 Result<void> patch_secret(kube::Client& client, const kube::SecretObject& secret, std::vector<kube::PatchOp> ops) {
-    // What was read is what is changed.
+    // Fail if the Secret has changed since it was read.
     ops.insert(ops.begin(), {"test", "/metadata/resourceVersion", kube::json_text(secret.meta.resource_version)});
     const auto patched = kube::guarded_patch(client, kube::resource::secrets, secret.meta.ns, secret.meta.name, ops,
-                                             Deadline::after(answered_in));
+                                             Deadline::after(password_request_timeout));
     if (patched) return {};
     Error error = patched.error();
     if (error.reason == kube::unknown_outcome) error.reason = uncertain;
@@ -51,28 +51,29 @@ Result<Secret> new_password_from(const std::string& from) {
     return Secret(std::move(text));
 }
 
+Result<kube::SecretObject> LiveInstanceClient::read_secret(const std::string& name) {
+    if (!client_) return no_kubernetes();
+    const Deadline deadline = Deadline::after(password_request_timeout);
+    return kube::await(*client_, kube::read_secret(*client_, instance_.ns, name, deadline), deadline);
+}
+
 Result<Secret> LiveInstanceClient::password(const PasswordAt& at) {
-    const Deadline deadline = Deadline::after(answered_in);
     if (!at.setting.empty()) {
-        const Ask question{at.node, {{"CONFIG", "GET", at.setting}}};
-        const std::vector<Answer> answers = ask(std::span(&question, 1), deadline);
-        TRY(answers[0]);
-        const redis::Value& reply = answers[0]->front();
+        TRY_ASSIGN(const auto replies, ask_one({at.node, {{"CONFIG", "GET", at.setting}}}, password_request_timeout));
+        const redis::Value& reply = replies.front();
         if (reply.is_error()) return fail(redis::reply_error(reply, "CONFIG GET"));
         return Secret(reply.elements.size() == 2 ? reply.elements[1].text : "");
     }
     if (!at.node.empty()) {
-        TRY_ASSIGN(const std::optional<redis::Login> as, login(at.node));
-        return as ? as->password : Secret();
+        TRY_ASSIGN(const std::optional<redis::Login> credentials, login(at.node));
+        return credentials ? credentials->password : Secret();
     }
     if (!at.file.empty()) {
         if (!std::filesystem::exists(at.file))
             return fail(ErrorCode::not_found, fmt::format("there is no file {}", at.file));
         return new_password_from(at.file);
     }
-    if (!client_) return fail(ErrorCode::internal, "Kubernetes is not used here");
-    TRY_ASSIGN(const kube::SecretObject secret,
-               kube::await(*client_, kube::read_secret(*client_, instance_.ns, at.secret, deadline), deadline));
+    TRY_ASSIGN(const kube::SecretObject secret, read_secret(at.secret));
     const auto found = secret.data.find(at.key);
     if (found == secret.data.end())
         return fail(ErrorCode::not_found, fmt::format("Secret {} has no key {}", at.secret, at.key));
@@ -82,10 +83,7 @@ Result<Secret> LiveInstanceClient::password(const PasswordAt& at) {
 Result<void> LiveInstanceClient::keep_password(const KeepPassword& keep) {
     TRY_ASSIGN(const Secret password, new_password_from(keep.from));
     if (!keep.at.file.empty()) return save_password(keep.at.file, password);
-    if (!client_) return fail(ErrorCode::internal, "Kubernetes is not used here");
-    const Deadline deadline = Deadline::after(answered_in);
-    TRY_ASSIGN(const kube::SecretObject secret,
-               kube::await(*client_, kube::read_secret(*client_, instance_.ns, keep.at.secret, deadline), deadline));
+    TRY_ASSIGN(const kube::SecretObject secret, read_secret(keep.at.secret));
     const auto value = [](std::string_view text) { return kube::json_text(base64_encode(text)); };
     return patch_secret(*client_, secret,
                         {{"add", key_path(keep.at.key), value(password.reveal())},
@@ -94,10 +92,7 @@ Result<void> LiveInstanceClient::keep_password(const KeepPassword& keep) {
 }
 
 Result<void> LiveInstanceClient::copy_keys(const CopyKeys& copy) {
-    if (!client_) return fail(ErrorCode::internal, "Kubernetes is not used here");
-    const Deadline deadline = Deadline::after(answered_in);
-    TRY_ASSIGN(const kube::SecretObject secret,
-               kube::await(*client_, kube::read_secret(*client_, instance_.ns, copy.secret, deadline), deadline));
+    TRY_ASSIGN(const kube::SecretObject secret, read_secret(copy.secret));
     std::vector<kube::PatchOp> ops;
     for (const auto& [to, from] : copy.to_from)
         if (!from.empty())
@@ -108,8 +103,7 @@ Result<void> LiveInstanceClient::copy_keys(const CopyKeys& copy) {
 }
 
 Answer LiveInstanceClient::ask_as(const Ask& ask, const redis::Login& login, Deadline deadline) {
-    const fleet::Node* node = find(ask.node);
-    if (!node) return fail(ErrorCode::not_found, fmt::format("node {} does not exist any more", ask.node));
+    TRY_ASSIGN(const fleet::Node* node, find(ask.node));
     const fleet::Call call{.node = node, .requests = ask.requests, .login = login};
     return std::move(fleet_.exec(std::span(&call, 1), deadline).front().replies);
 }

@@ -12,46 +12,47 @@ namespace redisctl::changes {
 
 namespace {
 
-constexpr Millis hello_answered_in{1'000};
-constexpr Millis again_after{100};
+constexpr Millis hello_request_timeout{1'000};
+constexpr Millis hello_retry_interval{100};
 
 class SentinelNotifier {
   public:
-    SentinelNotifier(InstanceClient& client, TellSentinels tell) : client_(client), tell_(std::move(tell)) {}
+    SentinelNotifier(InstanceClient& client, TellSentinels notification)
+        : client_(client), notification_(std::move(notification)) {}
 
     Result<void> run() {
-        const Deadline stable = Deadline::after(Millis(tell_.stable_ms));
-        const Deadline end = Deadline::after(Millis(tell_.stable_ms + tell_.timeout_ms));
+        const Deadline stable = Deadline::after(Millis(notification_.stable_ms));
+        const Deadline end = Deadline::after(Millis(notification_.stable_ms + notification_.timeout_ms));
         for (;;) {
             TRY(notify());
-            const size_t count = tell_.words.size();
-            const bool majority = !tell_.all && 2 * agreeing_.size() > count;
-            // One that does not answer learns it from its peers.
+            const size_t count = notification_.words.size();
+            const bool majority = !notification_.all && 2 * agreeing_.size() > count;
+            // A silent Sentinel learns the new master from its peers.
             const bool settled = agreeing_.size() == count || (majority && agreeing_.size() + silent_ == count);
             if ((settled && stable.passed()) || (majority && end.passed())) return {};
             if (end.passed()) break;
-            TRY(client_.pause(again_after));
+            TRY(client_.pause(hello_retry_interval));
         }
         return fail(ErrorCode::timeout,
-                    fmt::format("{} Sentinels do not name {}", tell_.all ? "some" : "most", tell_.node),
-                    fmt::format("{}", fmt::join(objections_, ", ")), "redisctl status");
+                    fmt::format("{} Sentinels do not name {}", notification_.all ? "some" : "most", notification_.node),
+                    fmt::format("{}", fmt::join(objections_, ", ")), Hint("status"));
     }
 
   private:
-    // A hello to each that does not agree yet, and in the same round trip the question whom it names.
+    // Sends a hello to each Sentinel that does not agree yet, and asks each for its master in the same round trip.
     Result<void> notify() {
         std::vector<Ask> asks;
-        for (const TellSentinels::Word& word : tell_.words) {
+        for (const TellSentinels::Word& word : notification_.words) {
             Ask& ask = asks.emplace_back(Ask{word.sentinel, {}});
             if (!agreeing_.contains(word.sentinel) && !refusing_.contains(word.sentinel))
-                ask.requests = hello_commands(tell_, word);
-            ask.requests.push_back({"SENTINEL", "MASTER", tell_.master});
+                ask.requests = hello_commands(notification_, word);
+            ask.requests.push_back({"SENTINEL", "MASTER", notification_.master});
         }
-        const std::vector<Answer> answers = client_.ask(asks, Deadline::after(hello_answered_in));
+        const std::vector<Answer> answers = client_.ask(asks, Deadline::after(hello_request_timeout));
         agreeing_.clear();
         objections_.clear();
         silent_ = 0;
-        for (size_t i = 0; i < answers.size(); i++) TRY(take(tell_.words[i], answers[i]));
+        for (size_t i = 0; i < answers.size(); i++) TRY(take(notification_.words[i], answers[i]));
         return {};
     }
 
@@ -64,7 +65,7 @@ class SentinelNotifier {
         if (answer->size() > 1 && answer->front().is_error()) {
             Error error = redis::reply_error(answer->front(), "PUBLISH");
             error.message = fmt::format("{}: {}", word.sentinel, error.message);
-            if (tell_.all) return fail(std::move(error));
+            if (notification_.all) return fail(std::move(error));
             refusing_.insert(word.sentinel);
         }
         // Between an operator's SENTINEL REMOVE and SENTINEL MONITOR it knows no master.
@@ -76,25 +77,24 @@ class SentinelNotifier {
         const int64_t port = named->port.value_or(0), epoch = named->config_epoch.value_or(0);
         const std::string address = fmt::format("{}:{}", named->host, port);
         if ((named->host == word.host && port == word.port) ||
-            std::ranges::find(tell_.addresses, address) != tell_.addresses.end()) {
+            std::ranges::find(notification_.addresses, address) != notification_.addresses.end()) {
             agreeing_.insert(word.sentinel);
             return {};
         }
         objections_.push_back(fmt::format("{} names {}", word.sentinel, address));
-        if (epoch < tell_.epoch || word.host.empty()) return {};
+        if (epoch < notification_.epoch || word.host.empty()) return {};
         // A later failover to a third node is not overruled.
         if (named->host != word.from_host || port != word.from_port)
             return fail(ErrorCode::conflict, fmt::format("{} names a different master", word.sentinel),
                         fmt::format("it names {} with epoch {}, but was told that {} is the master", address, epoch,
-                                    tell_.node),
-                        "redisctl status");
-        if (refusing_.contains(word.sentinel)) return {};
-        tell_.epoch = epoch + 1;
+                                    notification_.node),
+                        Hint("status"));
+        if (!refusing_.contains(word.sentinel)) notification_.epoch = epoch + 1;
         return {};
     }
 
     InstanceClient& client_;
-    TellSentinels tell_;
+    TellSentinels notification_;
     std::set<std::string> agreeing_, refusing_;  // refusing: an ACL or rename-command denies the hello
     size_t silent_ = 0;
     std::vector<std::string> objections_;
@@ -102,8 +102,8 @@ class SentinelNotifier {
 
 }  // namespace
 
-Result<void> tell_sentinels(InstanceClient& world, TellSentinels tell) {
-    return SentinelNotifier(world, std::move(tell)).run();
+Result<void> tell_sentinels(InstanceClient& client, TellSentinels notification) {
+    return SentinelNotifier(client, std::move(notification)).run();
 }
 
 }  // namespace redisctl::changes

@@ -12,11 +12,8 @@ namespace redisctl::changes {
 
 namespace {
 
-Holds not_known(const Error& error) {
+Holds password_unknown(const Error& error) {
     return {Truth::unknown, error.message};
-}
-Holds holds_if(bool good, std::string otherwise) {
-    return good ? Holds{Truth::yes, {}} : Holds{Truth::no, std::move(otherwise)};
 }
 
 bool is_given(const PasswordAt& at) {
@@ -25,10 +22,10 @@ bool is_given(const PasswordAt& at) {
 
 }  // namespace
 
-Result<Send> with_password(InstanceClient& world, const SendPassword& send) {
-    TRY_ASSIGN(const Secret password, world.password(send.password));
+Result<Send> with_password(InstanceClient& client, const SendPassword& send) {
+    TRY_ASSIGN(const Secret password, client.password(send.password));
     if (is_given(send.spared)) {
-        TRY_ASSIGN(const Secret spared, world.password(send.spared));
+        TRY_ASSIGN(const Secret spared, client.password(send.spared));
         if (spared == password)
             return fail(Error{ErrorCode::refused,
                               "redisctl logs in with the password that is to be removed",
@@ -47,11 +44,9 @@ Result<Send> with_password(InstanceClient& world, const SendPassword& send) {
 
 // A line of ACL LIST is "user NAME RULE…", and ACL SETUSER takes these rules as they are (redis src/acl.c
 // ACLDescribeUser).
-Result<Send> with_rules(InstanceClient& world, const CopyUsers& copy, Deadline deadline) {
-    const Ask ask{copy.from, {{"ACL", "LIST"}}};
-    const std::vector<Answer> answers = world.ask(std::span(&ask, 1), deadline);
-    TRY(answers[0]);
-    const redis::Value& list = answers[0]->front();
+Result<Send> with_rules(InstanceClient& client, const CopyUsers& copy, Deadline deadline) {
+    TRY_ASSIGN(const auto replies, client.ask_one({copy.from, {{"ACL", "LIST"}}}, deadline));
+    const redis::Value& list = replies.front();
     if (list.is_error()) return fail(redis::reply_error(list, "ACL LIST"));
     std::vector<Words> commands;
     for (const redis::Value& line : list.elements) {
@@ -67,37 +62,36 @@ Result<Send> with_rules(InstanceClient& world, const CopyUsers& copy, Deadline d
     return send;
 }
 
-Holds holds(InstanceClient& world, const PasswordKept& condition) {
-    const Result<Secret> password = world.password(condition.password);
-    if (!password && password.error().code != ErrorCode::not_found) return not_known(password.error());
-    return holds_if(password.has_value() == condition.kept,
-                    password ? "the new password is still kept" : password.error().message);
+Holds holds(InstanceClient& client, const PasswordKept& condition) {
+    const Result<Secret> password = client.password(condition.password);
+    if (!password && password.error().code != ErrorCode::not_found) return password_unknown(password.error());
+    return Holds::yes_if(password.has_value() == condition.kept,
+                         password ? "the new password is still kept" : password.error().message);
 }
 
-Holds holds(InstanceClient& world, const SamePassword& condition) {
-    const Result<Secret> one = world.password(condition.one), other = world.password(condition.other);
-    if (!one) return not_known(one.error());
-    if (!other) return not_known(other.error());
+Holds holds(InstanceClient& client, const SamePassword& condition) {
+    const Result<Secret> one = client.password(condition.one), other = client.password(condition.other);
+    if (!one) return password_unknown(one.error());
+    if (!other) return password_unknown(other.error());
     const PasswordAt& at = condition.one;
-    return holds_if(*one == *other, fmt::format("{} has another password", at.node.empty() ? at.secret : at.node));
+    return Holds::yes_if(*one == *other, fmt::format("{} has another password", at.node.empty() ? at.secret : at.node));
 }
 
-Holds holds(InstanceClient& world, const LogsIn& condition, Deadline deadline) {
-    const Result<Secret> password = world.password(condition.password);
-    if (!password) return not_known(password.error());
-    const Answer answer = world.ask_as({condition.node, {{"PING"}}}, {"", *password, false}, deadline);
-    if (!answer && answer.error().code != ErrorCode::unauthenticated) return not_known(answer.error());
-    return holds_if(answer.has_value() == condition.accepted,
-                    fmt::format("{} {} the new password", condition.node, answer ? "still accepts" : "rejects"));
+Holds holds(InstanceClient& client, const LogsIn& condition, Deadline deadline) {
+    const Result<Secret> password = client.password(condition.password);
+    if (!password) return password_unknown(password.error());
+    const Answer answer = client.ask_as({condition.node, {{"PING"}}}, {"", *password, false}, deadline);
+    if (!answer && answer.error().code != ErrorCode::unauthenticated) return password_unknown(answer.error());
+    return Holds::yes_if(answer.has_value() == condition.accepted,
+                         fmt::format("{} {} the new password", condition.node, answer ? "still accepts" : "rejects"));
 }
 
-Holds holds(InstanceClient& world, const OnePassword& condition, Deadline deadline) {
-    const Ask ask{condition.node, {{"ACL", "GETUSER", "default"}}};
-    const std::vector<Answer> answers = world.ask(std::span(&ask, 1), deadline);
-    if (!answers[0]) return not_known(answers[0].error());
-    const Result<size_t> count = count_passwords(answers[0]->front());
-    if (!count) return not_known(count.error());
-    return holds_if(*count == 1, fmt::format("{} accepts {} passwords", condition.node, *count));
+Holds holds(InstanceClient& client, const OnePassword& condition, Deadline deadline) {
+    const Answer answer = client.ask_one({condition.node, {{"ACL", "GETUSER", "default"}}}, deadline);
+    if (!answer) return password_unknown(answer.error());
+    const Result<size_t> count = count_passwords(answer->front());
+    if (!count) return password_unknown(count.error());
+    return Holds::yes_if(*count == 1, fmt::format("{} accepts {} passwords", condition.node, *count));
 }
 
 Result<size_t> count_passwords(const redis::Value& reply) {

@@ -24,7 +24,7 @@ class PromotionCheck {
     PromotionCheck(InstanceClient& client, const Plan& plan)
         : client_(client), plan_(plan), failover_(sentinel_failover_of(plan)) {}
 
-    // Errors: who does not answer; conflict, if another node was promoted.
+    // Errors: those of a silent node; conflict, if another node was promoted.
     Result<bool> observe() {
         Result<void> stopped = failover_ != nullptr ? cancel_sentinel_failover() : Result<void>{};
         const bool coordinated = failover_ != nullptr && failover_->coordinated;
@@ -114,7 +114,7 @@ Result<bool> was_promoted(InstanceClient& client, const Plan& plan, const std::f
         return fail(Error{ErrorCode::timeout, fmt::format("it is unknown whether {} was promoted", plan.to),
                           fmt::format("{}; until that is known, {} accepts {}", promoted.error().message, plan.from,
                                       relaxed ? "writes only while all its replicas follow" : "no writes"),
-                          "redisctl resume", std::string(uncertain)});
+                          Hint("resume"), std::string(uncertain)});
     }
 }
 

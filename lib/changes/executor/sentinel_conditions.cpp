@@ -15,10 +15,10 @@ std::string address_of(const Remembered& one) {
     return fmt::format("{}:{}", one.host, one.port.value_or(0));
 }
 
-// The first that is not remembered, or not heard.
+// The first wanted address that is unknown or disconnected.
 std::string missing(const std::map<std::string, std::string>& wanted, const std::vector<Remembered>& remembered) {
     for (const auto& [address, id] : wanted) {
-        const auto found = std::find_if(remembered.begin(), remembered.end(), [&](const Remembered& one) {
+        const auto found = std::ranges::find_if(remembered, [&](const Remembered& one) {
             return address_of(one) == address || (!id.empty() && one.id == id);
         });
         if (found == remembered.end() || has_flag(found->flags, "s_down") || has_flag(found->flags, "disconnected"))
@@ -39,57 +39,56 @@ Result<SentinelAnswer> read_sentinel(const Answer& answer, const std::string& ma
     TRY(answer);
     const auto middle =
         answer->begin() + static_cast<std::ptrdiff_t>(std::min(answer->size(), redis::sentinel_view_requests().size()));
-    SentinelAnswer word;
-    TRY_ASSIGN(word.view, redis::parse_sentinel_view({answer->begin(), middle}));
-    for (const redis::SentinelMaster& one : word.view.masters)
-        if (one.name == master) word.master = one;
-    if (!word.master) return word;
-    TRY_ASSIGN(word.memory, redis::parse_sentinel_memory({middle, answer->end()}));
-    return word;
+    SentinelAnswer state;
+    TRY_ASSIGN(state.view, redis::parse_sentinel_view({answer->begin(), middle}));
+    for (const redis::SentinelMaster& one : state.view.masters)
+        if (one.name == master) state.master = one;
+    if (!state.master) return state;
+    TRY_ASSIGN(state.memory, redis::parse_sentinel_memory({middle, answer->end()}));
+    return state;
 }
 
-std::string what_differs(const SentinelCalm& condition, const SentinelAnswer& word) {
-    if (word.view.tilt == true) return condition.node + " is in TILT mode";
-    if (word.master && has_flag(word.master->flags, "failover_in_progress"))
+std::string what_differs(const SentinelCalm& condition, const SentinelAnswer& state) {
+    if (state.view.tilt == true) return condition.node + " is in TILT mode";
+    if (state.master && has_flag(state.master->flags, "failover_in_progress"))
         return fmt::format("{} is running a failover of {}", condition.node, condition.master);
     return {};
 }
 
-std::string what_differs(const SentinelKnows& condition, const SentinelAnswer& word) {
-    if (!word.master) return fmt::format("{} does not watch {}", condition.node, condition.master);
-    if (has_flag(word.master->flags, "s_down") || has_flag(word.master->flags, "disconnected"))
+std::string what_differs(const SentinelKnows& condition, const SentinelAnswer& state) {
+    if (!state.master) return fmt::format("{} does not watch {}", condition.node, condition.master);
+    if (has_flag(state.master->flags, "s_down") || has_flag(state.master->flags, "disconnected"))
         return fmt::format("{} has no connection to the master", condition.node);
-    if (const std::string one = missing(condition.replicas, word.memory.replicas); !one.empty())
+    if (const std::string one = missing(condition.replicas, state.memory.replicas); !one.empty())
         return fmt::format("{} has no connection to the replica {} yet", condition.node, one);
-    if (const std::string one = missing(condition.sentinels, word.memory.sentinels); !one.empty())
+    if (const std::string one = missing(condition.sentinels, state.memory.sentinels); !one.empty())
         return fmt::format("{} has no connection to the Sentinel {} yet", condition.node, one);
-    if (condition.quorum && word.memory.quorum_ok != true)
-        return fmt::format("SENTINEL CKQUORUM on {}: {}", condition.node, word.memory.quorum_words);
+    if (condition.quorum && state.memory.quorum_ok != true)
+        return fmt::format("SENTINEL CKQUORUM on {}: {}", condition.node, state.memory.quorum_words);
     return {};
 }
 
-std::string what_differs(const SentinelForgot& condition, const SentinelAnswer& word) {
-    for (const auto* list : {&word.memory.replicas, &word.memory.sentinels})
+std::string what_differs(const SentinelForgot& condition, const SentinelAnswer& state) {
+    for (const auto* list : {&state.memory.replicas, &state.memory.sentinels})
         for (const Remembered& one : *list)
-            if (std::find(condition.addresses.begin(), condition.addresses.end(), address_of(one)) !=
-                condition.addresses.end())
+            if (std::ranges::count(condition.addresses, address_of(one)) > 0)
                 return fmt::format("{} remembers {}", condition.node, address_of(one));
     return {};
 }
 
-std::string what_differs(const SentinelWatches& condition, const SentinelAnswer& word) {
-    const bool same = condition.host.empty()
-                          ? !word.master
-                          : word.master && word.master->host == condition.host && word.master->port == condition.port;
+std::string what_differs(const SentinelWatches& condition, const SentinelAnswer& state) {
+    const bool same = condition.host.empty() ? !state.master
+                                             : state.master && state.master->host == condition.host &&
+                                                   state.master->port == condition.port;
     if (same) return {};
-    return word.master ? fmt::format("{} watches {} at {}:{}", condition.node, condition.master, word.master->host,
-                                     word.master->port.value_or(0))
-                       : fmt::format("{} does not watch {}", condition.node, condition.master);
+    return state.master ? fmt::format("{} watches {} at {}:{}", condition.node, condition.master, state.master->host,
+                                      state.master->port.value_or(0))
+                        : fmt::format("{} does not watch {}", condition.node, condition.master);
 }
 
-std::string what_differs(const SentinelSettings& condition, const SentinelAnswer& word) {
-    if (!word.master) return fmt::format("{} does not watch {}", condition.node, condition.master);
-    const auto settings = settings_of(*word.master);
+std::string what_differs(const SentinelSettings& condition, const SentinelAnswer& state) {
+    if (!state.master) return fmt::format("{} does not watch {}", condition.node, condition.master);
+    const auto settings = settings_of(*state.master);
     for (const auto& [name, value] : condition.settings) {
         const auto found = settings.find(name);
         if (found == settings.end() || found->second != value)

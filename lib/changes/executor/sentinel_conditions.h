@@ -1,4 +1,4 @@
-// What a plan wants of Sentinels, against what each of them says now. Inside failover/ only.
+// Evaluates a plan's Sentinel conditions against a Sentinel's current state.
 #pragma once
 
 #include "changes/executor/instance_client.h"
@@ -11,22 +11,22 @@
 
 namespace redisctl::changes {
 
-// One Sentinel's answer, about one master by its name there.
+// One Sentinel's state for one master name.
 struct SentinelAnswer {
     redis::SentinelView view;
-    std::optional<redis::SentinelMaster> master;  // nullopt: it watches none of this name
+    std::optional<redis::SentinelMaster> master;  // nullopt: it does not monitor this name
     redis::SentinelMemory memory;
 };
 
 Ask sentinel_question(const std::string& node, const std::string& master);
 Result<SentinelAnswer> read_sentinel(const Answer& answer, const std::string& master);
 
-// What is found instead: "s1 is in TILT mode"; empty when the condition holds.
-std::string what_differs(const SentinelCalm& condition, const SentinelAnswer& word);
-std::string what_differs(const SentinelKnows& condition, const SentinelAnswer& word);
-std::string what_differs(const SentinelForgot& condition, const SentinelAnswer& word);
-std::string what_differs(const SentinelWatches& condition, const SentinelAnswer& word);
-std::string what_differs(const SentinelSettings& condition, const SentinelAnswer& word);
+// The actual state, such as "s1 is in TILT mode"; empty if the condition holds.
+std::string what_differs(const SentinelCalm& condition, const SentinelAnswer& state);
+std::string what_differs(const SentinelKnows& condition, const SentinelAnswer& state);
+std::string what_differs(const SentinelForgot& condition, const SentinelAnswer& state);
+std::string what_differs(const SentinelWatches& condition, const SentinelAnswer& state);
+std::string what_differs(const SentinelSettings& condition, const SentinelAnswer& state);
 
 // Quorum, down-after-milliseconds, failover-timeout and parallel-syncs, by the names that SENTINEL SET takes.
 std::map<std::string, std::string> settings_of(const redis::SentinelMaster& master);

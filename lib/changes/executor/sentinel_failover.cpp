@@ -15,125 +15,121 @@ namespace {
 
 using redis::Value;
 
-constexpr Millis sentinel_answered_in{1'000};
-// A Sentinel that promotes closes our connection too (CLIENT KILL), and a port-forward tells of that a second later
-// only: containerd waits so long for the other direction. What does not answer in ten times its usual time, and in this
-// time at least, is asked anew on another connection.
-constexpr Millis usual_answer{100};
-constexpr Millis look_every{2};
-// A Sentinel's clock ticks ten times a second; it is asked how far it is as often.
-constexpr Millis ask_sentinel_every{100};
-constexpr Millis next_tick{1'000};  // and much more than that
-constexpr Millis look_at_others_every{20};
-// Connections refused for so long: its process is gone.
-constexpr Millis gone_after{2'000};
-// Behind failover-timeout, after which the Sentinel itself gives up (redis src/sentinel.c sentinelFailoverTimeout …).
-constexpr Millis grace{5'000};
-// How long writes are refused at most where the plan does not say it, and how long a Sentinel or a replica may take for
-// an answer when that time is over.
-constexpr Millis refused_at_most{3'000}, last_word{250};
+constexpr Millis sentinel_request_timeout{1'000};
+// A promotion also closes redisctl's connection (CLIENT KILL), and a port-forward reports that only a second later,
+// because containerd waits for the other direction. So a request is repeated on a new connection after ten times its
+// usual latency, but not before this time.
+constexpr Millis min_target_timeout{100};
+constexpr Millis target_poll_interval{2};
+// A Sentinel's timer runs ten times a second, and it is polled as often.
+constexpr Millis sentinel_poll_interval{100};
+constexpr Millis next_tick{1'000};  // one tick, with a large margin
+constexpr Millis other_replicas_poll_interval{20};
+// A Sentinel that refuses connections for this long has ended.
+constexpr Millis sentinel_gone_after{2'000};
+// Added to failover-timeout, after which the Sentinel itself gives up (redis src/sentinel.c sentinelFailoverTimeout …).
+constexpr Millis failover_timeout_grace{5'000};
+// The outage limit if the plan has none, and the request timeout after that limit.
+constexpr Millis default_outage_limit{3'000}, final_request_timeout{250};
 
 bool is_master(const Answer& answer) {
     return answer && !answer->front().elements.empty() && answer->front().elements[0].text == "master";
 }
 
-Error unsure(std::string message, std::string cause) {
-    return Error{ErrorCode::timeout, std::move(message), std::move(cause), "redisctl resume", std::string(uncertain)};
-}
-
-class Watch {
+class SentinelFailoverSupervisor {
   public:
-    Watch(InstanceClient& world, const SentinelFailover& failover, Readings& readings)
-        : world_(world), failover_(failover), readings_(readings) {}
+    SentinelFailoverSupervisor(InstanceClient& client, const SentinelFailover& failover, Readings& readings)
+        : client_(client), failover_(failover), readings_(readings) {}
 
     Result<void> run() {
-        TRY(nobody_else(usual_answer));
+        TRY(check_other_replicas(min_target_timeout));
         TRY(start());
-        TimePoint ask_at = started_ + ask_sentinel_every, others_at = started_ + look_at_others_every;
+        TimePoint ask_at = started_ + sentinel_poll_interval, others_at = started_ + other_replicas_poll_interval;
         for (;;) {
-            look(std::min(patience_, within_limit()));
-            // A pause that has run out may have let writes in after the last offset was read.
-            if (!refuses_ && pause_is_over()) readings_.final_offset.reset();
+            poll(std::min(target_timeout_, request_timeout()));
+            // An expired pause may have admitted writes after the last offset was read.
+            if (!fenced_ && pause_is_over()) readings_.final_offset.reset();
             if (promoted_) return {};
-            if (limit_of_writers().passed() || asked_to_end()) return time_is_up();
-            TRY(judge_hand_over());
-            refuse_what_is_held();
+            if (outage_deadline().passed() || asked_to_end()) return time_is_up();
+            TRY(check_hand_over());
+            replace_pause_by_fence();
             if (SteadyClock::now() >= others_at) {
-                TRY(nobody_else(std::min(patience_, within_limit())));
-                others_at = SteadyClock::now() + look_at_others_every;
+                TRY(check_other_replicas(std::min(target_timeout_, request_timeout())));
+                others_at = SteadyClock::now() + other_replicas_poll_interval;
             }
             if (SteadyClock::now() >= ask_at) {
-                TRY(ask_sentinel());
-                ask_at = SteadyClock::now() + ask_sentinel_every;
+                TRY(poll_sentinel());
+                ask_at = SteadyClock::now() + sentinel_poll_interval;
             }
-            (void)world_.pause(look_every);
+            (void)client_.pause(target_poll_interval);
         }
     }
 
   private:
-    // Writers that are refused, or wait, do so for no longer; where the master is dead nobody is kept from writing.
-    Deadline limit_of_writers() const {
+    // The end of the allowed write outage. There is none if the master is down.
+    Deadline outage_deadline() const {
         if (failover_.from.empty() || failover_.coordinated) return Deadline::never();
-        Millis limit = failover_.held_ms == 0 ? refused_at_most : Millis(failover_.held_ms);
+        Millis limit = failover_.held_ms == 0 ? default_outage_limit : Millis(failover_.held_ms);
         if (!failover_.refuse.empty()) limit *= started_late_ ? 4 : 2;
-        // Who goes on with what a killed run began finds them refused already.
+        // A resumed run finds writes already refused.
         return Deadline(readings_.window_opened ? *readings_.window_opened + limit : started_ + limit / 2);
     }
 
-    // For an answer: nobody who hangs makes writers wait for longer.
-    Millis within_limit() const { return std::clamp(limit_of_writers().left(), last_word, sentinel_answered_in); }
+    // A request timeout that keeps a hanging node from extending the outage.
+    Millis request_timeout() const {
+        return std::clamp(outage_deadline().left(), final_request_timeout, sentinel_request_timeout);
+    }
 
-    // A promotion takes less than that; who presses Ctrl-C waits for no more.
+    // Ctrl-C waits at most one tick, which is longer than a promotion takes.
     bool asked_to_end() const {
         return !failover_.from.empty() && !failover_.coordinated && interrupt::count() > 0 && since_start() > next_tick;
     }
 
     Result<void> time_is_up() {
-        TRY(nobody_else(last_word));
+        TRY(check_other_replicas(final_request_timeout));
         return fail(ErrorCode::timeout,
                     fmt::format("Sentinel {} did not promote {} within {} ms", failover_.sentinel, failover_.to,
                                 since_start().count()),
-                    "the failover was cancelled, so that the old master accepts writes again",
-                    "redisctl sentinel check");
+                    "the failover was cancelled, so that the old master accepts writes again", Hint("sentinel check"));
     }
 
     Result<void> start() {
-        started_ = before_ = SteadyClock::now();
-        // From far away half of the pause is over by now, so the fence takes its place. That must happen in time.
-        refuse_what_is_held();
-        started_late_ = refuses_;
-        if (pause_is_old() && (!refuses_ || pause_is_over()))
+        started_ = last_idle_ = SteadyClock::now();
+        // With a high latency, half of the pause is over by now. The fence must replace it before it expires.
+        replace_pause_by_fence();
+        started_late_ = fenced_;
+        if (pause_is_half_over() && (!fenced_ || pause_is_over()))
             return fail(ErrorCode::timeout, fmt::format("the pause of writes on {} is nearly over", failover_.from),
-                        fmt::format("at least {} ms of it are required", failover_.held_ms), "redisctl status");
-        // The same behind a fence: others may have promoted it meanwhile, and else nothing is begun any more.
-        if (limit_of_writers().passed()) {
-            look();
+                        fmt::format("at least {} ms of it are required", failover_.held_ms), Hint("status"));
+        // The outage limit has passed. Accept a promotion that has happened meanwhile, but do not start one.
+        if (outage_deadline().passed()) {
+            poll();
             if (promoted_) return {};
-            TRY(nobody_else());
+            TRY(check_other_replicas());
             return fail(ErrorCode::timeout, fmt::format("{} has refused writes for too long", failover_.from),
-                        "no promotion was started", "redisctl status");
+                        "no promotion was started", Hint("status"));
         }
-        Ask ask{failover_.sentinel, {{"SENTINEL", "FAILOVER", failover_.master}}};
-        if (failover_.coordinated) ask.requests.front().push_back("COORDINATED");
-        const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), Deadline::after(sentinel_answered_in));
-        if (!answers[0] && !may_have_arrived(answers[0].error())) return fail(answers[0].error());
-        unanswered_ = !answers[0];
-        // Without an answer it may have begun, and INPROG is what the run before this one began: the nodes tell.
-        if (answers[0] && answers[0]->front().is_error() && answers[0]->front().error_word() != "INPROG")
-            return refused(redis::reply_error(answers[0]->front(), "SENTINEL FAILOVER"));
+        Words command{"SENTINEL", "FAILOVER", failover_.master};
+        if (failover_.coordinated) command.emplace_back("COORDINATED");
+        const Answer answer = client_.ask_one({failover_.sentinel, {command}}, sentinel_request_timeout);
+        if (!answer && !may_have_arrived(answer.error())) return fail(answer.error());
+        unanswered_ = !answer;
+        // Without an answer it may have started, and INPROG means that an earlier run started it. The polls decide.
+        if (answer && answer->front().is_error() && answer->front().error_word() != "INPROG")
+            return refused(redis::reply_error(answer->front(), "SENTINEL FAILOVER"));
         return {};
     }
 
-    // They may have made a failover of their own meanwhile, of the only one that they were left or of another.
+    // The Sentinels may have run their own failover meanwhile, to the target or to another replica.
     Result<void> refused(Error why) {
-        look();
+        poll();
         if (promoted_) return {};
         Result<void> other = silent_ ? Result<void>{} : gave_up();
         if (!other && other.error().reason == uncertain) return other;
         return fail(std::move(why));
     }
 
-    void look(Millis patience = sentinel_answered_in) {
+    void poll(Millis timeout = sentinel_request_timeout) {
         const TimePoint now = SteadyClock::now();
         // Refused with READONLY until the moment of the promotion, so the first OK is the first write.
         std::vector<Ask> asks{{failover_.to, {{"ROLE"}}}};
@@ -143,13 +139,13 @@ class Watch {
             requests.push_back({"REPLCONF", "GETACK", "*"});
             asks.push_back({failover_.from, {{"INFO", "replication"}}});
         }
-        const std::vector<Answer> answers = world_.ask(asks, Deadline::after(patience));
-        if (failover_.coordinated) take_master(answers[1], now);
+        const std::vector<Answer> answers = client_.ask(asks, Deadline::after(timeout));
+        if (failover_.coordinated) update_old_master(answers[1], now);
         const Answer& target = answers.front();
         silent_ = !target;
         const auto took = std::chrono::duration_cast<Millis>(SteadyClock::now() - now);
-        patience_ = target ? std::clamp(10 * took, usual_answer, sentinel_answered_in)
-                           : std::min(2 * patience_, sentinel_answered_in);
+        target_timeout_ = target ? std::clamp(10 * took, min_target_timeout, sentinel_request_timeout)
+                                 : std::min(2 * target_timeout_, sentinel_request_timeout);
         if (!target) return;
         const bool written =
             !failover_.probe_key.empty() && target->size() > 1 && (*target)[1].type == Value::Type::status;
@@ -158,92 +154,82 @@ class Watch {
         if (!promoted_) readings_.last_blocked = now;
     }
 
-    void take_master(const Answer& answer, TimePoint asked) {
+    void update_old_master(const Answer& answer, TimePoint asked) {
         if (!answer) return;
         const auto info = redis::read_info(answer->front(), "replication");
         if (!info) return;
-        const bool was_at_it = at_it_;
+        const bool was_handing_over = handing_over_;
         const std::string state = redis::text_of(*info, "master_failover_state");
-        at_it_ = redis::text_of(*info, "role") != "master" || state != "no-failover";
-        not_told_ = state == "waiting-for-sync";
-        if (at_it_ && !readings_.window_opened) readings_.window_opened = before_;
-        ended_ = was_at_it && !at_it_;
-        if (!at_it_) before_ = asked;
+        handing_over_ = redis::text_of(*info, "role") != "master" || state != "no-failover";
+        waiting_for_sync_ = state == "waiting-for-sync";
+        if (handing_over_ && !readings_.window_opened) readings_.window_opened = last_idle_;
+        aborted_ = was_handing_over && !handing_over_;
+        if (!handing_over_) last_idle_ = asked;
     }
 
-    // The server itself waits for as long as the Sentinel's failover-timeout, and all writes with it.
-    Result<void> judge_hand_over() {
+    // The server itself would pause all writes for the Sentinel's whole failover-timeout.
+    Result<void> check_hand_over() {
         if (!failover_.coordinated || !readings_.window_opened) return {};
-        // What it was told only it can say.
-        if (silent_ && !not_told_) return {};
+        // Only the target knows whether it was promoted.
+        if (silent_ && !waiting_for_sync_) return {};
         const auto held = SteadyClock::now() - *readings_.window_opened;
-        const bool hangs = at_it_ && held > Millis(failover_.held_ms);
-        if (!hangs && !ended_) return {};
-        return fail(Error{ErrorCode::server,
-                          ended_ ? fmt::format("{} aborted FAILOVER", failover_.from)
-                                 : fmt::format("FAILOVER to {} hangs", failover_.to),
-                          fmt::format("{} did not take over within {} ms", failover_.to, failover_.held_ms),
-                          "check redisctl replica-lag, then try again, or with a longer --handover-timeout",
-                          {}});
+        const bool hangs = handing_over_ && held > Millis(failover_.held_ms);
+        if (!hangs && !aborted_) return {};
+        return fail(ErrorCode::server,
+                    aborted_ ? fmt::format("{} aborted FAILOVER", failover_.from)
+                             : fmt::format("FAILOVER to {} hangs", failover_.to),
+                    fmt::format("{} did not take over within {} ms", failover_.to, failover_.held_ms),
+                    fmt::format("check {}, then try again, or with a longer --handover-timeout", Hint("replica-lag")));
     }
 
-    bool pause_is_old() const {
+    bool paused_longer_than(int64_t ms) const {
         return !failover_.refuse.empty() && readings_.window_opened &&
-               SteadyClock::now() - *readings_.window_opened > Millis(failover_.held_ms);
+               SteadyClock::now() - *readings_.window_opened > Millis(ms);
+    }
+    bool pause_is_half_over() const { return paused_longer_than(failover_.held_ms); }
+    bool pause_is_over() const { return paused_longer_than(2 * failover_.held_ms); }
+
+    // Replaces the pause, before it expires, by a fence, which does not expire.
+    void replace_pause_by_fence() {
+        if (fenced_ || !pause_is_half_over()) return;
+        const Answer answer = client_.ask_one({failover_.from, failover_.refuse}, sentinel_request_timeout);
+        fenced_ = answer && std::ranges::none_of(*answer, &Value::is_error);
     }
 
-    bool pause_is_over() const {
-        return !failover_.refuse.empty() && readings_.window_opened &&
-               SteadyClock::now() - *readings_.window_opened > 2 * Millis(failover_.held_ms);
-    }
-
-    // Late, but not too late: from here on writers are refused, without a timer.
-    void refuse_what_is_held() {
-        if (refuses_ || !pause_is_old()) return;
-        const Ask ask{failover_.from, failover_.refuse};
-        const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), Deadline::after(sentinel_answered_in));
-        refuses_ = answers[0] && std::none_of(answers[0]->begin(), answers[0]->end(),
-                                              [](const Value& reply) { return reply.is_error(); });
-    }
-
-    // Errors end the watch. As long as a promotion can still come the old master stays fenced, however late it is.
-    Result<void> ask_sentinel() {
-        const Ask ask{failover_.sentinel, {{"SENTINEL", "MASTER", failover_.master}}};
-        const std::vector<Answer> answers = world_.ask(std::span(&ask, 1), Deadline::after(within_limit()));
-        const auto master = answers[0] ? redis::parse_sentinel_master(answers[0]->front()) : fail(answers[0].error());
+    // An error ends the supervision. The old master stays fenced for as long as a promotion is possible.
+    Result<void> poll_sentinel() {
+        const Answer answer =
+            client_.ask_one({failover_.sentinel, {{"SENTINEL", "MASTER", failover_.master}}}, request_timeout());
+        const auto master = answer ? redis::parse_sentinel_master(answer->front()) : fail(answer.error());
         if (master) {
-            limit_ = Millis(master->failover_timeout_ms.value_or(180'000)) + grace;
-            names_ = fmt::format("{}:{}", master->host, master->port.value_or(0));
-            if (named_first_.empty()) named_first_ = names_;
+            limit_ = Millis(master->failover_timeout_ms.value_or(180'000)) + failover_timeout_grace;
+            current_master_ = fmt::format("{}:{}", master->host, master->port.value_or(0));
+            if (first_master_.empty()) first_master_ = current_master_;
             if (redis::has_flag(master->flags, "failover_in_progress")) {
                 begun_ = true;
-                calm_since_.reset();
+                idle_since_.reset();
                 return {};
             }
-            if (!calm_since_) calm_since_ = SteadyClock::now();
-            // Not begun yet: its next tick does it. One that had stopped reads what we said before, or behind, what we
-            // ask now.
+            if (!idle_since_) idle_since_ = SteadyClock::now();
+            // The failover starts at the Sentinel's next tick. A Sentinel that was suspended may read the unanswered
+            // command before or after this poll.
             if (!begun_ && since_start() < next_tick) return {};
-            if (unanswered_ && SteadyClock::now() - *calm_since_ < next_tick) return {};
-            look();
-            if (promoted_) return {};
-            return gave_up();
+            if (unanswered_ && SteadyClock::now() - *idle_since_ < next_tick) return {};
+            return final_poll();
         }
-        // A forced failover is nobody's but its own: when its process is gone it is over.
+        // A forced failover ends with the process of its Sentinel.
         if (may_have_arrived(master.error()))
             refused_since_.reset();
         else if (!refused_since_)
             refused_since_ = SteadyClock::now();
-        if (refused_since_ && SteadyClock::now() - *refused_since_ > gone_after) {
-            look();
-            return promoted_ ? Result<void>{} : gave_up();
-        }
+        if (refused_since_ && SteadyClock::now() - *refused_since_ > sentinel_gone_after) return final_poll();
         if (since_start() < limit_) return {};
-        return fail(unsure(fmt::format("it is unknown whether {} was promoted", failover_.to), master.error().message));
+        return fail(uncertain_error(fmt::format("it is unknown whether {} was promoted", failover_.to),
+                                    master.error().message));
     }
 
-    // The Sentinel is kept from the others once more, and has taken none of them.
-    Result<void> nobody_else(Millis patience = sentinel_answered_in) {
+    // Makes the other replicas ineligible again, and fails if one of them was promoted.
+    Result<void> check_other_replicas(Millis timeout = sentinel_request_timeout) {
         std::vector<Ask> asks;
         for (const std::string& node : failover_.others) {
             asks.push_back({node, {{"ROLE"}}});
@@ -251,51 +237,53 @@ class Watch {
                 if (keep.node == node) std::ranges::copy(keep.commands, std::back_inserter(asks.back().requests));
         }
         if (asks.empty()) return {};
-        const std::vector<Answer> answers = world_.ask(asks, Deadline::after(patience));
+        const std::vector<Answer> answers = client_.ask(asks, Deadline::after(timeout));
         for (size_t i = 0; i < answers.size(); i++)
             if (is_master(answers[i]))
-                return fail(
-                    unsure(fmt::format("Sentinel {} promoted {}, not {}", failover_.sentinel, failover_.others[i],
-                                       failover_.to),
-                           failover_.from.empty()
-                               ? "it preferred that replica"
-                               : fmt::format("writes on {} stay blocked, because they would be lost", failover_.from)));
+                return fail(uncertain_error(
+                    fmt::format("Sentinel {} promoted {}, not {}", failover_.sentinel, failover_.others[i],
+                                failover_.to),
+                    failover_.from.empty()
+                        ? "it preferred that replica"
+                        : fmt::format("writes on {} stay blocked, because they would be lost", failover_.from)));
         return {};
     }
 
+    Result<void> final_poll() {
+        poll();
+        return promoted_ ? Result<void>{} : gave_up();
+    }
+
     Result<void> gave_up() {
-        TRY(nobody_else());
-        if (silent_ && (failover_.from.empty() || names_ != named_first_))
-            return fail(unsure(fmt::format("it is unknown whether {} was promoted", failover_.to),
-                               fmt::format("Sentinel {} has ended its failover", failover_.sentinel)));
-        return fail(Error{ErrorCode::server,
-                          fmt::format("Sentinel {} gave up the failover", failover_.sentinel),
-                          fmt::format("{} was not promoted", failover_.to),
-                          "redisctl status",
-                          {}});
+        TRY(check_other_replicas());
+        if (silent_ && (failover_.from.empty() || current_master_ != first_master_))
+            return fail(uncertain_error(fmt::format("it is unknown whether {} was promoted", failover_.to),
+                                        fmt::format("Sentinel {} has ended its failover", failover_.sentinel)));
+        return fail(ErrorCode::server, fmt::format("Sentinel {} gave up the failover", failover_.sentinel),
+                    fmt::format("{} was not promoted", failover_.to), Hint("status"));
     }
 
     Millis since_start() const { return std::chrono::duration_cast<Millis>(SteadyClock::now() - started_); }
 
-    InstanceClient& world_;
+    InstanceClient& client_;
     const SentinelFailover& failover_;
     Readings& readings_;
     TimePoint started_{};
-    std::optional<TimePoint> refused_since_, calm_since_;
+    std::optional<TimePoint> refused_since_, idle_since_;
     bool unanswered_ = false;                 // SENTINEL FAILOVER itself
-    Millis limit_ = Millis(180'000) + grace;  // failover-timeout's default
-    Millis patience_ = sentinel_answered_in;  // until it is known how fast it answers
-    bool promoted_ = false, begun_ = false, silent_ = false, refuses_ = false, started_late_ = false;
-    std::string named_first_, names_;  // whom the Sentinel calls the master
-    // Of a coordinated one: is the old master at the hand-over, and was it, and is not any more, as a master?
-    bool at_it_ = false, not_told_ = false, ended_ = false;
-    TimePoint before_{};  // when it was last seen at none
+    Millis limit_ = Millis(180'000) + failover_timeout_grace;  // failover-timeout's default
+    Millis target_timeout_ = sentinel_request_timeout;         // until the target's latency is known
+    bool promoted_ = false, begun_ = false, silent_ = false, fenced_ = false, started_late_ = false;
+    std::string first_master_, current_master_;  // the master's address, as the Sentinel reports it
+    // In a coordinated failover, the old master: is handing over; has not contacted the target yet; has aborted.
+    bool handing_over_ = false, waiting_for_sync_ = false, aborted_ = false;
+    TimePoint last_idle_{};  // the last poll at which it was not handing over
 };
 
 }  // namespace
 
-Result<void> sentinel_failover(InstanceClient& world, const SentinelFailover& failover, Readings& readings) {
-    return Watch(world, failover, readings).run();
+Result<void> sentinel_failover(InstanceClient& client, const SentinelFailover& failover, Readings& readings) {
+    return SentinelFailoverSupervisor(client, failover, readings).run();
 }
 
 }  // namespace redisctl::changes

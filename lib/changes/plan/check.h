@@ -1,5 +1,5 @@
-// A check of any command: the value that was found, and the limit that it is held against. Plain data, so that a dry
-// run, the JSON output, the journal and a refusal all read the same list.
+// A pre-check of a command: the observed value and its limit. Plain data, shared by the dry run, the JSON output, the
+// journal and a refusal.
 #pragma once
 
 #include <optional>
@@ -18,10 +18,10 @@ Verdict verdict_if(std::optional<bool> good);
 struct Check {
     std::string name;  // stable, and what --override takes: "target-link", "backlog" …
     Verdict verdict = Verdict::unknown;
-    std::string node = {};     // empty when it is about no single node
+    std::string node = {};     // empty if the check is not about one node
     std::string value = {};    // as found: "up", "3.2MiB", "unknown: NOPERM on CONFIG"
     std::string limit = {};    // what it must be: "up", "at most 1MiB"
-    std::string hint = {};     // what to do when it is not ok; may be empty
+    std::string hint = {};     // what to do if the check fails; may be empty
     bool overridable = false;  // --override NAME turns block and unknown into warn
     bool overridden = false;
 
@@ -29,8 +29,7 @@ struct Check {
     bool has_failed() const { return verdict == Verdict::block; }
 };
 
-// Block, or unknown and needed: the switch is refused. Unknown counts as block for a planned switch: what cannot be
-// seen is no reason to go on.
+// True for block and unknown: a planned switch must not proceed on a fact that cannot be read.
 bool refuses(const Check& check);
 
 }  // namespace redisctl::changes

@@ -39,27 +39,21 @@ struct flock whole_file() {
     return lock;
 }
 
-// Of this open file, so that it goes with the process, and with nothing less. A file system without locks has it that
-// nobody is known to have ended.
+// An OFD lock is released only when this file is closed or the process ends. On a file system without locks, no writer
+// is known to have ended.
 Result<void> lock_file(const Fd& file, const std::string& operation) {
     struct flock lock = whole_file();
     if (::fcntl(file.get(), F_OFD_SETLK, &lock) == 0) return {};
     return fail(Error{ErrorCode::refused, fmt::format("operation {} is still running", operation),
                       errno == EAGAIN || errno == EACCES ? "the process that began or resumed it is still running"
                                                          : std::strerror(errno),
-                      "redisctl history", reasons::locked});
+                      Hint("history"), reasons::locked});
 }
 
 bool is_locked(const std::string& path) {
     const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     struct flock lock = whole_file();
     return file && ::fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-}
-
-// The entry of a new file is on disk only when its folder is.
-void sync_folder(const std::string& folder) {
-    const Fd fd(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (fd) ::fsync(fd.get());
 }
 
 }  // namespace
@@ -79,10 +73,10 @@ std::string journal_path(const Environment& environment, const std::string& oper
 
 Result<Journal> Journal::create(const Environment& environment, const std::string& operation, const Plan& plan,
                                 const std::string& goes_on_by) {
-    const std::string folder = journal_folder(environment);
+    const std::string directory = journal_folder(environment);
     const std::string path = journal_path(environment, operation);
     std::error_code failed;
-    std::filesystem::create_directories(folder, failed);
+    std::filesystem::create_directories(directory, failed);
     if (failed) return fail(cannot_write(path, failed.value()));
     Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600));
     if (!file) return fail(cannot_write(path, errno));
@@ -95,21 +89,22 @@ Result<Journal> Journal::create(const Environment& environment, const std::strin
         ::unlink(path.c_str());
         return fail(written.error());
     }
-    sync_folder(folder);
+    // A new file is durable only after its directory is synced.
+    if (const Fd entry(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); entry) ::fsync(entry.get());
     return journal;
 }
 
 Result<Journal> Journal::reopen(const Environment& environment, const std::string& path, const std::string& operation) {
-    constexpr Millis patience{15'000}, tries_again{100};
+    constexpr Millis lock_timeout{15'000}, retry_interval{100};
     Fd file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
     if (!file) return fail(cannot_write(path, errno));
-    // The guardian of a killed run may be at it, which ends it by itself.
-    const Deadline end = Deadline::after(patience);
+    // The watchdog of a killed run may hold the journal, and ends the operation by itself.
+    const Deadline end = Deadline::after(lock_timeout);
     for (Result<void> locked = lock_file(file, operation); !locked; locked = lock_file(file, operation)) {
         if (end.passed() || interrupt::wanted()) return fail(std::move(locked).error());
-        std::this_thread::sleep_for(tries_again);
+        std::this_thread::sleep_for(retry_interval);
     }
-    // One of those that go on by their own command is taken up again behind its end.
+    // An incomplete operation that its own command continues may be reopened after its end record.
     if (const Result<Recorded> now = read_journal(path);
         now && now->ended && (now->goes_on_by.empty() || now->outcome != "incomplete")) {
         Error finished = is_finished(*now);
@@ -121,9 +116,9 @@ Result<Journal> Journal::reopen(const Environment& environment, const std::strin
     return journal;
 }
 
-Result<void> Journal::append(Json record, bool on_disk) {
+Result<void> Journal::append(Json record, bool sync) {
     record["at"] = rfc3339_now();
-    // A line that was cut off must not swallow this one.
+    // The leading newline separates this record from a truncated one.
     const std::string line = "\n" + record.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
     size_t written = 0;
     while (written < line.size()) {
@@ -132,7 +127,7 @@ Result<void> Journal::append(Json record, bool on_disk) {
         if (n < 0) return fail(cannot_write(path_, errno));
         written += static_cast<size_t>(n);
     }
-    if (on_disk && ::fdatasync(file_.get()) != 0) return fail(cannot_write(path_, errno));
+    if (sync && ::fdatasync(file_.get()) != 0) return fail(cannot_write(path_, errno));
     return {};
 }
 
@@ -165,8 +160,8 @@ Result<std::vector<Json>> read_records(const std::string& path) {
 
 namespace {
 
-// Whose it is, as far as that can be read.
-Plan remains_of(const Json& json) {
+// The fields of an unreadable plan that identify its instance.
+Plan identity_of_unreadable_plan(const Json& json) {
     Plan plan;
     if (!json.is_object()) return plan;
     plan.command = text_at(json, "command");
@@ -185,11 +180,6 @@ bool names_saved_data(const Json& record) {
                                [](const Json& one) { return !text_at(one, "file").empty(); });
 }
 
-Error cannot_read(const std::string& path, const std::string& operation, const std::string& why) {
-    return {ErrorCode::protocol, fmt::format("the journal {} cannot be read", path), why,
-            fmt::format("redisctl abort {} --forget", operation), "UNREADABLE"};
-}
-
 }  // namespace
 
 Result<Recorded> read_damaged_journal(const std::string& path) {
@@ -197,7 +187,8 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
     Recorded recorded;
     recorded.path = path;
     recorded.operation = std::filesystem::path(path).stem();
-    recorded.unreadable = cannot_read(path, recorded.operation, "it has no plan");
+    recorded.unreadable = Error{ErrorCode::protocol, fmt::format("the journal {} cannot be read", path),
+                                "it has no plan", Hint("abort", recorded.operation, "--forget"), "UNREADABLE"};
     for (const Json& record : records) {
         const std::string kind = text_at(record, "record");
         if (record.contains("undoneBy")) recorded.undone_by = text_at(record, "undoneBy");
@@ -211,14 +202,14 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
                 recorded.plan = std::move(*plan);
                 recorded.unreadable.reset();
             } else {
-                recorded.plan = remains_of(record["plan"]);
+                recorded.plan = identity_of_unreadable_plan(record["plan"]);
                 recorded.unreadable->cause = plan.error().cause;
             }
         } else if (kind == "intent") {
             recorded.last_step = text_at(record, "step");
             recorded.intended.insert(recorded.last_step);
         } else if (kind == "reading") {
-            // One without an offset withdraws the last: the old master has accepted writes since.
+            // A reading without an offset withdraws the previous one: the old master has accepted writes since.
             recorded.final_offset.reset();
             if (record.contains("finalOffset")) recorded.final_offset = integer_at(record, "finalOffset");
         } else if (kind == "place") {
@@ -230,14 +221,14 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
             if (!record.contains("result")) continue;
             recorded.outcome = text_at(record["result"], "outcome");
             if (record["result"].contains("forgotten")) recorded.goes_on_by.clear();
-            // A Sentinel may have promoted another one than was planned.
+            // A Sentinel may have promoted a different replica than planned.
             if (const std::string to = text_at(record["result"], "to"); !to.empty()) recorded.plan.to = to;
         } else if (kind == "resumed") {
             recorded.ended = false;
         }
     }
     recorded.running = is_locked(path);
-    // The plan comes first, and is on the disk before anything is done: without a byte nothing was.
+    // The plan is synced before the first change, so an empty file means that nothing was changed.
     std::error_code failed;
     if (std::filesystem::file_size(path, failed) == 0) recorded.ended = true;
     recorded.written = std::filesystem::last_write_time(path, failed).time_since_epoch().count();
@@ -270,13 +261,13 @@ Error is_finished(const Recorded& recorded) {
     return {ErrorCode::refused,
             fmt::format("operation {} is finished: {}", recorded.operation, recorded.outcome),
             {},
-            "redisctl history",
+            Hint("history"),
             {}};
 }
 
 bool concerns(const Recorded& recorded, const SystemId& system) {
-    const bool anybodys = recorded.unreadable && recorded.plan.instance.empty();
-    return anybodys || same_system(system_of(recorded.plan), system);
+    const bool instance_unknown = recorded.unreadable && recorded.plan.instance.empty();
+    return instance_unknown || same_system(system_of(recorded.plan), system);
 }
 
 bool made_master(const Recorded& recorded, const std::string& node) {

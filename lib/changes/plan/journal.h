@@ -1,7 +1,7 @@
-// The journal of one operation: what was meant, before it was done. Append-only, a JSON document a line, fsync before
-// every change; no secrets. It tells resume what was intended and which values to give back; what is true is observed.
-// Place: ${XDG_STATE_HOME:-~/.local/state}/redisctl/ops/<operation>.jsonl, locked (fcntl F_OFD_SETLK) by the process
-// that writes it: whoever gets that lock knows that the others who wrote it have ended.
+// The write-ahead journal of one operation: append-only, one JSON document a line, synced before every change, without
+// secrets. `resume` takes the intent and the previous values from it, and reads the actual state from the servers. The
+// writer locks ${XDG_STATE_HOME:-~/.local/state}/redisctl/ops/<operation>.jsonl (fcntl F_OFD_SETLK), so a process that
+// gets the lock knows that all earlier writers have ended.
 #pragma once
 
 #include "base/environment.h"
@@ -24,63 +24,63 @@ constexpr std::string_view ended_meanwhile = "ENDED";
 
 class Journal {
   public:
-    // A new one, with the plan as its first record. `goes_on_by`: as of Recorded. Errors: refused, when it cannot be
-    // written: no change without it.
+    // Writes the plan as the first record. `goes_on_by`: see Recorded. Errors: refused, if it cannot be written; no
+    // change runs without a journal.
     static Result<Journal> create(const Environment& environment, const std::string& operation, const Plan& plan,
                                   const std::string& goes_on_by = {});
-    // Appends to one that is there. Errors: refused, when it cannot be written, (reason LOCKED) when its run lives, or
-    // (ended_meanwhile) when that has ended it.
+    // Appends to an existing journal. Errors: refused, if it cannot be written, if its writer is still running (reason
+    // LOCKED), or if that writer has finished the operation (ended_meanwhile).
     static Result<Journal> reopen(const Environment& environment, const std::string& path,
                                   const std::string& operation);
 
     const std::string& path() const { return path_; }
     const std::string& operation() const { return operation_; }
 
-    // On disk when it returns. Errors: io.
+    // Synced before it returns. Errors: io.
     Result<void> intend(const std::string& step, bool undo = false);
-    // What came of it; written, not waited for: what is true is observed anyway.
+    // Not synced: for results that can be read from the servers again.
     void note(const nlohmann::ordered_json& record);
-    // The same where it cannot be observed: on disk when it returns. Errors: io.
+    // Synced: for facts that cannot be read again. Errors: io.
     Result<void> keep(const nlohmann::ordered_json& record);
-    // On disk when it returns: nothing is left to do.
+    // Marks the operation as finished. Synced.
     Result<void> end(const nlohmann::ordered_json& result);
 
   private:
     Journal(Fd file, std::string path, std::string operation)
         : file_(std::move(file)), path_(std::move(path)), operation_(std::move(operation)) {}
-    Result<void> append(nlohmann::ordered_json record, bool on_disk);
+    Result<void> append(nlohmann::ordered_json record, bool sync);
 
     Fd file_;
     std::string path_, operation_;
 };
 
-// One operation as its journal tells it.
+// An operation as read from its journal.
 struct Recorded {
-    // Its plan cannot be read, and why: it is known at most whose it is. Nobody can finish it or undo it.
+    // Why the plan cannot be read. At most its instance is known, and it cannot be resumed or undone.
     std::optional<Error> unreadable;
     std::string operation, path, started;  // RFC 3339
-    int64_t written = 0;                   // last, by the file's clock: orders those that began in one second
+    int64_t written = 0;                   // modification time; orders operations that started in the same second
     Plan plan;
     std::set<std::string> intended;  // steps that may have been done
     std::string last_step;
-    std::optional<int64_t> final_offset;  // of the old master, read behind its fence
-    std::set<std::string> holders;  // who wrote it, as their locks name them: see holder_identity
-    bool running = false;           // one of them is still at work
+    std::optional<int64_t> final_offset;  // of the old master, read after the fence
+    std::set<std::string> holders;        // its writers: see holder_identity
+    bool running = false;                 // a writer is still running
     bool ended = false;
     std::string outcome;  // of the result; empty while it has not ended
     std::string ended_at;
-    // The line that goes on with it; empty: `resume` does. Such a one has borrowed nothing, so that it is in nobody's
-    // way until then.
+    // The command line that continues it; empty: `resume`. Such an operation has no temporary settings, so it does not
+    // block other changes.
     std::string goes_on_by;
-    std::string undone_by;  // the line that brings back what it has replaced; empty: there is none
+    std::string undone_by;          // the command line that restores the replaced data; may be empty
     bool names_saved_data = false;  // a safety backup, or writes that a demoted master had
     struct Place {
         uint64_t done = 0, of = 0;
     };
-    std::optional<Place> place;  // how far its last step came, where it says that
+    std::optional<Place> place;  // progress of the last step, if it reports any
 };
 
-// Not over, and nobody is at work on it: it was killed, or it ended where its own command can go on with it.
+// Unfinished and not running: it was killed, or it ended incomplete and its own command can continue it.
 bool is_left(const Recorded& recorded);
 
 // The holder of a lock was a process of this machine, and its journal shows that it has left no temporary setting.
@@ -89,22 +89,22 @@ bool has_ended_harmlessly(const Environment& environment, const std::string& hol
 // Whether this command writes the keys of a backup to the master.
 bool restores_keys(std::string_view command);
 
-// "3f9c1a…": 12 hexadecimal digits, new each time.
+// A random id of 12 hexadecimal digits.
 std::string new_operation();
 
 std::string journal_folder(const Environment& environment);
 std::string journal_path(const Environment& environment, const std::string& operation);
-// All that stands in one. Errors: not_found. A half-written line (the disk was full, the machine died) is ignored.
+// Skips half-written lines (full disk, crash). Errors: not_found.
 Result<std::vector<nlohmann::ordered_json>> read_records(const std::string& path);
-// Also of one whose plan cannot be read. Errors: not_found.
+// Also accepts a journal whose plan is unreadable. Errors: not_found.
 Result<Recorded> read_damaged_journal(const std::string& path);
 // Errors: also protocol.
 Result<Recorded> read_journal(const std::string& path);
-// Why it cannot be taken up again.
+// The error for an attempt to resume a finished operation.
 Error is_finished(const Recorded& recorded);
-// Is it about this system? Also true where it cannot be read whose it is.
+// Whether the operation belongs to this instance; also true if its instance is unreadable.
 bool concerns(const Recorded& recorded, const SystemId& system);
-// Not over, and past its point of no return this node was made the master, or was about to be.
+// Whether an unfinished operation has promoted this node, or has begun to.
 bool made_master(const Recorded& recorded, const std::string& node);
 
 }  // namespace redisctl::changes

@@ -1,6 +1,6 @@
-// A switch as data: an ordered list of steps, each with what it does, what must hold before and after, and how it is
-// undone. Dry run, executor, events, journal, resume, abort, documentation and the fault tests all read the same list.
-// Plain values: no behaviour, no secrets, and a JSON form that reads back as the same plan.
+// A change as data: ordered steps, each with its action, its pre- and postconditions, and its undo. The dry run,
+// executor, events, journal, resume, abort, documentation and fault tests all read this list. The values hold no
+// behaviour and no secrets, and survive a round trip through JSON.
 #pragma once
 
 #include "base/result.h"
@@ -24,27 +24,27 @@ enum class Mode { planned, emergency };
 
 using Words = std::vector<std::string>;  // a command as it is sent
 
-// Where a password is found when it is needed; it stands in no plan. `node`: as we log in there, or its setting of this
-// name; else a key of a Secret, or a file.
+// A reference to a password, which is never stored in a plan. `node`: redisctl's login for that node, or the node's
+// `setting`. Otherwise a key of a Secret, or a file.
 struct PasswordAt {
     std::string node = {}, setting = {}, secret = {}, key = {}, file = {};
 };
 
-// --- What must hold. Every one is read fresh from the server or the API. ---
+// --- Conditions. Each is read afresh from the server or the API. ---
 
 struct RoleIs {
     std::string node, role;  // master | replica
 };
-// The process is the one that the plan was made for: a restarted one has lost its settings, maybe its data.
+// The node has not restarted since planning. A restart loses its settings, and possibly its data.
 struct SameProcess {
     std::string node, run_id;
 };
-// A replica of exactly this master, by its history; its link up when `linked`.
+// The node replicates from this master. `linked`: its link is up, and the replication IDs match.
 struct Follows {
     std::string node, master;
     bool linked = true;
 };
-// A replica whose master is this address (parked at one where nobody lives).
+// The node replicates from this address; a detached node follows an unused one.
 struct FollowsAddress {
     std::string node, host;
     int64_t port = 0;
@@ -56,11 +56,11 @@ struct SettingIs {
 struct WritesRefused {
     std::string node;
 };
-// The master lists it as a replica, in whatever state: it has reached the master, and is let in.
+// The master lists the replica in any state, so the replica has connected and authenticated.
 struct ListedBy {
     std::string node, master;
 };
-// FAILOVER is under way there, or it is not.
+// Whether FAILOVER is in progress on the node.
 struct HandsOver {
     std::string node;
     bool under_way = false;
@@ -82,42 +82,41 @@ struct LabelIs {
 struct AnnotationIs {
     std::string service, key, value;  // an empty value: absent
 };
-// No pod of this name has this uid any more: the API server forgets it when its kubelet says that its processes are
-// gone.
+// No pod has this name and uid. The API server removes a pod after the kubelet reports that its processes have ended.
 struct PodGone {
     std::string pod, uid;
 };
-// So many of these Sentinels name this node as the master, and are at no failover.
+// At least `needed` of these Sentinels report the node as master, with no failover in progress.
 struct SentinelsName {
     std::vector<std::string> sentinels;
-    std::string master, node;  // master: as they call what they watch
+    std::string master, node;  // master: its name in Sentinel
     int64_t needed = 0;
 };
-// This Sentinel knows the replica's priority by now; it asks every ten seconds.
+// The Sentinel has seen the replica's priority; it polls every ten seconds.
 struct SentinelSees {
     std::string sentinel, master, node;
     int64_t priority = 0;
 };
-// Each of these Sentinels has heard from the node that it is a replica; they ask every ten seconds.
+// Each Sentinel has seen that the node is a replica; they poll every ten seconds.
 struct SentinelsSeeReplica {
     std::vector<std::string> sentinels;
     std::string master, node;
 };
-// This Sentinel is at a failover of the master.
+// The Sentinel is running a failover of the master.
 struct SentinelAtIt {
     std::string node, master;  // master: its name in Sentinel
 };
-// A Sentinel that could go on undisturbed: not in TILT mode, no failover of this master under way.
+// The Sentinel is not in TILT mode, and is not running a failover of the master.
 struct SentinelCalm {
     std::string node, master;  // master: its name in Sentinel
 };
-// It remembers all of these and hears them, by address or by id ("" is unknown), and where `quorum` CKQUORUM says yes.
+// The Sentinel is connected to all these nodes, matched by address or id ("": unknown). `quorum`: CKQUORUM succeeds.
 struct SentinelKnows {
     std::string node, master;
-    std::map<std::string, std::string> replicas, sentinels;  // "host:port" as Sentinels say it → id
+    std::map<std::string, std::string> replicas, sentinels;  // "host:port" as Sentinels list it → id
     bool quorum = true;
 };
-// It remembers none of these addresses.
+// The Sentinel lists none of these addresses.
 struct SentinelForgot {
     std::string node, master;
     std::vector<std::string> addresses;
@@ -126,12 +125,12 @@ struct SentinelWatches {
     std::string node, master, host;  // an empty host: no master of this name
     int64_t port = 0;
 };
-// As SENTINEL MASTERS says them: quorum, down-after-milliseconds, failover-timeout, parallel-syncs.
+// As in SENTINEL MASTERS: quorum, down-after-milliseconds, failover-timeout, parallel-syncs.
 struct SentinelSettings {
     std::string node, master;
     std::map<std::string, std::string> settings;
 };
-// Is there a password at this place?
+// Whether a password is stored at this location.
 struct PasswordKept {
     PasswordAt password;
     bool kept = true;
@@ -139,13 +138,13 @@ struct PasswordKept {
 struct SamePassword {
     PasswordAt one, other;
 };
-// Does the node accept a new connection that logs in with this password? One that wants none accepts none.
+// Whether a new connection can log in with this password. A node without a password accepts none.
 struct LogsIn {
     std::string node;
     PasswordAt password;
     bool accepted = true;
 };
-// The user default has one password, no second one and no third.
+// The default user has exactly one password.
 struct OnePassword {
     std::string node;
 };
@@ -155,9 +154,9 @@ using Condition =
                  SentinelsSeeReplica, SentinelAtIt, SentinelCalm, SentinelKnows, SentinelForgot, SentinelWatches,
                  SentinelSettings, PasswordKept, SamePassword, LogsIn, OnePassword>;
 
-// --- What is done. ---
+// --- Actions. ---
 
-// Commands to nodes, all nodes at once, those of one node in their order.
+// Sends commands to all nodes in parallel, and in order for each node.
 struct Send {
     struct To {
         std::string node;
@@ -182,28 +181,27 @@ struct CloseClients {
     std::string node;
     int64_t after_ms = 0;
 };
-// Ends a FAILOVER that is still under way: writes are held until the replica has said that it was not promoted.
+// Aborts a running FAILOVER. Writes stay paused until the replica confirms that it was not promoted.
 struct TakeBack {
     std::string from, to, host;
     int64_t port = 0;
 };
-// SENTINEL FAILOVER on one Sentinel, which then promotes a replica: watched until `to` is the master, or the Sentinel
-// has given up.
+// Sends SENTINEL FAILOVER to one Sentinel, and polls until `to` is master or the Sentinel gives up.
 struct SentinelFailover {
-    std::string sentinel, master;     // master: as it calls what it watches
-    std::string from, to;             // from: fenced until then; empty: it is dead
-    std::vector<std::string> others;  // that must not be the ones
-    std::string probe_key;            // as of HandOver
-    // Valkey 9: that Sentinel is elected, and tells `from` to hold all writes and to hand over (FAILOVER TO); `to` is
-    // sent REPLCONF GETACK * meanwhile, as of HandOver.
+    std::string sentinel, master;     // master: its name in Sentinel
+    std::string from, to;             // from: fenced until the promotion; empty if it is down
+    std::vector<std::string> others;  // replicas that must not be promoted
+    std::string probe_key;            // see HandOver
+    // Valkey 9: the Sentinel is elected, and makes `from` pause writes and run FAILOVER TO. Meanwhile `to` is sent
+    // REPLCONF GETACK *, as in HandOver.
     bool coordinated = false;
-    // So long the writes may be refused or held; 0: nobody's are. Then the hand-over is taken back, or the Sentinel is
-    // told to forget the failover. With `refuse` they are held by a pause of ours that is twice as long, and would end
-    // by itself: after this time it becomes a fence, `refuse` is sent to `from`.
+    // How long writes may be refused or paused; 0: they are not. After that the hand-over is aborted, or the Sentinel's
+    // failover is cancelled. With `refuse`, redisctl's own pause holds the writes and would expire after twice this
+    // time; after this time `refuse` is sent to `from`, which turns the pause into a fence.
     int64_t held_ms = 0;
     std::vector<Words> refuse = {};
-    // What keeps it from the others. An operator sets it back at any time, and the Sentinel asks for it once more
-    // before it chooses: so it is said again and again until then.
+    // The commands that make the other replicas ineligible. They are repeated until the Sentinel has chosen, because an
+    // operator may revert them at any time, and the Sentinel polls once more before it chooses.
     Send keep = {};
 };
 // Waits until most of these Sentinels name the node. Only in journals of released versions; TellSentinels replaces it.
@@ -236,11 +234,11 @@ struct TellSentinels {
     std::vector<std::string> addresses = {};  // other "host:port" of the node
     int64_t stable_ms = 0;                    // for so long afterwards, a Sentinel that reverts is corrected
 };
-// REPLICAOF NO ONE, and the probe right behind it.
+// REPLICAOF NO ONE, pipelined with the write probe.
 struct Promote {
     std::string node, probe_key;
 };
-// Wait until the replica has applied all that the master wrote, twice in a row. once: for a moment is enough, because
+// Waits until the replica has the master's offset in two consecutive polls. `once`: one poll is enough, because
 // min-replicas-to-write does not stop everything (PUBLISH; EVAL before 7.0).
 struct CatchUp {
     std::string master, replica;
@@ -263,84 +261,84 @@ struct Annotate {
     std::string service;
     std::map<std::string, std::string> values;
 };
-// Write a key that nobody uses, until it is acknowledged; then wait until so many replicas have it.
+// Writes an unused key until the write is acknowledged, then waits until `replicas` replicas have it.
 struct WriteProbe {
     std::string node, key;
     int64_t replicas = 0;
     int64_t timeout_ms = 5'000;
 };
-// Write a key through a Service's own address, on a connection of its own, until it is found on the node.
+// Writes a key through the Service's address, on a separate connection, until the key appears on the node.
 struct ServiceProbe {
     std::string service, address, node, key;  // address: "host:port"
     int64_t timeout_ms = 2'000;
 };
-// Wait for the conditions behind; nothing is sent.
+// Only waits for the step's postconditions.
 struct Wait {
     int64_t timeout_ms = 5'000;
 };
-// Wait until a new replica has all data, for as long as somebody sends it any. Without a sign for so long nobody does.
+// Waits until a replica has finished its full resync. Fails after `silent_ms` without a transfer in progress.
 struct AwaitCopy {
     std::string node;
     int64_t silent_ms = 10'000;
 };
-// The Spotahome operator makes all nodes of this RedisFailover follow one outside (spec.bootstrapNode); with an empty
-// host it sees to a master among them again.
+// Sets spec.bootstrapNode of a RedisFailover, so that the Spotahome operator makes all its nodes follow an external
+// master. An empty host removes the field, and the operator elects a master again. Runs as a MergePatch.
 struct LeadOperator {
     std::string ns, failover, host;
     int64_t port = 0;
-    bool sentinels = false;  // these watch the one outside too
-    std::string node = {};   // one of its own: it tells the cluster
+    bool sentinels = false;  // the Sentinels monitor the external master too
+    std::string node = {};   // see MergePatch
 };
-// Delete the pod of this uid, so that its process is gone for certain.
+// Deletes the pod with this uid, to be certain that its process has ended.
 struct DeletePod {
     std::string pod, uid;
 };
-// What one master wrote and the other lacks, read from its backlog (PSYNC) and saved to a file that redis-cli --pipe
-// can replay. Where the backlog does not hold all of it, and with `all` in any case, everything that the master holds
-// is saved, as an RDB in the folder of that file. `must`: without that nothing goes on.
+// Saves the writes that `node` has and `versus` lacks, from the backlog (PSYNC) to a file for redis-cli --pipe. If the
+// backlog is incomplete, or with `all`, saves the whole dataset as an RDB in that file's directory. `must`: a failure
+// stops the plan.
 struct SaveUnshared {
     std::string node, versus, file;
     int64_t max_bytes = 64 << 20, timeout_ms = 60'000;
     bool must = false, all = false;
-    // The last byte that both have. A replica that was made a master to be read cannot tell any more.
+    // The last common offset. A replica that was promoted in order to be read no longer reports it.
     std::optional<int64_t> shared = {};
 };
-// A Sentinel watches this master from now on, in one go. Its login is login_for_sentinels(auth_of), which is read
-// when it is needed and is stored in no plan.
+// Makes a Sentinel monitor this master, in one round trip. Its login is login_for_sentinels(auth_of), which is read at
+// run time and never stored in a plan.
 struct Monitor {
     std::string node;
-    std::vector<std::string> forget;  // names that it watches and is not to watch any more: SENTINEL REMOVE
+    std::vector<std::string> forget;  // master names for SENTINEL REMOVE
     std::string master, host;
     int64_t port = 0;
     std::map<std::string, std::string> settings;  // SENTINEL SET, and the quorum
     std::string auth_of;                          // a Redis node's name
 };
-// The node logs in at its master, masteruser and masterauth, as we log in at `of`; empty: it does not log in. The
-// password is read when it is needed, and stands in no plan.
+// Sets the node's masteruser and masterauth to redisctl's login for `of`; an empty `of` clears them. The password is
+// read at run time and never stored in a plan.
 struct LogInAs {
     std::string node, of;
 };
-// A new password is kept at this place: the one of a file, "-" for stdin, or one that is made. In a Secret it stands
-// beside the one that is used, which is kept under `before`, and the time under `since`.
+// Stores a new password at `at`. `from`: a file, "-" for stdin, or empty for a random one. In a Secret it is added
+// beside the key `used`, whose value is copied to `before`; `since` gets the time.
 struct KeepPassword {
     PasswordAt at;
     std::string from;
     std::string used, before, since;  // keys of that Secret
 };
-// As Send; "…" in a word stands for the password.
+// Like Send, with "…" in a word replaced by the password.
 struct SendPassword {
     static constexpr std::string_view blank = "…";
     std::vector<Send::To> to;
     PasswordAt password;
-    PasswordAt spared = {};  // refused where it is this one: it is still needed to log in
+    PasswordAt spared = {};  // refuse if the password equals this one, which is still needed to log in
 };
-// These ACL users are made on other nodes as `from` has them. Their hashes are read then, and stand in no plan.
+// Copies ACL users from one node to others. Their password hashes are read at run time and never stored in a plan.
 struct CopyUsers {
     std::string from;
     std::vector<std::string> users, to;
     Words more_rules = {};
 };
-// Keys of a Secret get the value of other ones; from an empty one: the key is removed.
+// Copies values between keys of a Secret. An empty source removes the key.
 struct CopyKeys {
     std::string secret;
     std::map<std::string, std::string> to_from;
@@ -350,27 +348,36 @@ using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, Se
                             DeletePod, SaveUnshared, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys, AwaitCopy,
                             LeadOperator, CopyUsers, CloseClients>;
 
-// Does it change anything? What only waits needs no journal and no lock.
+// A JSON merge patch (RFC 7386) of any Kubernetes object. Actions for a particular operator are translated to this by
+// an overload of merge_patch_of, so that the executor needs no knowledge of operators.
+struct MergePatch {
+    std::string group, version, plural, ns, name;
+    std::string json;
+    std::string node;  // a node in the object's cluster; if it is unknown, the target's cluster is used
+};
+MergePatch merge_patch_of(const LeadOperator& lead);
+
+// False for actions that only wait or read. They need no journal entry and no lock.
 bool is_changing(const Action& action);
 
 struct Step {
-    std::string id;    // stable: names in events, journal, documentation: "route-services", "hand-over" …
+    std::string id;    // stable; used in events, journals and documentation: "hand-over" …
     std::string why;   // one sentence
-    std::string node;  // where; empty when it is at several places or none
+    std::string node;  // empty if the step has several nodes, or none
     std::vector<Condition> before, after;
     Action action;
     std::vector<Action> undo;       // in this order; empty: there is nothing to undo
     std::vector<Condition> undone;  // hold again after the undo
-    // When these hold the step is not needed any more (and was perhaps done): it is passed over.
+    // If these hold, the step is skipped: it is unnecessary, or was done earlier.
     std::vector<Condition> already;
-    int64_t patience_ms = 5'000;  // for `after`
+    int64_t patience_ms = 5'000;  // timeout for `after`
     bool opens_window = false;    // from here on writers wait or are refused
-    bool commits = false;         // the point of no return: with this done, the rest is finished, never undone
+    bool commits = false;         // the point of no return: later failures never cause an undo
     std::string achieved;         // a sentence that is true once it is done: "s1 forgot 10.0.0.7:26379"; may be empty
-    bool essential = true;        // false: failing is a warning in the report; the switch itself stands
+    bool essential = true;        // false: a failure is only a warning
 };
 
-// How many points a replica got and why, best first.
+// A replica's rank as a failover candidate, with the reasons.
 struct Score {
     std::string node;
     bool eligible = false;
@@ -379,7 +386,7 @@ struct Score {
     std::vector<std::string> reasons;
 };
 
-// What the proof of zero loss compares with afterwards (protocols: replid, offsets, counters before the switch).
+// The state before a switch, which the proof of zero data loss compares with afterwards.
 struct Baseline {
     std::string replid;                          // of the old master
     std::map<std::string, std::string> run_ids;  // by node
@@ -387,14 +394,14 @@ struct Baseline {
     std::map<std::string, int64_t> keys;         // of the old master by db, for the report
 };
 
-// What one node has and another lacks. Nullopt: unknown, then `reason` says why.
+// The writes that `node` has and `versus` lacks. `reason` explains an unknown count.
 struct DivergentWrites {
     std::string node, versus;
     std::optional<int64_t> bytes, writes;
-    std::map<std::string, int64_t> commands, prefixes;  // writes by name, and by the beginning of their key
-    bool whole = true;  // false: more than the limit; `writes` and the file are the first of them
+    std::map<std::string, int64_t> commands, prefixes;  // writes by command, and by key prefix
+    bool whole = true;  // false: the limit was reached; `writes` and the file cover only the first ones
     std::string reason;
-    std::string file;  // where they were saved, or all that the node held, when it is an .rdb; empty: nowhere
+    std::string file;  // the saved writes, or the whole dataset (.rdb); empty: nothing was saved
 };
 
 struct Plan {
@@ -402,65 +409,62 @@ struct Plan {
     std::string instance, ns, system;
     std::string full_name() const { return ns.empty() ? instance : ns + "/" + instance; }
     std::string context;  // of the kubeconfig; empty without Kubernetes
-    fleet::OtherSystem other;  // where two systems are one for this plan, and one of them is in Kubernetes
-    std::vector<std::string> new_nodes;  // of a migration: those of the new system
+    fleet::OtherSystem other;            // the second instance of a migration, if one of the two is in Kubernetes
+    std::vector<std::string> new_nodes;  // the nodes of a migration's new instance
     Mode mode = Mode::planned;
     std::string engine;    // failover-command | fenced | sentinel | sentinel-coordinated | sentinel-ahead | emergency;
                            // empty when only repairing
     std::string from, to;  // old and new master
-    std::string replica;   // the one that is attached to `to` again; empty: the change is about the master
-    std::string master;    // where no master changes: the one that there is, before and after
+    std::string replica;   // the replica to reattach to `to`; empty if the master changes
+    std::string master;    // the master, if the change keeps it
     std::vector<std::string> others;
-    std::vector<std::string> sentinels;  // that watch it; where the change is about them: all of them
-    // By node: every "host:port" by which servers call it; what follows what is read with these.
+    std::vector<std::string> sentinels;  // those that monitor the master; all of them in a change of Sentinels
+    // By node: every "host:port" that servers use for it. Replication links are resolved with these.
     std::map<std::string, std::vector<std::string>> addresses;
-    std::string probe_key;  // written before the switch, looked for afterwards; empty with --no-probe
+    std::string probe_key;  // written before the switch and checked after it; empty with --no-probe
     std::vector<Check> checks;
     std::vector<Score> candidates;
-    std::vector<std::string> notes;     // sentences for people: what is volatile, what a system will do by itself
+    std::vector<std::string> notes;     // for the user: what is not persistent, what an operator will do by itself
     std::string expected_outage;        // "for a few milliseconds; writers wait"
-    std::optional<int64_t> loss_bound;  // bytes: 0 planned; an emergency's is nullopt where it cannot be known
-    std::string loss_reason;            // why it is unknown, or what it is made of
+    std::optional<int64_t> loss_bound;  // bytes; 0 if planned, nullopt if an emergency's loss is unknown
+    std::string loss_reason;            // what the loss consists of, or why it is unknown
     Baseline baseline;
-    std::vector<DivergentWrites> unshared;  // when masters are brought together
+    std::vector<DivergentWrites> unshared;  // when several masters are merged
     std::vector<Step> steps;
-    // From the point of no return on, where a Sentinel promotes another one than `to` (other_choice.h).
+    // Alternatives from the point of no return on, if a Sentinel promotes another replica
+    // (changes/runner/other_choice.h).
     std::vector<Plan> instead;
-    std::string wanted;  // in those: the node that the user named, which `to` is not
+    std::string wanted;  // in an alternative: the node that the user asked for
 };
 
-// Where a Sentinel promotes; nullptr: in no step of it.
+// The plan's SentinelFailover action, or nullptr.
 const SentinelFailover* sentinel_failover_of(const Plan& plan);
 
-// Where a Sentinel promotes while a pause of ours holds the old master's writes; nullptr: in no step of it.
+// The same, but only if redisctl pauses the old master's writes during it.
 const SentinelFailover* held_by(const Plan& plan);
 
-// SET key 1 EX 600: it goes away by itself, whatever becomes of us.
+// SET key 1 EX 600: the key expires even if redisctl is killed.
 Words probe_words(const std::string& key);
 
-// REMOVE, MONITOR and SET as they are sent, all but the password.
+// SENTINEL REMOVE, MONITOR and SET, without the login.
 std::vector<Words> monitor_words(const Monitor& monitor);
 
 // The commands that notify one Sentinel.
-std::vector<Words> hello_commands(const TellSentinels& tell, const TellSentinels::Word& word);
+std::vector<Words> hello_commands(const TellSentinels& notification, const TellSentinels::Word& word);
 
 // The point of no return; nullptr: the plan has none.
 const Step* commit_step(const Plan& plan);
 
-// spec.bootstrapNode as JSON; "null": there is none.
-std::string bootstrap_node(const LeadOperator& lead);
-
-// The exact words per node, patches as kubectl would take them, waits in words; one line each.
+// One line for each command, patch (as a kubectl command) or wait.
 std::vector<std::string> lines_of(const Action& action);
 std::string sentence_of(const Condition& condition);
-// nullopt: it does not wait, or for as long as its servers take.
+// nullopt: the step does not wait, or has no time limit.
 std::optional<Millis> longest_wait(const Step& step);
 
 nlohmann::ordered_json to_json(const Plan& plan);
 nlohmann::ordered_json to_json(const Action& action);
 nlohmann::ordered_json to_json(const DivergentWrites& unshared);
-nlohmann::ordered_json to_json(const Condition& condition);
-// Errors: protocol, when a journal's text is no plan of this version.
+// Errors: protocol, if this version cannot read the plan.
 Result<Plan> plan_from_json(const nlohmann::ordered_json& json);
 
 }  // namespace redisctl::changes

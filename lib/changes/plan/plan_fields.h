@@ -1,4 +1,5 @@
-// The members of a plan's values by name, once for writing and for reading JSON. Inside failover/ only.
+// The JSON names of a plan's types and members, for both writing and reading. They are a stored format: never rename
+// one.
 #pragma once
 
 #include "changes/plan/plan.h"
@@ -68,274 +69,211 @@ REDISCTL_NAMED(CopyUsers, "copyUsers")
 REDISCTL_NAMED(CloseClients, "closeClients")
 #undef REDISCTL_NAMED
 
-template <class F>
-void fields(F& f, RoleIs& x) {
+void fields(auto& f, RoleIs& x) {
     f("node", x.node), f("role", x.role);
 }
-template <class F>
-void fields(F& f, SameProcess& x) {
+void fields(auto& f, SameProcess& x) {
     f("node", x.node), f("runId", x.run_id);
 }
-template <class F>
-void fields(F& f, Follows& x) {
+void fields(auto& f, Follows& x) {
     f("node", x.node), f("master", x.master), f("linked", x.linked);
 }
-template <class F>
-void fields(F& f, FollowsAddress& x) {
+void fields(auto& f, FollowsAddress& x) {
     f("node", x.node), f("host", x.host), f("port", x.port);
 }
-template <class F>
-void fields(F& f, ListedBy& x) {
+void fields(auto& f, ListedBy& x) {
     f("node", x.node), f("master", x.master);
 }
-template <class F>
-void fields(F& f, SettingIs& x) {
+void fields(auto& f, SettingIs& x) {
     f("node", x.node), f("name", x.name), f("value", x.value);
 }
-template <class F>
-void fields(F& f, WritesRefused& x) {
+void fields(auto& f, WritesRefused& x) {
     f("node", x.node);
 }
-template <class F>
-void fields(F& f, HandsOver& x) {
+void fields(auto& f, HandsOver& x) {
     f("node", x.node), f("underWay", x.under_way);
 }
-template <class F>
-void fields(F& f, OffsetGapAtMost& x) {
+void fields(auto& f, OffsetGapAtMost& x) {
     f("master", x.master), f("replica", x.replica), f("bytes", x.bytes);
 }
-template <class F>
-void fields(F& f, SelectorIs& x) {
+void fields(auto& f, SelectorIs& x) {
     f("service", x.service), f("selector", x.selector);
 }
-template <class F>
-void fields(F& f, EndpointsAre& x) {
+void fields(auto& f, EndpointsAre& x) {
     f("service", x.service), f("pod", x.pod);
 }
-template <class F>
-void fields(F& f, LabelIs& x) {
+void fields(auto& f, LabelIs& x) {
     f("pod", x.pod), f("key", x.key), f("value", x.value);
 }
-template <class F>
-void fields(F& f, AnnotationIs& x) {
+void fields(auto& f, AnnotationIs& x) {
     f("service", x.service), f("key", x.key), f("value", x.value);
 }
-template <class F>
-void fields(F& f, PodGone& x) {
+void fields(auto& f, PodGone& x) {
     f("pod", x.pod), f("uid", x.uid);
 }
-template <class F>
-void fields(F& f, SentinelsName& x) {
+void fields(auto& f, SentinelsName& x) {
     f("sentinels", x.sentinels), f("master", x.master), f("node", x.node), f("needed", x.needed);
 }
-template <class F>
-void fields(F& f, SentinelSees& x) {
+void fields(auto& f, SentinelSees& x) {
     f("sentinel", x.sentinel), f("master", x.master), f("node", x.node), f("priority", x.priority);
 }
-template <class F>
-void fields(F& f, SentinelsSeeReplica& x) {
+void fields(auto& f, SentinelsSeeReplica& x) {
     f("sentinels", x.sentinels), f("master", x.master), f("node", x.node);
 }
-template <class F>
-void fields(F& f, SentinelFailover& x) {
+void fields(auto& f, SentinelFailover& x) {
     f("sentinel", x.sentinel), f("master", x.master), f("from", x.from), f("to", x.to), f("others", x.others),
         f("probeKey", x.probe_key), f("coordinated", x.coordinated), f("heldMs", x.held_ms), f("refuse", x.refuse),
         f("keep", x.keep);
 }
-template <class F>
-void fields(F& f, SentinelsAgree& x) {
+void fields(auto& f, SentinelsAgree& x) {
     f("sentinels", x.sentinels), f("master", x.master), f("node", x.node), f("addresses", x.addresses),
         f("patienceMs", x.patience_ms);
 }
-template <class F>
-void fields(F& f, SentinelAtIt& x) {
+void fields(auto& f, SentinelAtIt& x) {
     f("node", x.node), f("master", x.master);
 }
-template <class F>
-void fields(F& f, SentinelCalm& x) {
+void fields(auto& f, SentinelCalm& x) {
     f("node", x.node), f("master", x.master);
 }
-template <class F>
-void fields(F& f, SentinelKnows& x) {
+void fields(auto& f, SentinelKnows& x) {
     f("node", x.node), f("master", x.master), f("replicas", x.replicas), f("sentinels", x.sentinels),
         f("quorum", x.quorum);
 }
-template <class F>
-void fields(F& f, SentinelForgot& x) {
+void fields(auto& f, SentinelForgot& x) {
     f("node", x.node), f("master", x.master), f("addresses", x.addresses);
 }
-template <class F>
-void fields(F& f, SentinelWatches& x) {
+void fields(auto& f, SentinelWatches& x) {
     f("node", x.node), f("master", x.master), f("host", x.host), f("port", x.port);
 }
-template <class F>
-void fields(F& f, SentinelSettings& x) {
+void fields(auto& f, SentinelSettings& x) {
     f("node", x.node), f("master", x.master), f("settings", x.settings);
 }
-template <class F>
-void fields(F& f, TellSentinels::Word& x) {
+void fields(auto& f, TellSentinels::Word& x) {
     f("sentinel", x.sentinel), f("byHost", x.by_host), f("byPort", x.by_port), f("byId", x.by_id),
         f("fromHost", x.from_host), f("fromPort", x.from_port), f("host", x.host), f("port", x.port);
 }
-template <class F>
-void fields(F& f, TellSentinels& x) {
+void fields(auto& f, TellSentinels& x) {
     f("words", x.words), f("master", x.master), f("node", x.node), f("epoch", x.epoch), f("all", x.all),
         f("timeoutMs", x.timeout_ms), f("addresses", x.addresses), f("stableMs", x.stable_ms);
 }
-template <class F>
-void fields(F& f, Send::To& x) {
+void fields(auto& f, Send::To& x) {
     f("node", x.node), f("commands", x.commands);
 }
-template <class F>
-void fields(F& f, Send& x) {
+void fields(auto& f, Send& x) {
     f("to", x.to);
 }
-template <class F>
-void fields(F& f, HandOver& x) {
+void fields(auto& f, HandOver& x) {
     f("from", x.from), f("to", x.to), f("host", x.host), f("port", x.port), f("timeoutMs", x.timeout_ms),
         f("probeKey", x.probe_key), f("behind", x.behind), f("pauseMs", x.pause_ms), f("drainMs", x.drain_ms),
         f("proxyMs", x.proxy_ms);
 }
-template <class F>
-void fields(F& f, CloseClients& x) {
+void fields(auto& f, CloseClients& x) {
     f("node", x.node), f("afterMs", x.after_ms);
 }
-template <class F>
-void fields(F& f, TakeBack& x) {
+void fields(auto& f, TakeBack& x) {
     f("from", x.from), f("to", x.to), f("host", x.host), f("port", x.port);
 }
-template <class F>
-void fields(F& f, Promote& x) {
+void fields(auto& f, Promote& x) {
     f("node", x.node), f("probeKey", x.probe_key);
 }
-template <class F>
-void fields(F& f, CatchUp& x) {
+void fields(auto& f, CatchUp& x) {
     f("master", x.master), f("replica", x.replica), f("timeoutMs", x.timeout_ms), f("once", x.once);
 }
-template <class F>
-void fields(F& f, PatchSelector& x) {
+void fields(auto& f, PatchSelector& x) {
     f("service", x.service), f("from", x.from), f("to", x.to);
 }
-template <class F>
-void fields(F& f, AwaitEndpoints& x) {
+void fields(auto& f, AwaitEndpoints& x) {
     f("service", x.service), f("pod", x.pod), f("settleMs", x.settle_ms);
 }
-template <class F>
-void fields(F& f, PatchLabel& x) {
+void fields(auto& f, PatchLabel& x) {
     f("pod", x.pod), f("key", x.key), f("from", x.from), f("to", x.to);
 }
-template <class F>
-void fields(F& f, Annotate& x) {
+void fields(auto& f, Annotate& x) {
     f("service", x.service), f("values", x.values);
 }
-template <class F>
-void fields(F& f, WriteProbe& x) {
+void fields(auto& f, WriteProbe& x) {
     f("node", x.node), f("key", x.key), f("replicas", x.replicas), f("timeoutMs", x.timeout_ms);
 }
-template <class F>
-void fields(F& f, ServiceProbe& x) {
+void fields(auto& f, ServiceProbe& x) {
     f("service", x.service), f("address", x.address), f("node", x.node), f("key", x.key), f("timeoutMs", x.timeout_ms);
 }
-template <class F>
-void fields(F& f, Wait& x) {
+void fields(auto& f, Wait& x) {
     f("timeoutMs", x.timeout_ms);
 }
-template <class F>
-void fields(F& f, DeletePod& x) {
+void fields(auto& f, DeletePod& x) {
     f("pod", x.pod), f("uid", x.uid);
 }
-template <class F>
-void fields(F& f, SaveUnshared& x) {
+void fields(auto& f, SaveUnshared& x) {
     f("node", x.node), f("versus", x.versus), f("file", x.file), f("maxBytes", x.max_bytes),
         f("timeoutMs", x.timeout_ms), f("must", x.must), f("all", x.all), f("shared", x.shared);
 }
-template <class F>
-void fields(F& f, Monitor& x) {
+void fields(auto& f, Monitor& x) {
     f("node", x.node), f("forget", x.forget), f("master", x.master), f("host", x.host), f("port", x.port),
         f("settings", x.settings), f("authOf", x.auth_of);
 }
-template <class F>
-void fields(F& f, LogInAs& x) {
+void fields(auto& f, LogInAs& x) {
     f("node", x.node), f("of", x.of);
 }
-template <class F>
-void fields(F& f, PasswordAt& x) {
+void fields(auto& f, PasswordAt& x) {
     f("node", x.node), f("setting", x.setting), f("secret", x.secret), f("key", x.key), f("file", x.file);
 }
-template <class F>
-void fields(F& f, PasswordKept& x) {
+void fields(auto& f, PasswordKept& x) {
     f("password", x.password), f("kept", x.kept);
 }
-template <class F>
-void fields(F& f, SamePassword& x) {
+void fields(auto& f, SamePassword& x) {
     f("one", x.one), f("other", x.other);
 }
-template <class F>
-void fields(F& f, LogsIn& x) {
+void fields(auto& f, LogsIn& x) {
     f("node", x.node), f("password", x.password), f("accepted", x.accepted);
 }
-template <class F>
-void fields(F& f, OnePassword& x) {
+void fields(auto& f, OnePassword& x) {
     f("node", x.node);
 }
-template <class F>
-void fields(F& f, KeepPassword& x) {
+void fields(auto& f, KeepPassword& x) {
     f("at", x.at), f("from", x.from), f("used", x.used), f("before", x.before), f("since", x.since);
 }
-template <class F>
-void fields(F& f, SendPassword& x) {
+void fields(auto& f, SendPassword& x) {
     f("to", x.to), f("password", x.password), f("spared", x.spared);
 }
-template <class F>
-void fields(F& f, CopyKeys& x) {
+void fields(auto& f, CopyKeys& x) {
     f("secret", x.secret), f("toFrom", x.to_from);
 }
-template <class F>
-void fields(F& f, AwaitCopy& x) {
+void fields(auto& f, AwaitCopy& x) {
     f("node", x.node), f("silentMs", x.silent_ms);
 }
-template <class F>
-void fields(F& f, LeadOperator& x) {
+void fields(auto& f, LeadOperator& x) {
     f("namespace", x.ns), f("failover", x.failover), f("host", x.host), f("port", x.port), f("sentinels", x.sentinels),
         f("node", x.node);
 }
-template <class F>
-void fields(F& f, CopyUsers& x) {
+void fields(auto& f, CopyUsers& x) {
     f("from", x.from), f("users", x.users), f("to", x.to), f("moreRules", x.more_rules);
 }
-template <class F>
-void fields(F& f, DivergentWrites& x) {
+void fields(auto& f, DivergentWrites& x) {
     f("node", x.node), f("versus", x.versus), f("bytes", x.bytes), f("writes", x.writes), f("commands", x.commands),
         f("prefixes", x.prefixes), f("whole", x.whole), f("reason", x.reason), f("file", x.file);
 }
-template <class F>
-void fields(F& f, Check& x) {
+void fields(auto& f, Check& x) {
     f("name", x.name), f("verdict", x.verdict), f("node", x.node), f("value", x.value), f("limit", x.limit),
         f("hint", x.hint), f("overridable", x.overridable), f("overridden", x.overridden);
 }
-template <class F>
-void fields(F& f, Score& x) {
+void fields(auto& f, Score& x) {
     f("node", x.node), f("eligible", x.eligible), f("points", x.points), f("why", x.why), f("reasons", x.reasons);
 }
-template <class F>
-void fields(F& f, Baseline& x) {
+void fields(auto& f, Baseline& x) {
     f("replid", x.replid), f("runIds", x.run_ids), f("syncFull", x.sync_full), f("syncPartialOk", x.sync_partial_ok),
         f("keys", x.keys);
 }
-template <class F>
-void fields(F& f, Step& x) {
+void fields(auto& f, Step& x) {
     f("id", x.id), f("why", x.why), f("node", x.node), f("before", x.before), f("action", x.action),
         f("after", x.after), f("undo", x.undo), f("undone", x.undone), f("already", x.already),
         f("patienceMs", x.patience_ms), f("opensWindow", x.opens_window), f("pointOfNoReturn", x.commits),
         f("achieved", x.achieved), f("essential", x.essential);
 }
-template <class F>
-void fields(F& f, fleet::OtherSystem& x) {
+void fields(auto& f, fleet::OtherSystem& x) {
     f("context", x.context), f("kubeconfig", x.kubeconfig), f("namespace", x.ns), f("instance", x.instance),
         f("hosts", x.hosts), f("sentinels", x.sentinels);
 }
-template <class F>
-void fields(F& f, Plan& x) {
+void fields(auto& f, Plan& x) {
     f("command", x.command), f("instance", x.instance), f("namespace", x.ns), f("system", x.system),
         f("context", x.context), f("otherSystem", x.other), f("mode", x.mode), f("engine", x.engine), f("from", x.from),
         f("to", x.to), f("replica", x.replica), f("master", x.master), f("others", x.others),

@@ -35,7 +35,7 @@ struct Writer {
         } else {
             Writer writer;
             if constexpr (requires { Named<T>::value; }) writer.json["type"] = Named<T>::value;
-            // One list of members serves both directions, so it takes them as changeable; this one only reads.
+            // fields() serves both directions, so it takes a mutable value. The writer only reads it.
             fields(writer, const_cast<T&>(value));
             return std::move(writer.json);
         }
@@ -59,7 +59,7 @@ struct Writer {
 
     template <class T>
     void operator()(const char* name, const T& value) {
-        // Only a migration has a second system.
+        // Only a migration has a second instance.
         if constexpr (requires { value.given(); })
             if (!value.given()) return;
         json[name] = of(value);
@@ -101,8 +101,8 @@ struct Reader {
         if (!from.is_null()) value = from.get<T>();
     }
 
-    static const Json& checked(const Json& from, bool is_what_it_must_be) {
-        if (!is_what_it_must_be) throw std::invalid_argument("unexpected value: " + from.dump());
+    static const Json& checked(const Json& from, bool has_expected_type) {
+        if (!has_expected_type) throw std::invalid_argument("unexpected value: " + from.dump());
         return from;
     }
 
@@ -126,7 +126,7 @@ struct Reader {
         }
     }
 
-    // A journal of an older redisctl lacks members that came later: they are as they are by default.
+    // A journal of an older version lacks the newer members, which keep their defaults.
     template <class T>
     void operator()(const char* name, T& value) {
         if (const auto found = json.find(name); found != json.end()) into(value, *found);
@@ -145,14 +145,10 @@ Json to_json(const DivergentWrites& unshared) {
     return Writer::of(unshared);
 }
 
-Json to_json(const Condition& condition) {
-    return Writer::of(condition);
-}
-
 Json to_json(const Plan& plan) {
     Json json = Writer::of(plan);
     for (size_t i = 0; i < plan.steps.size(); i++) {
-        // For those who read it: a dry run without the lines that will be sent says little.
+        // Add the rendered commands, for readers of a dry run.
         json["steps"][i]["action"] = to_json(plan.steps[i].action);
         for (size_t u = 0; u < plan.steps[i].undo.size(); u++)
             json["steps"][i]["undo"][u] = to_json(plan.steps[i].undo[u]);

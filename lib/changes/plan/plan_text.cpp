@@ -1,3 +1,5 @@
+#include "base/json_values.h"
+#include "base/shell_words.h"
 #include "changes/plan/plan.h"
 #include "changes/plan/steps.h"
 
@@ -18,21 +20,9 @@ struct Overloaded : F... {
 template <class... F>
 Overloaded(F...) -> Overloaded<F...>;
 
-// As a shell would need it, so that a line can be pasted behind redis-cli.
-std::string quoted(const std::string& word) {
-    const bool plain = !word.empty() && word.find_first_not_of(
-                                            "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                                            "0123456789-_.:/=,@%+") == std::string::npos;
-    if (plain) return word;
-    std::string text = "'";
-    for (const char c : word) text += c == '\'' ? std::string("'\\''") : std::string(1, c);
-    return text + "'";
-}
-
+// Quoted for a shell, so that the words can be pasted after redis-cli.
 std::string command_line(const std::string& node, const Words& words) {
-    std::vector<std::string> parts;
-    for (const std::string& word : words) parts.push_back(quoted(word));
-    return fmt::format("{}> {}", node, fmt::join(parts, " "));
+    return fmt::format("{}> {}", node, shell_line(words));
 }
 
 std::string probe_line(const std::string& node, const std::string& key) {
@@ -56,7 +46,7 @@ std::vector<std::string> lines_of_monitor(const Monitor& monitor) {
     for (const Words& words : monitor_words(monitor)) lines.push_back(command_line(monitor.node, words));
     if (!monitor.auth_of.empty())
         lines.push_back(fmt::format("{}> SENTINEL SET {} auth-pass …: the password of {}, if it needs one",
-                                    monitor.node, quoted(monitor.master), monitor.auth_of));
+                                    monitor.node, shell_word(monitor.master), monitor.auth_of));
     return lines;
 }
 
@@ -78,7 +68,7 @@ std::vector<std::string> lines_of_hand_over(const HandOver& over) {
     return lines;
 }
 
-std::string place_of(const PasswordAt& at) {
+std::string password_location(const PasswordAt& at) {
     if (!at.setting.empty()) return fmt::format("{} of {}", at.setting, at.node);
     if (!at.node.empty()) return fmt::format("the password that redisctl uses for {}", at.node);
     if (!at.secret.empty()) return fmt::format("the password in Secret {}, key {}", at.secret, at.key);
@@ -87,8 +77,7 @@ std::string place_of(const PasswordAt& at) {
 
 std::string json_of(const std::map<std::string, std::string>& values) {
     nlohmann::ordered_json object = nlohmann::ordered_json::object();
-    for (const auto& [key, value] : values)
-        object[key] = value.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(value);
+    for (const auto& [key, value] : values) object[key] = text_or_null(value);
     return object.dump();
 }
 
@@ -120,16 +109,16 @@ Words probe_words(const std::string& key) {
     return {"SET", key, "1", "EX", "600"};
 }
 
-std::vector<Words> hello_commands(const TellSentinels& tell, const TellSentinels::Word& word) {
+std::vector<Words> hello_commands(const TellSentinels& notification, const TellSentinels::Word& word) {
     if (word.host.empty()) return {};
     // A Sentinel adds an unknown sender to its peers. RESET removes the placeholder, and keeps master and settings.
     const bool alone = word.by_id.empty();
     const std::string sender =
         alone ? "127.0.0.1,1," + std::string(40, '0') : fmt::format("{},{},{}", word.by_host, word.by_port, word.by_id);
-    std::vector<Words> commands{
-        {"PUBLISH", "__sentinel__:hello",
-         fmt::format("{},{},{},{},{},{}", sender, tell.epoch, tell.master, word.host, word.port, tell.epoch)}};
-    if (alone) commands.push_back({"SENTINEL", "RESET", tell.master});
+    std::vector<Words> commands{{"PUBLISH", "__sentinel__:hello",
+                                 fmt::format("{},{},{},{},{},{}", sender, notification.epoch, notification.master,
+                                             word.host, word.port, notification.epoch)}};
+    if (alone) commands.push_back({"SENTINEL", "RESET", notification.master});
     return commands;
 }
 
@@ -138,11 +127,12 @@ const Step* commit_step(const Plan& plan) {
     return step == plan.steps.end() ? nullptr : &*step;
 }
 
-std::string bootstrap_node(const LeadOperator& lead) {
-    if (lead.host.empty()) return "null";
-    return nlohmann::ordered_json{
-        {"host", lead.host}, {"port", std::to_string(lead.port)}, {"allowSentinels", lead.sentinels}}
-        .dump();
+MergePatch merge_patch_of(const LeadOperator& lead) {
+    nlohmann::ordered_json patch;
+    nlohmann::ordered_json& bootstrap = patch["spec"]["bootstrapNode"];  // null removes the field
+    if (!lead.host.empty())
+        bootstrap = {{"host", lead.host}, {"port", std::to_string(lead.port)}, {"allowSentinels", lead.sentinels}};
+    return {"databases.spotahome.com", "v1", "redisfailovers", lead.ns, lead.failover, patch.dump(), lead.node};
 }
 
 bool is_changing(const Action& action) {
@@ -215,10 +205,10 @@ std::vector<std::string> lines_of(const Action& action) {
             [](const SentinelsAgree& agree) {
                 return Lines{fmt::format("wait until most Sentinels name {}", agree.node)};
             },
-            [](const TellSentinels& tell) {
+            [](const TellSentinels& notification) {
                 Lines lines;
-                for (const TellSentinels::Word& word : tell.words)
-                    for (const Words& words : hello_commands(tell, word))
+                for (const TellSentinels::Word& word : notification.words)
+                    for (const Words& words : hello_commands(notification, word))
                         lines.push_back(command_line(word.sentinel, words));
                 return lines;
             },
@@ -241,14 +231,14 @@ std::vector<std::string> lines_of(const Action& action) {
                                                login.node, login.of)};
             },
             [](const KeepPassword& keep) {
-                return Lines{fmt::format("{} is {}", place_of(keep.at),
+                return Lines{fmt::format("{} is {}", password_location(keep.at),
                                          keep.from.empty()  ? "a new one: 32 random bytes"
                                          : keep.from == "-" ? "that of stdin"
                                                             : "that of " + keep.from)};
             },
             [](const SendPassword& send) {
                 Lines lines = lines_of(Send{send.to});
-                for (std::string& line : lines) line += ": " + place_of(send.password);
+                for (std::string& line : lines) line += ": " + password_location(send.password);
                 return lines;
             },
             [](const CopyKeys& copy) {
@@ -266,9 +256,8 @@ std::vector<std::string> lines_of(const Action& action) {
                 return lines;
             },
             [](const LeadOperator& lead) {
-                return Lines{fmt::format(
-                    R"(kubectl patch redisfailover {} -n {} --type=merge -p '{{"spec":{{"bootstrapNode":{}}}}}')",
-                    lead.failover, lead.ns, bootstrap_node(lead))};
+                return Lines{fmt::format("kubectl patch redisfailover {} -n {} --type=merge -p '{}'", lead.failover,
+                                         lead.ns, merge_patch_of(lead).json)};
             },
             [](const AwaitCopy& copy) { return Lines{fmt::format("wait until {} has copied everything", copy.node)}; },
         },
@@ -276,19 +265,14 @@ std::vector<std::string> lines_of(const Action& action) {
 }
 
 std::optional<Millis> longest_wait(const Step& step) {
-    const auto patience = [&](const auto&) { return std::optional(Millis(step.patience_ms)); };
-    return std::visit(
-        Overloaded{
-            [](const auto&) { return std::optional<Millis>(); },
-            [&](const Wait& wait) { return step.after.empty() ? std::nullopt : patience(wait); },
-            [&](const HandOver& over) { return patience(over); },
-            [](const CatchUp& catch_up) { return std::optional(Millis(catch_up.timeout_ms)); },
-            [&](const AwaitEndpoints& wait) { return std::optional(Millis(step.patience_ms + wait.settle_ms)); },
-            [](const SentinelsAgree& agree) {
-                return std::optional(Millis(SentinelsAgree::tries * agree.patience_ms));
-            },
-        },
-        step.action);
+    const Action& action = step.action;
+    if (std::holds_alternative<HandOver>(action) || (std::holds_alternative<Wait>(action) && !step.after.empty()))
+        return Millis(step.patience_ms);
+    if (const auto* catch_up = std::get_if<CatchUp>(&action)) return Millis(catch_up->timeout_ms);
+    if (const auto* wait = std::get_if<AwaitEndpoints>(&action)) return Millis(step.patience_ms + wait->settle_ms);
+    if (const auto* agree = std::get_if<SentinelsAgree>(&action))
+        return Millis(SentinelsAgree::tries * agree->patience_ms);
+    return std::nullopt;
 }
 
 std::string sentence_of(const Condition& condition) {
@@ -353,11 +337,14 @@ std::string sentence_of(const Condition& condition) {
             },
             [](const SentinelSettings& c) { return fmt::format("{} has {}", c.node, settings_text(c.settings)); },
             [](const PasswordKept& c) {
-                return fmt::format("{} {}", place_of(c.password), c.kept ? "is there" : "is gone");
+                return fmt::format("{} {}", password_location(c.password), c.kept ? "is there" : "is gone");
             },
-            [](const SamePassword& c) { return fmt::format("{} is {}", place_of(c.one), place_of(c.other)); },
+            [](const SamePassword& c) {
+                return fmt::format("{} is {}", password_location(c.one), password_location(c.other));
+            },
             [](const LogsIn& c) {
-                return fmt::format("{} {} {}", c.node, c.accepted ? "accepts" : "rejects", place_of(c.password));
+                return fmt::format("{} {} {}", c.node, c.accepted ? "accepts" : "rejects",
+                                   password_location(c.password));
             },
             [](const OnePassword& c) { return fmt::format("{} accepts one password", c.node); },
         },

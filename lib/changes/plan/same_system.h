@@ -1,5 +1,5 @@
-// Whose an operation is: of the system that has one of its servers, whatever the system was called on the command line.
-// Pure.
+// Decides which instance an operation belongs to: the one that has one of its servers, whatever name the command line
+// used. No I/O.
 #pragma once
 
 #include "changes/plan/plan.h"
@@ -12,7 +12,7 @@
 
 namespace redisctl::changes {
 
-// By what a system is known: in Kubernetes its names, else its servers. What is empty is not known.
+// An instance is identified by its names in Kubernetes, and otherwise by its servers. Empty members are unknown.
 struct SystemId {
     std::string context, ns, instance;
     std::set<std::string> servers;  // names, "host:port" of each address, run ids; Sentinels too
@@ -23,7 +23,7 @@ SystemId system_of(const fleet::Instance& instance, const topology::Picture& pic
 
 bool same_system(const SystemId& a, const SystemId& b);
 
-// As it stands in SystemId::servers: each name of this machine is one.
+// The entry for SystemId::servers. All loopback names map to one.
 std::string server_key(const net::HostPort& address);
 
 }  // namespace redisctl::changes

@@ -10,7 +10,7 @@ namespace redisctl::changes {
 
 namespace {
 
-constexpr int64_t api_patience_ms = 10'000;
+constexpr int64_t api_step_timeout_ms = 10'000;
 
 }  // namespace
 
@@ -88,7 +88,7 @@ Step& add_route(Plan& plan, const MovedService& service, const std::string& targ
     step.already = step.after = {SelectorIs{service.name, service.to}};
     step.before = step.undone = {SelectorIs{service.name, service.from}};
     step.undo = {PatchSelector{service.name, service.to, service.from}};
-    step.patience_ms = api_patience_ms;
+    step.patience_ms = api_step_timeout_ms;
     return step;
 }
 
@@ -96,12 +96,12 @@ std::string drift_text(const std::string& pod, const std::string& home, const st
     return fmt::format("{} instead of {}, since operation {}", pod, home, operation);
 }
 
-void add_drift(Plan& plan, const std::string& service, const std::string& says) {
+void add_drift(Plan& plan, const std::string& service, const std::string& text) {
     Step& step = add_step(plan, "annotate-" + service,
-                          says.empty() ? "Remove the note that the master is not on the chart's default pod."
+                          text.empty() ? "Remove the note that the master is not on the chart's default pod."
                                        : "Annotate the Service: the master is not on the chart's default pod.",
-                          "", Annotate{service, {{drift_annotation, says}}});
-    step.already = step.after = {AnnotationIs{service, drift_annotation, says}};
+                          "", Annotate{service, {{drift_annotation, text}}});
+    step.already = step.after = {AnnotationIs{service, drift_annotation, text}};
     step.essential = false;
 }
 
@@ -110,7 +110,7 @@ void add_endpoints(Plan& plan, const std::string& service, const std::string& po
         add_step(plan, "endpoints-" + service, fmt::format("Wait until Service {} routes to the new master.", service),
                  "", AwaitEndpoints{service, pod, settle_ms});
     step.after = {EndpointsAre{service, pod}};
-    step.patience_ms = api_patience_ms;
+    step.patience_ms = api_step_timeout_ms;
 }
 
 }  // namespace redisctl::changes
