@@ -57,7 +57,7 @@ Result<std::string> setting_of(const redis::Value& reply, const std::string& par
     return fail(Error{ErrorCode::refused,
                       fmt::format("unknown parameter {}", printable(parameter)),
                       {},
-                      "redisctl config get lists them all",
+                      "list them all: " + Hint("config get"),
                       "NO_PARAMETER"});
 }
 
@@ -107,7 +107,7 @@ bool take_back(Context& context, SettingChange& change) {
     if (!change.undone && !change.error)
         change.error = Error{ErrorCode::server, fmt::format("{} still has the new value", change.node->name),
                              now ? "it did not accept the previous one" : now.error().message,
-                             fmt::format("redisctl config get {}", change.parameter), "NOT_UNDONE"};
+                             Hint("config get", change.parameter), "NOT_UNDONE"};
     return change.undone;
 }
 

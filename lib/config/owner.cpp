@@ -1,6 +1,5 @@
 #include "config/owner.h"
 
-#include "base/shell_words.h"
 #include "base/text.h"
 #include "kube/failover_wishes.h"
 #include "kube/request.h"
@@ -27,8 +26,7 @@ std::string patch_of(const fleet::Instance& instance, const std::string& failove
     std::erase_if(lines, [&](const std::string& line) { return settings.contains(name_in(line)); });
     for (const auto& [parameter, value] : settings) lines.push_back(fmt::format("{} {}", parameter, value));
     const nlohmann::ordered_json patch{{"spec", {{"redis", {{"customConfig", lines}}}}}};
-    return fmt::format("kubectl patch redisfailover {} -n {} --type merge -p {}", failover, instance.ns,
-                       shell_word(patch.dump()));
+    return Hint::kubectl("patch redisfailover", failover, "-n", instance.ns, "--type", "merge", "-p", patch.dump());
 }
 
 Result<kube::FailoverWishes> wishes_of(kube::Client& client, const std::string& ns, const std::string& failover) {

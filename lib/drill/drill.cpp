@@ -268,7 +268,7 @@ class Drill {
         for (const auto& [word, times] : (*silent)->answers().refusals) why += (why.empty() ? "" : ", ") + word;
         return fail(ErrorCode::refused,
                     fmt::format("the client '{}' gets no answer, so the drill did not begin", (*silent)->way().name),
-                    why, "redisctl status");
+                    why, Hint("status"));
     }
 
     Context& context_;

@@ -34,7 +34,7 @@ Result<void> FaultMaker::begin() {
     if (role.elements.empty() || role.elements.front().text != "master")
         return fail(ErrorCode::refused,
                     fmt::format("{} is not the master any more, so the drill did not begin", master_.name), {},
-                    "redisctl status");
+                    Hint("status"));
     if (!options_.undo_command.empty()) {
         TRY_ASSIGN(ShellFault shell, ShellFault::begin(options_.fault_command, options_.undo_command));
         shell_.emplace(std::move(shell));

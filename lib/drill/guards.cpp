@@ -62,13 +62,13 @@ std::string allowance_text(const Allowance& allowance) {
 
 // Is this the system that is meant?
 void guard_target(const GuardFacts& facts, Checks& out) {
-    Verdicts(out, "allowed", {}, "somebody has allowed drills of this system", "redisctl drill allow --for 8h")
+    Verdicts(out, "allowed", {}, "somebody has allowed drills of this system", Hint("drill allow", "--for", "8h"))
         .good_if(facts.allowance.is == Allowance::Is::given, allowance_text(facts.allowance));
     Verdicts(out, "target", {}, "--context, --host or --sentinel is given",
              "the current context may be another one than you think: --context NAME")
         .good_if(facts.named, facts.named ? "given" : "the current context");
     for (const GuardFacts::Client& client : facts.own_clients)
-        Verdicts(out, "client", client.name, "its address leads to this system", "redisctl uri")
+        Verdicts(out, "client", client.name, "its address leads to this system", Hint("uri"))
             .good_if(client.astray.empty(), client.astray.empty() ? "yes" : client.astray);
 }
 
@@ -92,7 +92,7 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
     const topology::Picture& picture = facts.system->picture;
     const auto bad =
         std::ranges::find_if(picture.findings, [](const Finding& one) { return one.severity != Severity::info; });
-    Verdicts(out, "healthy", {}, "no finding: a drill of an ill system teaches nothing", "redisctl status")
+    Verdicts(out, "healthy", {}, "no finding: a drill of an ill system teaches nothing", Hint("status"))
         .good_if(bad == picture.findings.end(), bad == picture.findings.end() ? "healthy" : bad->message);
     const auto replicas = std::ranges::count_if(picture.nodes, [](const topology::NodePicture& node) {
         return node.view && node.view->role == redis::Role::replica && node.view->link_up == true;
@@ -101,7 +101,7 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
     if (const int64_t needed = facts.lasts.count() * bytes_a_millisecond; facts.free_memory)
         Verdicts(out, "memory", picture.master,
                  fmt::format("{} below maxmemory: evicted keys would count as lost", failover::bytes(needed)),
-                 "redisctl memory")
+                 Hint("memory"))
             .good_if(*facts.free_memory >= needed, failover::bytes(*facts.free_memory));
     if (!facts.system->kubernetes) return;
     failover::check_rollout(*facts.system, out);
@@ -111,11 +111,11 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
 
 // Would the data outlive the master's process?
 void guard_data(const GuardFacts& facts, Checks& out) {
-    Verdicts(out, "backup", {}, "younger than a day", "redisctl backup rdb")
+    Verdicts(out, "backup", {}, "younger than a day", Hint("backup rdb"))
         .good_if(facts.backup_age && *facts.backup_age <= oldest_backup,
                  facts.backup_age ? fmt::format("{} h old", *facts.backup_age / 3600) : "none in --backups");
     Verdicts(out, "persistence", facts.system->picture.master, "the master saves its data",
-             "restarted faster than anybody notices, it would empty its replicas: redisctl doctor")
+             "restarted faster than anybody notices, it would empty its replicas: " + Hint("doctor"))
         .good_if(facts.unsaved.empty(), facts.unsaved.empty() ? "yes" : facts.unsaved);
 }
 

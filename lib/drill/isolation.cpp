@@ -154,7 +154,7 @@ Result<void> Isolation::await_reach(bool reaches, Millis in) {
         if (deadline.passed())
             return fail(ErrorCode::timeout, fmt::format("the helper pod {} does not reach {}", name_, master_.name),
                         found.items.empty() ? "it was not made" : "it is " + found.items.front().phase,
-                        fmt::format("kubectl describe job {} -n {}", name_, instance_.ns));
+                        Hint::kubectl("describe job", name_, "-n", instance_.ns));
         TRY(context_.loop().pause(Deadline::after(asked_again_in).earlier(deadline)));
     }
 }
@@ -221,7 +221,7 @@ void Isolation::end() {
                 {ErrorCode::conflict,
                  fmt::format("{} {} could not be deleted; Kubernetes does it within minutes", resource->plural, name_),
                  gone.error().message,
-                 fmt::format("kubectl delete {} {} -n {}", resource->plural, name_, instance_.ns),
+                 Hint::kubectl("delete", resource->plural, name_, "-n", instance_.ns),
                  {}});
     }
 }

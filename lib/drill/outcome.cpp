@@ -23,7 +23,7 @@ constexpr int64_t keys_at_once = 500;
 std::vector<Error> troubles(const topology::Picture& before, const Result<Look>& now) {
     if (!now)
         return {{ErrorCode::conflict, fmt::format("it is not known whether {} is as before", before.full_name()),
-                 now.error().message, "redisctl status", std::string(now.error().name())}};
+                 now.error().message, Hint("status"), std::string(now.error().name())}};
     const topology::Picture& picture = now->pictures.front();
     std::vector<Error> found;
     for (const Finding& finding : picture.findings)
@@ -94,7 +94,7 @@ std::string count_lost(Context& context, const fleet::Node& master, const Suffer
         const Result<std::set<int64_t>> there = take_keys(context, master, *client, left);
         if (!there) {
             report.errors.push_back({ErrorCode::conflict, "the writes of the drill could not be counted",
-                                     fmt::format("{}: {}", master.name, there.error().message), "redisctl status",
+                                     fmt::format("{}: {}", master.name, there.error().message), Hint("status"),
                                      std::string(there.error().name())});
             return there.error().message;
         }

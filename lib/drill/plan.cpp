@@ -49,7 +49,7 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
                       std::min(options.give_up.value_or(down_after + given_longer), longest_drill)};
     if (times.baseline < shortest_baseline)
         return fail(ErrorCode::usage, "--baseline must be at least 1s", "it tells how clients fare without a fault",
-                    "--baseline 10s");
+                    Hint::again("--baseline", "10s"));
     // Each by itself first: their sum may not fit.
     if (std::max({times.baseline, times.hold, times.settle}) > longest_drill || times.whole() > longest_drill)
         return fail(ErrorCode::usage, "a drill takes at most 30 minutes: --baseline, --hold and --settle together",

@@ -1,6 +1,5 @@
 #include "drill/remedies.h"
 
-#include "base/shell_words.h"
 #include "base/text.h"
 #include "config/change.h"
 #include "config/owner.h"
@@ -12,7 +11,6 @@
 
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace redisctl::drill {
@@ -23,17 +21,23 @@ constexpr int64_t fence_lag = 3;
 // No fence helps here: another replica stays with the old master for a second more.
 constexpr const char* pause_writes =
     "its preStop script forces a failover while clients write: let it send CLIENT PAUSE 30000 WRITE first, or move the "
-    "master before its pod is deleted:\nredisctl switchover";
+    "master before its pod is deleted:\n";
+
+// Names the instance even if the user did not: remedies are pasted on another day, or from the log of a Job.
+Hint with_target(const Subject& subject, const Hint& hint) {
+    const fleet::Instance& instance = subject.instance();
+    return instance.ns.empty() ? hint : hint.with("--namespace", instance.ns, "--instance", instance.name);
+}
 
 std::string setting(Context& context, const fleet::Node& node, const std::string& name) {
     const Result<redis::Value> reply = ask_node(context, node, {"CONFIG", "GET", name});
     return reply ? setting_of(*reply, name).value_or("") : "";
 }
 
-std::string set_lines(const SettingValues& settings, std::string_view flags) {
+std::string set_lines(const Subject& subject, const SettingValues& settings, const Hint::Words& flags) {
     std::vector<std::string> lines;
     for (const auto& [name, value] : settings)
-        lines.push_back(fmt::format("redisctl config set {} {}{}", name, value, flags));
+        lines.push_back(with_target(subject, Hint("config set", name, value, flags)));
     return fmt::format("{}", fmt::join(lines, "\n"));
 }
 
@@ -51,8 +55,8 @@ std::string lines_for_new_pods(Context& context, const Subject& subject, const S
     const std::string add = fmt::format("a new pod forgets `config set`: add {}", fmt::join(lines, " and "));
     for (const ConfigSource& source : sources)
         if (source.kind == ConfigSource::Kind::file && !source.directives.empty())
-            return fmt::format("{} to {}, and to the values of its chart\nkubectl edit configmap {} -n {}", add,
-                               source.where, source.config_map, subject.instance().ns);
+            return fmt::format("{} to {}, and to the values of its chart\n{}", add, source.where,
+                               Hint::kubectl("edit configmap", source.config_map, "-n", subject.instance().ns));
     return add + " to the chart's values or the ConfigMap";
 }
 
@@ -70,7 +74,7 @@ std::string fence(Context& context, const Subject& subject, const Options& optio
     if (lag == 0) missing["min-replicas-max-lag"] = std::to_string(fence_lag);
     if (lag > 0 && lag <= fence_lag) missing.erase("min-replicas-max-lag");
 
-    std::string lines = set_lines(missing, context.in_kubernetes() ? "" : " --rewrite");
+    std::string lines = set_lines(subject, missing, context.in_kubernetes() ? Hint::Words{} : Hint::Words{"--rewrite"});
     if (missing.empty())
         lines = "min-replicas-to-write is set already: a write is only safe when WAIT 1 has answered behind it";
     else if (subject.instance().nodes.size() < 3)
@@ -81,30 +85,18 @@ std::string fence(Context& context, const Subject& subject, const Options& optio
 
 std::string save_data(Context& context, const Subject& subject) {
     if (context.in_kubernetes())
-        return "keep the data on a volume, with appendonly yes in the chart's values; this says what is missing:\n"
-               "redisctl doctor";
+        return "keep the data on a volume, with appendonly yes in the chart's values; this says what is missing:\n" +
+               with_target(subject, Hint("doctor"));
     if (setting(context, subject.master, "appendonly") == "yes")
         return "appendonly is set already: start the server with the same configuration file and folder as before";
-    return set_lines({{"appendonly", "yes"}}, " --rewrite");
-}
-
-// With all that leads to the system: the lines are pasted on another day, or from the log of a Job.
-std::string with_target(const Subject& subject, const std::string& hint) {
-    const fleet::Instance& instance = subject.instance();
-    std::vector<std::string> lines;
-    for (const std::string_view line : split(hint, '\n')) {
-        lines.emplace_back(line);
-        if (instance.ns.empty() || !line.starts_with("redisctl ")) continue;
-        lines.back() += ' ' + shell_line({"--namespace", instance.ns, "--instance", instance.name});
-    }
-    return fmt::format("{}", fmt::join(lines, "\n"));
+    return set_lines(subject, {{"appendonly", "yes"}}, {"--rewrite"});
 }
 
 }  // namespace
 
 Remedies remedies_for(Context& context, const Subject& subject, const Options& options) {
-    return {with_target(subject, fence(context, subject, options)), with_target(subject, save_data(context, subject)),
-            with_target(subject, "redisctl uri"), with_target(subject, pause_writes)};
+    return {fence(context, subject, options), save_data(context, subject), with_target(subject, Hint("uri")),
+            pause_writes + with_target(subject, Hint("switchover"))};
 }
 
 }  // namespace redisctl::drill

@@ -61,7 +61,7 @@ Error no_master(const topology::Picture& picture) {
     return {ErrorCode::refused,
             fmt::format("cannot tell which node of {} is the master", picture.full_name()),
             {},
-            "redisctl status",
+            Hint("status"),
             "NO_MASTER"};
 }
 

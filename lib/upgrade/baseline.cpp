@@ -64,14 +64,13 @@ Result<std::map<std::string, UpgradeState>> read_upgrade_states(const std::strin
     std::ifstream file(path);
     std::ostringstream text;
     if (!file || !(text << file.rdbuf()))
-        return fail(ErrorCode::usage, fmt::format("{} cannot be read", printable(path)), {},
-                    "redisctl upgrade check --json > before.json");
+        return fail(ErrorCode::usage, fmt::format("{} cannot be read", printable(path)), {}, save_state_hint());
     const Json json = Json::parse(text.str(), nullptr, false);
     if (json.is_discarded() || !json.is_object() || json.value("kind", Json()) != Json("UpgradeCheck") ||
         !json.contains("items"))
         return fail(ErrorCode::usage,
                     fmt::format("{} is not what `redisctl upgrade check --json` printed", printable(path)), {},
-                    "redisctl upgrade check --json > before.json");
+                    save_state_hint());
     std::map<std::string, UpgradeState> states;
     for (const Json& item : json["items"]) {
         TRY_ASSIGN(UpgradeState state, read_upgrade_state(item));

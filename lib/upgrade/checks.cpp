@@ -67,7 +67,7 @@ class UpgradeJudge {
         checks_.push_back({"home", changes::verdict_if(at_home), q_.facts.picture.master,
                            at_home ? "on the chart's default pod" : "not on " + home,
                            "on the chart's default pod, because pods that restart follow that pod",
-                           at_home ? "" : "redisctl return-home"});
+                           at_home ? "" : Hint("return-home").text()});
     }
 
     void rollout() {
@@ -83,7 +83,7 @@ class UpgradeJudge {
                  fmt::format("{} of {} pods ready, {} with the newest revision", one.ready_replicas, one.replicas,
                              one.updated_replicas),
                  "none running",
-                 ok ? "" : fmt::format("kubectl rollout status statefulset/{} -n {}", one.meta.name, one.meta.ns)});
+                 ok ? "" : Hint::kubectl("rollout status", "statefulset/" + one.meta.name, "-n", one.meta.ns).text()});
         }
     }
 
@@ -111,9 +111,8 @@ class UpgradeJudge {
                          master ? ", because replicas sync from the master" : ", from its volume"),
              can.value_or(false)
                  ? ""
-                 : fmt::format(
-                       "install {} beside it, then run redisctl restore rdb with the backup from before the upgrade",
-                       set.image)});
+                 : fmt::format("install {} beside it, then restore the backup from before the upgrade: {}", set.image,
+                               Hint("restore rdb"))});
         // A replica's volume can be emptied by hand, and what is not known may be known to somebody else.
         checks_.back().overridable = !master || !can;
     }

@@ -1,7 +1,6 @@
 #include "upgrade/gates.h"
 
 #include "base/json_values.h"
-#include "base/shell_words.h"
 #include "base/text.h"
 #include "topology/findings.h"
 
@@ -17,9 +16,9 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// For the hints: plain hosts are named by what was typed already.
-std::string of(const topology::Picture& picture) {
-    return picture.ns.empty() ? std::string() : fmt::format(" -n {} --instance {}", picture.ns, picture.name);
+// On plain hosts the typed target already names the instance.
+Hint hint_for(const topology::Picture& picture, std::string_view command) {
+    return picture.ns.empty() ? Hint(command) : Hint(command, "-n", picture.ns, "--instance", picture.name);
 }
 
 changes::Check findings_gate(const topology::Picture& picture) {
@@ -31,7 +30,7 @@ changes::Check findings_gate(const topology::Picture& picture) {
             "",
             critical.empty() ? "none" : fmt::format("{}", fmt::join(critical, ", ")),
             "no critical finding",
-            "redisctl doctor" + of(picture)};
+            hint_for(picture, "doctor")};
 }
 
 changes::Check replicas_gate(const topology::Picture& picture) {
@@ -48,7 +47,7 @@ changes::Check replicas_gate(const topology::Picture& picture) {
             "",
             fmt::format("{} of {} linked", linked, replicas),
             "all, and at least one",
-            "redisctl replication-info" + of(picture)};
+            hint_for(picture, "replication-info")};
 }
 
 // Ready is not caught up.
@@ -62,7 +61,7 @@ changes::Check lag_gate(const topology::Picture& picture, int64_t max_lag_bytes)
             "",
             most ? human_bytes(static_cast<uint64_t>(*most)) : "unknown",
             fmt::format("at most {}", human_bytes(static_cast<uint64_t>(max_lag_bytes))),
-            "redisctl replica-lag" + of(picture)};
+            hint_for(picture, "replica-lag")};
 }
 
 changes::Check versions_gate(const topology::Picture& picture, const UpgradeState& now) {
@@ -73,7 +72,7 @@ changes::Check versions_gate(const topology::Picture& picture, const UpgradeStat
             "",
             fmt::format("{}", fmt::join(versions, ", ")),
             "the same on all nodes",
-            "redisctl version" + of(picture)};
+            hint_for(picture, "version")};
 }
 
 std::string gate_keys_text(const KeysByDatabase& keys) {
@@ -103,7 +102,7 @@ changes::Check keys_gate(const topology::Picture& picture, const UpgradeState& b
             "",
             fmt::format("{} -> {}", gate_keys_text(were), gate_keys_text(are)),
             fmt::format("no database with over {}% fewer keys", fewer_percent),
-            "redisctl dbsize" + of(picture)};
+            hint_for(picture, "dbsize")};
 }
 
 }  // namespace
@@ -113,7 +112,7 @@ std::vector<changes::Check> gates_of_any_time(const topology::Picture& picture, 
     return {findings_gate(picture),
             {"master", changes::verdict_if(!picture.master.empty()), "",
              picture.master.empty() ? "unknown" : picture.master,
-             "known, and agreed on by nodes, Sentinels and Services", "redisctl master-info" + of(picture)},
+             "known, and agreed on by nodes, Sentinels and Services", hint_for(picture, "master-info")},
             replicas_gate(picture),
             lag_gate(picture, max_lag_bytes),
             versions_gate(picture, now)};
@@ -127,7 +126,7 @@ changes::Check backup_gate(const topology::Picture& picture, const std::string& 
                         "",
                         "none in " + folder,
                         fmt::format("complete, and at most {} h old", hours),
-                        fmt::format("redisctl backup rdb{} --dir {}", of(picture), shell_word(folder))};
+                        hint_for(picture, "backup rdb").with("--dir", folder)};
     if (newest == nullptr) return gate;
     const auto made = parse_rfc3339(newest->manifest.time);
     const bool whole = newest->bytes == newest->manifest.bytes;
@@ -151,7 +150,7 @@ std::vector<changes::Check> gates_since(const topology::Picture& picture, const 
                                "",
                                missing.empty() ? "all" : fmt::format("missing: {}", fmt::join(missing, ", ")),
                                fmt::format("all {} nodes from before the upgrade", before.versions.size()),
-                               "redisctl pods" + of(picture)};
+                               hint_for(picture, "pods")};
     return {nodes, keys_gate(picture, before, now, fewer_percent)};
 }
 
@@ -183,9 +182,13 @@ Result<UpgradeState> read_upgrade_state(const Json& item) {
         }
     } catch (const Json::exception& error) {
         return fail(ErrorCode::usage, "this is not the output of `redisctl upgrade check --json`", error.what(),
-                    "redisctl upgrade check --json > before.json");
+                    save_state_hint());
     }
     return state;
+}
+
+std::string save_state_hint() {
+    return Hint("upgrade check", "--json") + " > before.json";
 }
 
 }  // namespace redisctl

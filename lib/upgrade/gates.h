@@ -44,5 +44,7 @@ std::vector<changes::Check> gates_since(const topology::Picture& picture, const 
 // {"time", "master", "nodes": [{"name", "version", "keys"}…]}, and back. Errors of reading: usage.
 nlohmann::ordered_json to_json(const UpgradeState& state);
 Result<UpgradeState> read_upgrade_state(const nlohmann::ordered_json& item);
+// The shell line that writes the file that `upgrade verify` reads.
+std::string save_state_hint();
 
 }  // namespace redisctl

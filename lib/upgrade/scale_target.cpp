@@ -46,8 +46,7 @@ void check_operator(const Facts& facts, const ScaleOptions& options, failover::C
                   sentinels = is_servers ? count(facts.instance.sentinels) : options.count;
     failover::Verdicts(out, std::string(operator_check), {},
                        "no fewer Sentinels than servers: else the operator may attach no new server",
-                       fmt::format("first: redisctl scale {}", is_servers ? fmt::format("sentinels {}", servers)
-                                                                          : fmt::format("replicas {}", sentinels)))
+                       "first: " + (is_servers ? Hint("scale sentinels", servers) : Hint("scale replicas", sentinels)))
         .good_if(sentinels >= servers, fmt::format("{} Sentinels, {} servers", sentinels, servers));
     changes::Check& check = out.back();
     check.overridable = true;
@@ -67,7 +66,7 @@ Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, 
     std::map<std::string, int64_t> owners = owners_of(facts, nodes);
     if (owners.empty()) return fail(no_owner(facts, servers ? "it has no pods" : "it has no Sentinels", {}));
     if (!servers && owners_of(facts, facts.instance.nodes).contains(owners.begin()->first))
-        return fail(no_owner(facts, "its Sentinels run in the pods of the servers", "redisctl scale replicas N"));
+        return fail(no_owner(facts, "its Sentinels run in the pods of the servers", Hint("scale replicas", "N")));
     // Where the chart's master has a StatefulSet of its own it stays one.
     if (owners.size() > 1)
         for (const char* role : {"-master", "-primary"})
@@ -75,7 +74,7 @@ Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, 
     if (owners.size() > 1)
         return fail(no_owner(
             facts, "its pods belong to several StatefulSets",
-            fmt::format("kubectl scale statefulset {} -n {} --replicas=N", owners.begin()->first, facts.instance.ns)));
+            Hint::kubectl("scale statefulset", owners.begin()->first, "-n", facts.instance.ns, "--replicas=N")));
     ScaleTarget target;
     target.pods = owners.begin()->first;
     target.count = owners.begin()->second;
@@ -114,7 +113,7 @@ std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& 
             nodes, [&](const fleet::Node& node) { return node.pod.starts_with(target.pods + "-"); }));
     };
     const int64_t others = static_cast<int64_t>(facts.instance.nodes.size()) - pods_of(facts.instance.nodes);
-    failover::Verdicts(out, "master", facts.picture.master, "one master, known to all", "redisctl status")
+    failover::Verdicts(out, "master", facts.picture.master, "one master, known to all", Hint("status"))
         .good_if(!facts.picture.master.empty(), facts.picture.master.empty() ? "not clear" : "known");
     failover::check_other_operations(facts, out);
     if (facts.kubernetes) failover::check_permissions(facts.kubernetes->reviews, out);
@@ -124,7 +123,7 @@ std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& 
             needed = std::max(needed, failover::setting_count(node, "min-replicas-to-write").value_or(0));
         const int64_t left = options.count + others - 1;
         failover::Verdicts(out, "replicas-left", {}, fmt::format("at least {}", needed),
-                           fmt::format("redisctl scale replicas {}", needed + 1 - others))
+                           Hint("scale replicas", needed + 1 - others))
             .good_if(left >= needed, std::to_string(left));
     }
     check_operator(facts, options, out);
@@ -135,9 +134,8 @@ std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& 
     for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
         if (sentinel.master) quorum = std::max(quorum, sentinel.master->quorum.value_or(0));
     failover::Verdicts(out, "quorum", {}, fmt::format("more than the quorum, {}: one may fail", quorum),
-                       sentinels_left > 2
-                           ? fmt::format("first: redisctl sentinel set quorum {}", sentinels_left / 2 + 1)
-                           : fmt::format("redisctl scale {} 3", servers ? "replicas" : "sentinels"))
+                       sentinels_left > 2 ? "first: " + Hint("sentinel set", "quorum", sentinels_left / 2 + 1)
+                                          : Hint(servers ? "scale replicas" : "scale sentinels", 3).text())
         .good_if(sentinels_left > quorum, fmt::format("{} Sentinels", sentinels_left));
     return out;
 }

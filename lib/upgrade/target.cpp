@@ -22,11 +22,11 @@ const kube::OwnerReference* controller_of(const kube::Meta& meta) {
 Result<void> owned_by_nobody(const kube::StatefulSet& set) {
     const kube::OwnerReference* owner = controller_of(set.meta);
     if (owner == nullptr) return {};
-    const std::string hint =
-        owner->kind == "RedisFailover"
-            ? fmt::format(R"(kubectl patch redisfailover {} -n {} --type=merge -p '{{"spec":{{"redis":{{"image":"IMAGE"}}}}}}')",
-                          owner->name, set.meta.ns)
-            : fmt::format("change the image in {} {}", owner->kind, owner->name);
+    const std::string hint = owner->kind == "RedisFailover"
+                                 ? Hint::kubectl("patch redisfailover", owner->name, "-n", set.meta.ns, "--type=merge",
+                                                 "-p", R"({"spec":{"redis":{"image":"IMAGE"}}})")
+                                       .text()
+                                 : fmt::format("change the image in {} {}", owner->kind, owner->name);
     return fail({ErrorCode::refused,
                  fmt::format("StatefulSet {} belongs to {} {}", set.meta.name, owner->kind, owner->name),
                  "its operator replaces the pods, and would restore the previous image", hint, "OPERATOR"});
@@ -50,7 +50,8 @@ Result<std::string> container_of(const kube::Rollout& rollout, const std::string
     if (fit.size() == 1) return fit.front();
     return fail({ErrorCode::refused,
                  fmt::format("it is unclear which container of StatefulSet {} runs Redis", rollout.set.meta.name),
-                 fmt::format("its containers are: {}", fmt::join(names, ", ")), "--container NAME", "WHICH_CONTAINER"});
+                 fmt::format("its containers are: {}", fmt::join(names, ", ")), Hint::again("--container", "NAME"),
+                 "WHICH_CONTAINER"});
 }
 
 }  // namespace
@@ -83,17 +84,18 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
         if (set.empty())
             return fail({ErrorCode::refused, fmt::format("pod {} belongs to no StatefulSet", node.pod),
                          "a new pod would have another name and address, so the other nodes would not find it",
-                         "redisctl pods -o wide", "NO_STATEFULSET"});
+                         Hint("pods", "-o", "wide"), "NO_STATEFULSET"});
         names.emplace(set, &node);
     }
-    if (instance.nodes.size() < 2)
-        return fail({ErrorCode::refused, fmt::format("{} has no replica", picture.full_name()),
-                     "it has only one server, which is down while its pod is replaced",
-                     fmt::format("make a backup with redisctl backup rdb; then, when clients can wait: kubectl rollout "
-                                 "restart statefulset/{0} -n {1}, or kubectl set image statefulset/{0} -n {1} "
-                                 "CONTAINER=IMAGE",
-                                 names.empty() ? "NAME" : names.begin()->first, instance.ns),
-                     "NO_REPLICA"});
+    if (instance.nodes.size() < 2) {
+        const Hint::Words set{"statefulset/" + (names.empty() ? "NAME" : names.begin()->first), "-n", instance.ns};
+        return fail(
+            {ErrorCode::refused, fmt::format("{} has no replica", picture.full_name()),
+             "it has only one server, which is down while its pod is replaced",
+             fmt::format("make a backup with {}; then, when clients can wait: {}, or {}", Hint("backup rdb"),
+                         Hint::kubectl("rollout restart", set), Hint::kubectl("set image", set, "CONTAINER=IMAGE")),
+             "NO_REPLICA"});
+    }
     std::vector<UpgradedSet> sets;
     for (const auto& [name, node] : names) {
         UpgradedSet set;
@@ -120,7 +122,7 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
             return fail({ErrorCode::refused,
                          fmt::format("an upgrade of container {} of StatefulSet {} is not finished",
                                      set.previous.container, name),
-                         "finish it or roll it back first", "redisctl upgrade rollback", "UNFINISHED"});
+                         "finish it or roll it back first", Hint("upgrade rollback"), "UNFINISHED"});
         }
         sets.push_back(std::move(set));
     }

@@ -85,28 +85,28 @@ class ImageChange {
     bool restarts() const { return options_.way == UpgradeWay::restart; }
 
     // The line that goes on where a restart stopped.
-    void name_those_left(std::vector<Error>& errors, const std::string& line) {
+    void name_those_left(std::vector<Error>& errors, const Hint& restart) {
         if (errors.empty() || !errors.front().hint.empty() || !result_.seen) return;
-        std::string left;
+        Hint::Words left;
         for (const std::string& node : job_.nodes) {
             const kube::Pod* pod = pod_of(result_.seen->found.inventory.instances.front(), node);
-            if (pod != nullptr && pod->meta.uid == job_.restarted.at(node)) left += ' ' + node;
+            if (pod != nullptr && pod->meta.uid == job_.restarted.at(node)) left.push_back(node);
         }
-        constexpr std::string_view command = "redisctl restart";
-        if (!left.empty()) errors.front().hint = std::string(command) + left + line.substr(command.size());
+        if (!left.empty()) errors.front().hint = Hint("restart", left, restart.arguments());
     }
 
     Result<void> check_options() {
         if (restarts() && context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "a restart works only in Kubernetes", "you used --host or --sentinel",
-                        "on a plain host, switch away from the master first: redisctl failover");
+                        "on a plain host, switch away from the master first: " + Hint("failover"));
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "an upgrade works only in Kubernetes", "you used --host or --sentinel",
-                        "redisctl upgrade run -n NAMESPACE");
+                        Hint("upgrade run", "-n", "NAMESPACE"));
         if (options_.way == UpgradeWay::forward &&
             (options_.image.empty() || options_.image.find_first_of(" \t\n") != std::string::npos))
             return fail(ErrorCode::usage, "--image is missing or not a valid image name",
-                        "it needs the name of the new image", "redisctl upgrade run --image REGISTRY/REPOSITORY:TAG");
+                        "it needs the name of the new image",
+                        Hint("upgrade run", "--image", "REGISTRY/REPOSITORY:TAG"));
         const auto& ours = overridable_upgrade_checks();
         for (const std::string& name : options_.overrides)
             (std::find(ours.begin(), ours.end(), name) != ours.end() ? own_overrides_ : job_.overrides).push_back(name);
@@ -130,7 +130,7 @@ class ImageChange {
                 return fail(
                     Error{ErrorCode::refused,
                           fmt::format("an upgrade of StatefulSet {} is not finished", set.rollout.set.meta.name),
-                          "its pods run different images", "redisctl upgrade run --image " + set.image, "UNFINISHED"});
+                          "its pods run different images", Hint("upgrade run", "--image", set.image), "UNFINISHED"});
             if (set.begun) continue;
             set.previous.operation = change_.id();
             // Back from an upgrade that is over: where that came from is where this goes, also when it is asked again.
@@ -181,7 +181,7 @@ class ImageChange {
         if (begun_) return set.rollout.find(set.container)->image;
         return fail(Error{ErrorCode::refused, fmt::format("no upgrade of {} was found", picture.full_name()),
                           "its StatefulSets have no note of one, and this machine has no record of one",
-                          "redisctl upgrade run --image PREVIOUS-IMAGE", "NO_RECORD"});
+                          Hint("upgrade run", "--image", "PREVIOUS-IMAGE"), "NO_RECORD"});
     }
 
     Result<changes::Plan> plan_for(const Facts& facts, const failover::SwitchOptions& wish) {
@@ -282,18 +282,11 @@ class ImageChange {
     }
 
     WaysOn ways_on(const topology::Picture& picture) const {
-        const std::string where = fmt::format(" -n {} --instance {}", picture.ns, picture.name);
-        WaysOn ways;
-        if (restarts()) {
-            ways.on = "redisctl restart" + where;
-            return ways;
-        }
-        ways.back = "redisctl upgrade rollback" + where;
-        ways.on = options_.way == UpgradeWay::back
-                      ? ways.back
-                      : fmt::format("redisctl upgrade run --image {}{}", printable(options_.image), where);
-        if (options_.way == UpgradeWay::back) ways.back = "redisctl upgrade run --image IMAGE" + where;
-        return ways;
+        const Hint::Words where{"-n", picture.ns, "--instance", picture.name};
+        const Hint rollback("upgrade rollback", where);
+        if (restarts()) return {Hint("restart", where), rollback};
+        if (options_.way == UpgradeWay::back) return {rollback, Hint("upgrade run", "--image", "IMAGE", where)};
+        return {Hint("upgrade run", "--image", printable(options_.image), where), rollback};
     }
 
     Context& context_;
