@@ -1,4 +1,4 @@
-// What the guard does to servers, on the word of its judgement: asks, and makes a node follow the master.
+// The requests that the guard sends: it checks second masters for writes, and attaches nodes to the master.
 #pragma once
 
 #include "base/result.h"
@@ -12,15 +12,16 @@
 
 namespace redisctl::guard {
 
-// By node, what Guard::judge wants to know of its suspects. Errors: who does not answer has its own.
+// The input of Guard::judge, by node. A node that does not answer has an error. `pause`: first block the node's writes
+// for 2 s.
 std::map<std::string, Result<OwnWrites>> ask_own_writes(fleet::Fleet& fleet, const fleet::Instance& instance,
-                                                        const std::vector<std::string>& nodes);
+                                                        const std::vector<std::string>& nodes, bool pause = false);
 
-// The node follows the guard's master. A second master's writes are held back while it is asked a last time and told so
-// (from 6.2 on; before, nothing can hold them), for 2 s at most. Errors: conflict, and nothing was changed, when it has
-// taken a write, another process answers in its place, or the master is none any more; what else the nodes or their
-// connections say, and then it may follow all the same.
+// Makes the node a replica of the guard's master. From Redis 6.2 on, a second master's writes are paused (2 s at most)
+// between the last check and REPLICAOF. Errors: conflict, with nothing changed, if the node has accepted a write or was
+// restarted, or the master has lost its role; errors of the nodes or connections, after which the node may be attached
+// all the same.
 Result<void> attach(fleet::Fleet& fleet, const fleet::Instance& instance, const Guard& guard,
-                    const Judgement::Attach& one);
+                    const Judgement::Attach& target);
 
 }  // namespace redisctl::guard

@@ -22,13 +22,13 @@ namespace {
 
 using changes::Plan;
 
-constexpr const char* own_command = "guard";  // of its switches, in journals and on the Lease
-constexpr Millis try_again_in{10'000}, asked_in{5'000};
-// Who lost its master so much earlier than we did has old data. A guard that begins after a killed one has missed more
-// than half a minute.
-constexpr Millis linked_before{300'000};
+constexpr const char* own_command = "guard";  // names the guard's switches in journals and on the Lease
+constexpr Millis retry_interval{10'000}, api_timeout{5'000};
+// A replica that lost its link this long before the outage began has stale data. The margin is wide because a guard
+// that replaces a killed one has missed more than 30 s.
+constexpr Millis link_margin{300'000};
 
-failover::SwitchOptions unasked() {
+failover::SwitchOptions unattended_options() {
     failover::SwitchOptions options;
     options.accept_data_loss = options.delete_old_pod = options.emergency_only = true;
     return options;
@@ -42,7 +42,7 @@ class StepsOnly final : public changes::PartObserver {
     Result<void> planned(const changes::ShownPlan&) override { return {}; }
 };
 
-const changes::DeletePod* deleted_by(const Plan& plan) {
+const changes::DeletePod* pod_deletion(const Plan& plan) {
     for (const changes::Step& step : plan.steps)
         if (const auto* deleted = std::get_if<changes::DeletePod>(&step.action)) return deleted;
     return nullptr;
@@ -60,16 +60,16 @@ Result<std::optional<Error>> why_no_failover_by_guard(Context& context, OneInsta
         return refused("its operator makes sure that there is a master, and two who promote make two masters",
                        "omit --failover-after", "ELECTED");
     if (!picture.sentinels.empty() || picture.traits().has_sentinels())
-        return refused("its Sentinels elect the master, and two who promote make two masters", "redisctl sentinel",
+        return refused("its Sentinels elect the master, and two who promote make two masters", Hint("sentinel"),
                        "ELECTED");
     if (!context.in_kubernetes())
         return refused(
             "on plain hosts nobody can make sure that a silent master has stopped, and it could go on "
             "accepting writes",
-            "run three Sentinels, which elect a master; until then, when the host is off: redisctl failover "
-            "--accept-data-loss",
+            "run three Sentinels, which elect a master; until then, when the host is off: " +
+                Hint("failover", "--accept-data-loss"),
             "NO_FENCE");
-    TRY(survey(context, one, failover::access_for(unasked())));
+    TRY(survey(context, one, failover::access_for(unattended_options())));
     std::vector<changes::Check> checks;
     failover::check_permissions(one.facts.kubernetes->reviews, checks);
     if (std::ranges::any_of(checks, changes::refuses))
@@ -81,26 +81,26 @@ GuardFailover::GuardFailover(Context& context, Millis after, std::string ns, std
                              changes::ChangeObserver& observer)
     : context_(context), after_(after), ns_(std::move(ns)), instance_(std::move(instance)), observer_(observer) {}
 
-// On this machine, or on the Lease, where a guard in another pod left it.
-std::optional<changes::Noted> GuardFailover::left_behind() {
+// Searches the local journals, then the Lease, where a guard in another pod may have left the change.
+std::optional<changes::Noted> GuardFailover::find_unfinished() {
     const auto ours = [&](const Plan& plan) {
         return (plan.command == own_command || plan.command == "heal") && plan.ns == ns_ && plan.instance == instance_;
     };
-    for (changes::Recorded& one : changes::read_open_journals(context_.environment()))
-        if (!one.running && !one.unreadable && ours(one.plan))
-            return changes::Noted{one.operation, std::move(one.plan)};
-    const auto lease = changes::LeaseLock::peek(*context_.client(), ns_, instance_, Deadline::after(asked_in));
+    for (changes::Recorded& journal : changes::read_open_journals(context_.environment()))
+        if (!journal.running && !journal.unreadable && ours(journal.plan))
+            return changes::Noted{journal.operation, std::move(journal.plan)};
+    const auto lease = changes::LeaseLock::peek(*context_.client(), ns_, instance_, Deadline::after(api_timeout));
     if (!lease || !*lease) return std::nullopt;
     Result<std::optional<changes::Noted>> noted = changes::read_essence((*lease)->essence);
     if (!noted || !*noted || !ours((*noted)->plan)) return std::nullopt;
     return std::move(*noted);
 }
 
-// Errors: unknown, or not yet to be said; conflict, while the old master's pod is being deleted.
-Result<changes::Continue> GuardFailover::way_on(const Plan& plan) {
-    const changes::DeletePod* deleted = deleted_by(plan);
+// Errors: those of reading the old master's pod; conflict, while that pod is terminating.
+Result<changes::Continue> GuardFailover::resume_direction(const Plan& plan) {
+    const changes::DeletePod* deleted = pod_deletion(plan);
     if (deleted == nullptr) return changes::Continue::forward;
-    const Deadline deadline = Deadline::after(asked_in);
+    const Deadline deadline = Deadline::after(api_timeout);
     const Result<kube::Pod> pod =
         kube::await(*context_.client(), kube::read_pod(*context_.client(), ns_, deleted->pod, deadline), deadline);
     if (!pod && pod.error().code != ErrorCode::not_found) return fail(pod.error());
@@ -109,7 +109,7 @@ Result<changes::Continue> GuardFailover::way_on(const Plan& plan) {
     return fail(Error{
         ErrorCode::conflict, fmt::format("{} is not replaced yet: its pod is not gone", deleted->pod),
         "its machine does not say that the process has ended, and it may still accept writes",
-        fmt::format("make sure that the machine is off, then: kubectl delete pod -n {} {} --force", ns_, deleted->pod),
+        "make sure that the machine is off, then: " + Hint::kubectl("delete pod", "-n", ns_, deleted->pod, "--force"),
         "NOT_GONE"});
 }
 
@@ -120,62 +120,63 @@ GuardFailover::Change GuardFailover::change_of(const Result<changes::Ended>& end
         return change;
     }
     changes::OperationResult result = **ended;
-    // It is attached when it does.
-    std::erase_if(result.report.warnings, [](const Error& one) { return one.reason == reasons::old_master_away; });
+    // The guard itself attaches the old master when it returns.
+    std::erase_if(result.report.warnings, [](const Error& error) { return error.reason == reasons::old_master_away; });
     change.changed = result.report.changed;
     if (result.report.committed) {
         change.from = result.from;
         change.master = result.to;
     }
     if (!result.report.errors.empty()) change.error = result.report.errors.front();
-    may_be_left_ =
+    may_be_unfinished_ =
         result.report.outcome == changes::Outcome::incomplete || result.report.outcome == changes::Outcome::unknown;
     if (change.changed) (void)observer_.part_ended(result);
     return change;
 }
 
-std::optional<GuardFailover::Change> GuardFailover::end_left() {
-    if (!may_be_left_ || !try_again_.passed()) return std::nullopt;
-    const std::optional<changes::Noted> left = left_behind();
-    may_be_left_ = left.has_value();
-    if (!left) return std::nullopt;
-    const Result<changes::Continue> how = way_on(left->plan);
+std::optional<GuardFailover::Change> GuardFailover::end_unfinished() {
+    if (!may_be_unfinished_ || !retry_at_.passed()) return std::nullopt;
+    const std::optional<changes::Noted> unfinished = find_unfinished();
+    may_be_unfinished_ = unfinished.has_value();
+    if (!unfinished) return std::nullopt;
+    const Result<changes::Continue> direction = resume_direction(unfinished->plan);
     StepsOnly observer(observer_);
-    Change change = how ? change_of(changes::end_operation(context_, left->operation, *how, true, observer))
-                        : change_of(fail(how.error()));
-    if (may_be_left_ || change.error) {
-        may_be_left_ = true;
-        try_again_ = Deadline::after(try_again_in);
-        told_ = change.error;
+    Change change =
+        change_of(direction ? changes::end_operation(context_, unfinished->operation, *direction, true, observer)
+                            : fail(direction.error()));
+    if (may_be_unfinished_ || change.error) {
+        may_be_unfinished_ = true;
+        retry_at_ = Deadline::after(retry_interval);
+        last_error_ = change.error;
     }
     return change;
 }
 
-std::optional<GuardFailover::Change> GuardFailover::look(const fleet::Instance& instance,
-                                                         const topology::Picture& picture, const Views& views) {
-    outage_.see(instance, picture, views, SteadyClock::now());
+std::optional<GuardFailover::Change> GuardFailover::on_poll(const fleet::Instance& instance,
+                                                            const topology::Picture& picture, const Views& views) {
+    outage_.observe(instance, picture, views, SteadyClock::now());
     const Millis lasted = outage_.lasted(SteadyClock::now());
-    const Outage::Way way = outage_.way();
-    if (way == Outage::Way::none) told_.reset();
-    if (way == Outage::Way::none || way == Outage::Way::wait || lasted < after_) return std::nullopt;
-    if (!try_again_.passed()) return told_ ? std::optional(Change{false, {}, {}, told_}) : std::nullopt;
+    const Outage::Remedy remedy = outage_.remedy();
+    if (remedy == Outage::Remedy::none) last_error_.reset();
+    if (remedy == Outage::Remedy::none || remedy == Outage::Remedy::wait || lasted < after_) return std::nullopt;
+    if (!retry_at_.passed()) return last_error_ ? std::optional(Change{false, {}, {}, last_error_}) : std::nullopt;
     StepsOnly observer(observer_);
     Change change;
-    if (way == Outage::Way::heal) {
-        change = bring_together({}).value_or(Change{});
+    if (remedy == Outage::Remedy::heal) {
+        change = heal_to({}).value_or(Change{});
     } else {
-        failover::SwitchOptions options = unasked();
-        options.linked_since = SteadyClock::now() - lasted - linked_before;
+        failover::SwitchOptions options = unattended_options();
+        options.linked_since = SteadyClock::now() - lasted - link_margin;
         change = change_of(switch_master(context_, own_command, std::move(options), observer));
     }
-    told_ = change.error;
-    try_again_ = Deadline::after(try_again_in);
+    last_error_ = change.error;
+    retry_at_ = Deadline::after(retry_interval);
     return change;
 }
 
-std::optional<GuardFailover::Change> GuardFailover::bring_together(const std::string& keep) {
-    if (!try_again_.passed()) return std::nullopt;
-    try_again_ = Deadline::after(try_again_in);
+std::optional<GuardFailover::Change> GuardFailover::heal_to(const std::string& keep) {
+    if (!retry_at_.passed()) return std::nullopt;
+    retry_at_ = Deadline::after(retry_interval);
     heal::HealRequest request;
     request.keep = keep;
     StepsOnly observer(observer_);

@@ -1,6 +1,5 @@
-// What a guard does besides where it may fail over (--failover-after): a master that is dead for so long is replaced,
-// and what cannot simply be attached is healed. Every change is one like a person's, with its checks, its lock and its
-// journal.
+// The guard's work under --failover-after: it replaces a master that stays dead, and heals nodes that cannot simply be
+// attached. Each change runs like a user's, with its checks, lock and journal.
 #pragma once
 
 #include "base/result.h"
@@ -19,37 +18,38 @@
 
 namespace redisctl::guard {
 
-// Why nobody may be promoted there unasked: who elects, or that a dead master cannot be made sure of, or what is not
-// permitted; nullopt: it may be done. Errors: those of the survey.
+// Why automatic failover is refused: something else elects the master, a dead master cannot be fenced, or a permission
+// is missing. nullopt: it is allowed. Errors: those of the survey.
 Result<std::optional<Error>> why_no_failover_by_guard(Context& context, OneInstance& one);
 
 class GuardFailover {
   public:
-    // What came of a change.
+    // The result of a change.
     struct Change {
         bool changed = false;
-        std::string from, master;    // who is the master now, instead of whom; empty: nobody else
-        std::optional<Error> error;  // why there still is none, or two
+        std::string from, master;    // the old and the new master; empty if the master is the same
+        std::optional<Error> error;  // why there is still no master, or more than one
     };
 
-    // The context's target is the one instance.
+    // The context must target exactly this instance.
     GuardFailover(Context& context, Millis after, std::string ns, std::string instance,
                   changes::ChangeObserver& observer);
 
-    // The change that a guard was killed in, or could not end: undone where the old master's pod was never deleted,
-    // finished when it is gone. nullopt: there is none.
-    std::optional<Change> end_left();
+    // Ends a change that a guard left unfinished: undoes it if the old master's pod was never deleted, and finishes it
+    // once the pod is gone. nullopt: there is none.
+    std::optional<Change> end_unfinished();
 
-    // After each look. nullopt: there is nothing to do, or not yet.
-    std::optional<Change> look(const fleet::Instance& instance, const topology::Picture& picture, const Views& views);
-    void cannot_look() { outage_.forget(); }
+    // Call it after each poll. nullopt: there is nothing to do yet.
+    std::optional<Change> on_poll(const fleet::Instance& instance, const topology::Picture& picture,
+                                  const Views& views);
+    void poll_failed() { outage_.forget(); }
 
-    // Two masters, of which `keep` is the one: what only the other one has is saved, then it follows.
-    std::optional<Change> bring_together(const std::string& keep);
+    // Resolves two masters: saves the other one's divergent writes, then attaches it to `keep`.
+    std::optional<Change> heal_to(const std::string& keep);
 
   private:
-    std::optional<changes::Noted> left_behind();
-    Result<changes::Continue> way_on(const changes::Plan& plan);
+    std::optional<changes::Noted> find_unfinished();
+    Result<changes::Continue> resume_direction(const changes::Plan& plan);
     Change change_of(const Result<changes::Ended>& ended);
 
     Context& context_;
@@ -57,9 +57,9 @@ class GuardFailover {
     const std::string ns_, instance_;
     changes::ChangeObserver& observer_;
     Outage outage_;
-    Deadline try_again_ = Deadline::after(Millis(0));
-    bool may_be_left_ = true;
-    std::optional<Error> told_;  // why the last try was refused, until the next one
+    Deadline retry_at_ = Deadline::after(Millis(0));
+    bool may_be_unfinished_ = true;
+    std::optional<Error> last_error_;  // why the last attempt failed; repeated until the next one
 };
 
 }  // namespace redisctl::guard

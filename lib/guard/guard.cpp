@@ -1,7 +1,6 @@
 #include "guard/guard.h"
 
 #include "base/text.h"
-#include "health/facts.h"
 #include "redis/history.h"
 #include "redis/info_fields.h"
 #include "topology/home.h"
@@ -20,14 +19,15 @@ using redis::NodeView;
 using redis::Role;
 using topology::NodePicture;
 
-constexpr int64_t clock_seconds = 1;  // the server counts whole ones
+constexpr int64_t clock_seconds = 1;  // Redis reports whole seconds
 
 struct Relation {
     bool known = false;
     int64_t beyond = 0;  // bytes of a common history that the master does not have
 };
 
-// Not redis::compare(): it takes the offset of a node without backlog for unknown, and here it has to raise the alarm.
+// redis::compare() does not fit: it treats the offset of a node without a backlog as unknown, and here that offset must
+// raise the alarm.
 Relation relation(const NodeView& node, const NodeView& master) {
     Relation result;
     for (const std::string& replid : {master.replid, master.replid2}) {
@@ -41,20 +41,20 @@ Relation relation(const NodeView& node, const NodeView& master) {
 }
 
 Error alarm(std::string message, std::string cause, std::string reason) {
-    return {ErrorCode::conflict, std::move(message), std::move(cause), "redisctl heal", std::move(reason)};
+    return {ErrorCode::conflict, std::move(message), std::move(cause), Hint("heal"), std::move(reason)};
 }
 
-// Before 7.0, which counts CONFIG RESETSTAT by its name: that sets the count of connections back too, and never the ids
-// of clients. A server has some that never connected.
+// Detects CONFIG RESETSTAT before Redis 7.0, whose commandstats do not list it. It resets the connection count but not
+// the client IDs. A server also has a few internal clients that never connected.
 bool counts_from_start(const redis::InfoFields& info, const redis::Value& client_id) {
-    constexpr int64_t clients_of_its_own = 3;
+    constexpr int64_t internal_clients = 3;
     const auto connections = redis::count_of(info, "total_connections_received");
     const auto id = client_id.as_integer();
-    return connections && id && *id <= *connections + clients_of_its_own;
+    return connections && id && *id <= *connections + internal_clients;
 }
 
-// What was ever run, by a client or inside a script: "get", from 7.0 on also "config|get".
-std::vector<std::string> called(const redis::Value& stats) {
+// The commands that clients or scripts have run: "get", and from Redis 7.0 on also "config|get".
+std::vector<std::string> called_commands(const redis::Value& stats) {
     constexpr std::string_view prefix = "cmdstat_";
     std::vector<std::string> names;
     for (const std::string_view line : split(stats.text, '\n'))
@@ -63,8 +63,8 @@ std::vector<std::string> called(const redis::Value& stats) {
     return names;
 }
 
-// Does one of them write? `described`: their entries in COMMAND INFO. Who is not known there may.
-bool one_writes(const std::vector<std::string>& names, const redis::Value& described) {
+// `described`: the commands' entries in COMMAND INFO. A command without an entry counts as a write.
+bool any_writes(const std::vector<std::string>& names, const redis::Value& described) {
     if (described.is_error() || described.elements.size() != names.size()) return true;
     for (size_t i = 0; i < names.size(); i++) {
         const std::vector<redis::Value>& entry = described.elements[i].elements;
@@ -85,8 +85,8 @@ std::vector<redis::Request> own_writes_requests() {
 redis::Request called_commands_request(const std::vector<redis::Value>& replies) {
     redis::Request request{"COMMAND", "INFO"};
     if (replies.size() == own_writes_requests().size())
-        std::ranges::move(called(replies[2]), std::back_inserter(request));
-    if (request.size() == 2) request.emplace_back("info");  // without a name it describes all
+        std::ranges::move(called_commands(replies[2]), std::back_inserter(request));
+    if (request.size() == 2) request.emplace_back("info");  // without a name, COMMAND INFO describes all commands
     return request;
 }
 
@@ -100,39 +100,37 @@ Result<OwnWrites> read_own_writes(const std::vector<redis::Value>& replies) {
     if (!changes || !saved || !uptime || !now)
         return fail(ErrorCode::protocol, "the node does not report how much it has changed since its start");
     OwnWrites result;
-    // At its start it counts as saved. What it loads from an AOF counts as changed, and as no call of a command.
+    // Redis sets the last save time at startup. Data loaded from an AOF counts as changes, but not as command calls.
     const bool changed = *changes != 0 || *saved > *now - *uptime + clock_seconds;
     const bool counted = !replies[2].is_error() && (at_least(redis::text_of(info, "redis_version"), "7.0") == true ||
                                                     counts_from_start(info, replies[3]));
-    result.wrote = changed && (!counted || one_writes(called(replies[2]), replies[4]));
+    result.wrote = changed && (!counted || any_writes(called_commands(replies[2]), replies[4]));
     result.keys = redis::count_keys(info);
     return result;
 }
 
 const NodePicture* Guard::find(const std::string& name) const {
-    const auto found = std::find_if(picture_.nodes.begin(), picture_.nodes.end(),
-                                    [&](const NodePicture& node) { return node.name == name; });
+    const auto found = std::ranges::find(picture_.nodes, name, &NodePicture::name);
     return found == picture_.nodes.end() ? nullptr : &*found;
 }
 
-void Guard::see(const fleet::Instance& instance, const topology::Picture& picture,
-                const std::string& services_lead_to) {
+void Guard::observe(const fleet::Instance& instance, const topology::Picture& picture, const std::string& routed_to) {
     remember();
     picture_ = picture;
     home_ = topology::home_pod(instance, picture.system);
-    find_master(services_lead_to);
+    find_master(routed_to);
     suspects_.clear();
-    if (!lost_.empty()) return;
+    if (!why_no_master_.empty()) return;
     find_address(instance);
     for (const NodePicture& node : picture_.nodes)
         if (node.view && node.view->role == Role::master && node.name != master_) suspects_.push_back(node.name);
 }
 
-// What the look before this one showed.
+// Records the previous poll.
 void Guard::remember() {
     for (const NodePicture& node : picture_.nodes) {
         if (!node.view) continue;
-        // It stays what it was before it came back, until it is attached.
+        // A second master keeps the record from before its restart until it is attached.
         if (node.view->role == Role::master && node.name != master_ && !master_.empty()) continue;
         Known& known = known_[node.name];
         if (known.run_id != node.view->run_id) known = {node.view->run_id};
@@ -142,7 +140,7 @@ void Guard::remember() {
 
 void Guard::was_promoted(const std::string& node, const std::string& old) {
     const NodePicture* promoted = find(node);
-    if (promoted == nullptr || !promoted->view) return;  // the next look shows it
+    if (promoted == nullptr || !promoted->view) return;  // the next poll finds the new master
     master_ = node;
     master_run_id_ = promoted->view->run_id;
     known_[old] = {{}, false, true};
@@ -153,38 +151,39 @@ bool Guard::restarted(const NodePicture& node) const {
     return known == known_.end() || known->second.run_id != node.view->run_id;
 }
 
-void Guard::find_master(const std::string& services_lead_to) {
+void Guard::find_master(const std::string& routed_to) {
     std::vector<std::string> masters;
     for (const NodePicture& node : picture_.nodes)
         if (node.view && node.view->role == Role::master) masters.push_back(node.name);
-    lost_.clear();
+    why_no_master_.clear();
     const NodePicture* before = find(master_);
     if (!master_.empty()) {
         const bool same = before && before->view && before->view->run_id == master_run_id_;
         if (same && before->view->role == Role::master) return;
-        // Somebody else's switch: the new master's process was there before. One that started as a master is none.
+        // Accept an external switchover only to a process that ran before, not to one that started as a master.
         const bool moved = masters.size() == 1 && !restarted(*find(masters.front()));
         if (!moved) {
-            lost_ = same                     ? fmt::format("{} is not the master any more", master_)
-                    : before && before->view ? fmt::format("{} was restarted", master_)
-                                             : fmt::format("{} does not answer", master_);
+            why_no_master_ = same                     ? fmt::format("{} is not the master any more", master_)
+                             : before && before->view ? fmt::format("{} was restarted", master_)
+                                                      : fmt::format("{} does not answer", master_);
             return;
         }
         master_ = masters.front();
     } else if (masters.size() == 1) {
         master_ = masters.front();
-    } else if (std::find(masters.begin(), masters.end(), services_lead_to) != masters.end()) {
-        master_ = services_lead_to;
+    } else if (std::ranges::find(masters, routed_to) != masters.end()) {
+        master_ = routed_to;
     } else {
-        lost_ = masters.empty() ? "no node is a master"
-                                : fmt::format("{} are masters, and the Services do not route to exactly one of them",
-                                              fmt::join(masters, ", "));
+        why_no_master_ = masters.empty()
+                             ? "no node is a master"
+                             : fmt::format("{} are masters, and the Services do not route to exactly one of them",
+                                           fmt::join(masters, ", "));
         return;
     }
     master_run_id_ = find(master_)->view->run_id;
 }
 
-// The name by which others follow it already, else its own: an address is gone with the pod's next restart.
+// Prefers the DNS name that replicas already use, then the pod's own: an IP address changes when the pod restarts.
 void Guard::find_address(const fleet::Instance& instance) {
     for (const NodePicture& node : picture_.nodes) {
         if (!node.view || node.master_node != master_ || !node.view->master_host.starts_with(master_ + ".")) continue;
@@ -200,26 +199,26 @@ void Guard::find_address(const fleet::Instance& instance) {
 }
 
 std::optional<Error> Guard::why_not_attach(const NodePicture& node, const Result<OwnWrites>& writes) const {
-    const std::string two = fmt::format("{} and {} are both masters", master_, node.name);
+    const std::string message = fmt::format("{} and {} are both masters", master_, node.name);
     if (!restarted(node))
-        return alarm(two, fmt::format("{} was not restarted, so something promoted it", node.name), "TWO_MASTERS");
-    if (!writes) return alarm(two, writes.error().message, "TWO_MASTERS");
+        return alarm(message, fmt::format("{} was not restarted, so something promoted it", node.name), "TWO_MASTERS");
+    if (!writes) return alarm(message, writes.error().message, "TWO_MASTERS");
     if (writes->wrote)
         return alarm(
-            two,
+            message,
             fmt::format("{} has accepted writes since it came back, and attaching it would delete them", node.name),
             "DIVERGED");
     const auto known = known_.find(node.name);
     if (known != known_.end() && known->second.given_up) return std::nullopt;
     const Relation related = relation(*node.view, *find(master_)->view);
     if (related.beyond > 0)
-        return alarm(two,
+        return alarm(message,
                      fmt::format("{} has {} bytes that {} never had, and attaching it would delete them", node.name,
                                  related.beyond, master_),
                      "DIVERGED");
     const bool followed = known != known_.end() && known->second.followed;
     if (related.known || followed || writes->keys == 0) return std::nullopt;
-    return alarm(two,
+    return alarm(message,
                  fmt::format("{} came back with {} keys, and it is unknown whether {} has all of them", node.name,
                              writes->keys, master_),
                  "UNRELATED");
@@ -227,9 +226,9 @@ std::optional<Error> Guard::why_not_attach(const NodePicture& node, const Result
 
 Judgement Guard::judge(const std::map<std::string, Result<OwnWrites>>& writes) const {
     Judgement judgement;
-    if (!lost_.empty()) {
-        judgement.alarms.push_back(
-            {master_, alarm(fmt::format("{} has no master", picture_.name), lost_ + "; " + outlook_, "NO_MASTER")});
+    if (!why_no_master_.empty()) {
+        judgement.alarms.push_back({master_, alarm(fmt::format("{} has no master", picture_.name),
+                                                   why_no_master_ + "; " + outlook_, "NO_MASTER")});
         return judgement;
     }
     bool home_is_safe = true;
@@ -239,11 +238,11 @@ Judgement Guard::judge(const std::map<std::string, Result<OwnWrites>>& writes) c
             home_is_safe = home_is_safe && name != home_;
             continue;
         }
-        const auto told = writes.find(name);
+        const auto reported = writes.find(name);
         std::optional<Error> why =
-            at_home() || told == writes.end()
+            at_home() || reported == writes.end()
                 ? alarm(fmt::format("{} and {} are both masters", master_, name), "", "TWO_MASTERS")
-                : why_not_attach(node, told->second);
+                : why_not_attach(node, reported->second);
         if (!why) {
             judgement.attach.push_back({name, node.view->run_id, true});
             continue;
@@ -251,7 +250,7 @@ Judgement Guard::judge(const std::map<std::string, Result<OwnWrites>>& writes) c
         home_is_safe = home_is_safe && name != home_;
         judgement.alarms.push_back({name, std::move(*why)});
     }
-    // Who follows home may have what home wrote: it is left where it is as long as that is not known.
+    // A replica of the home pod may hold that pod's writes, so it stays until the home pod is known to have none.
     if (at_home() || !home_is_safe) return judgement;
     for (const NodePicture& node : picture_.nodes)
         if (node.view && node.view->role == Role::replica && node.name != home_ && node.name != master_ &&

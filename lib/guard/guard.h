@@ -1,6 +1,6 @@
-// What guards a master that is away from home: the chart gives out roles at every start, so a pod that comes back is a
-// second master, or follows one. Pure: what is to be done is decided from what was seen, now and before. It promotes
-// nobody, and nobody who may have writes of its own is made to follow: that would destroy them.
+// The decisions that protect a master outside its home pod. The chart assigns roles at every start, so a restarted pod
+// is a second master, or follows one. Pure: it decides from the current and earlier polls. It never promotes a node,
+// and never attaches one that may have writes of its own, because that would delete them.
 #pragma once
 
 #include "base/error.h"
@@ -21,65 +21,65 @@ namespace redisctl::guard {
 
 using namespace failover;
 
-// Has a master taken writes since its process started? It has not when nothing has changed in its keys, and no save has
-// set that count back (redis src/server.c server.dirty, server.lastsave), nor when no command that writes was ever
-// called: what an AOF brings is loaded without that count.
+// Whether a master has accepted writes since its process started. It has not if its change counter is 0 and no save has
+// reset it (redis src/server.c server.dirty, server.lastsave), or if no write command was ever called: loading an AOF
+// counts no calls.
 struct OwnWrites {
     bool wrote = true;
     int64_t keys = 0;
 };
-// read_own_writes takes their replies, in this order, and behind them the one to called_commands_request, which asks
-// what the commands do that were run there. Errors: protocol, when a field is missing.
+// read_own_writes takes the replies to own_writes_requests, followed by the reply to called_commands_request, which
+// asks for the flags of the commands that the node has run. Errors: protocol, if a field is missing.
 std::vector<redis::Request> own_writes_requests();
 redis::Request called_commands_request(const std::vector<redis::Value>& replies);
 Result<OwnWrites> read_own_writes(const std::vector<redis::Value>& replies);
 
 struct Judgement {
     struct Attach {
-        std::string node, run_id;  // the process that is meant
+        std::string node, run_id;  // run_id: the process that was judged
         bool was_master = false;
     };
     struct Alarm {
         std::string node;
         Error error;
     };
-    std::vector<Attach> attach;  // these are to follow the master
+    std::vector<Attach> attach;  // nodes that must follow the master
     std::vector<Alarm> alarms;
 };
 
 class Guard {
   public:
-    // What it says of an instance without a master: who promotes another one, and when.
+    // `outlook`: the clause of the NO_MASTER alarm that says whether and when a replica is promoted.
     explicit Guard(std::string outlook = "the guard never promotes a node") : outlook_(std::move(outlook)) {}
 
-    // One look. `services_lead_to`: the one node that all Services for writes lead to; empty when it is not known. Only
-    // asked for when several nodes call themselves master and nothing is remembered.
-    void see(const fleet::Instance& instance, const topology::Picture& picture, const std::string& services_lead_to);
+    // Takes in one poll. `routed_to`: the node that all write Services route to, or empty if unknown. It matters only
+    // if several nodes are masters and no master is known yet.
+    void observe(const fleet::Instance& instance, const topology::Picture& picture, const std::string& routed_to);
 
-    // `node` was made the master instead of `old`, whose process is gone. What the next process of that name brings
-    // back was given up by that; what it has written itself was not.
+    // Records that `node` replaced `old`, whose process is gone. That gives up the data that the next process of `old`
+    // loads, but not the writes that it accepts.
     void was_promoted(const std::string& node, const std::string& old);
 
-    // The node that the others are to follow; empty while nobody knows.
+    // The node that the others must follow; empty while it is unknown.
     const std::string& master() const { return master_; }
     bool at_home() const { return master_ == home_; }
-    // By which the others are to follow it.
+    // The master's address for REPLICAOF.
     const std::string& host() const { return host_; }
     int64_t port() const { return port_; }
 
-    // Masters beside the master, that came back since: whether they wrote has to be asked before judging.
+    // All other masters. judge() needs to know whether they have accepted writes.
     const std::vector<std::string>& suspects() const { return suspects_; }
     Judgement judge(const std::map<std::string, Result<OwnWrites>>& writes) const;
 
   private:
     struct Known {
         std::string run_id;
-        bool followed = false;  // a linked replica of the master, so that it has nothing that the master has not
+        bool followed = false;  // it was a linked replica, so it has no data that the master lacks
         bool given_up = false;  // see was_promoted
     };
 
     const topology::NodePicture* find(const std::string& name) const;
-    void find_master(const std::string& services_lead_to);
+    void find_master(const std::string& routed_to);
     void find_address(const fleet::Instance& instance);
     void remember();
     bool restarted(const topology::NodePicture& node) const;
@@ -89,9 +89,9 @@ class Guard {
     topology::Picture picture_;
     std::string master_, master_run_id_, home_, host_;
     int64_t port_ = 0;
-    std::string lost_;  // why there is no master to follow
+    std::string why_no_master_;
     std::vector<std::string> suspects_;
-    std::map<std::string, Known> known_;  // by node, of the looks before this one
+    std::map<std::string, Known> known_;  // by node, from earlier polls
 };
 
 }  // namespace redisctl::guard

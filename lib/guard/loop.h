@@ -1,5 +1,5 @@
-// Watches an instance whose chart gives out the roles at every start, until it is told to stop: pods that come back as
-// a second master, or behind one, follow the master again.
+// Watches an instance whose chart assigns roles at every start, until it is interrupted. Pods that restart as a second
+// master, or as a replica of one, are attached to the master again.
 #pragma once
 
 #include "base/result.h"
@@ -15,12 +15,12 @@ namespace redisctl::guard {
 
 struct GuardOptions {
     Millis interval{1'000};
-    // A master that is dead for so long is replaced; nullopt: nobody is ever promoted.
+    // A master that is dead for this long is replaced; nullopt: no node is ever promoted.
     std::optional<Millis> failover_after = {};
 };
 
-// The observer hears of each attachment, and of each alarm when it begins ("alarm") and ends ("calm"). What refuses the
-// guard, or ends it, is in the result. Errors: those of the look.
+// Notifies the observer of each attachment, and when an alarm begins ("alarm") and ends ("calm"). The result says why
+// the guard was refused or ended. Errors: those of the first poll.
 Result<changes::Ended> keep_guard(Context& context, const GuardOptions& options, changes::ChangeObserver& observer);
 
 }  // namespace redisctl::guard

@@ -1,5 +1,4 @@
-// For how long an instance has been without a master, as a guard sees it look after look, and what would end that.
-// Pure.
+// Tracks how long an instance has had no master, and what would end the outage. Pure.
 #pragma once
 
 #include "base/time.h"
@@ -16,23 +15,23 @@ using namespace failover;
 
 class Outage {
   public:
-    enum class Way {
-        none,      // there is a master, or somebody hears it, or it only keeps us out
-        wait,      // it does not answer us, and nobody else says that it is dead
-        failover,  // it is dead
+    enum class Remedy {
+        none,      // a master exists, a replica still hears it, or it only rejects redisctl
+        wait,      // the master does not answer, but no other witness reports it dead
+        failover,  // the master is dead
         heal,      // all nodes answer, and none is the master
     };
 
-    void see(const fleet::Instance& instance, const topology::Picture& picture, const topology::Answers& answers,
-             TimePoint now);
-    // What happened meanwhile is not known.
+    void observe(const fleet::Instance& instance, const topology::Picture& picture, const topology::Answers& answers,
+                 TimePoint now);
+    // Call it after a failed poll: the state during the gap is unknown.
     void forget() { *this = {}; }
 
-    Way way() const { return way_; }
+    Remedy remedy() const { return remedy_; }
     Millis lasted(TimePoint now) const;
 
   private:
-    Way way_ = Way::none;
+    Remedy remedy_ = Remedy::none;
     std::optional<TimePoint> since_;
 };
 

@@ -9,8 +9,6 @@
 #include "kube/resource.h"
 #include "password/plan.h"
 #include "redis/client_list.h"
-#include "redis/info_fields.h"
-#include "redis/reply_error.h"
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>
@@ -25,15 +23,11 @@ namespace redisctl::password {
 
 namespace {
 
-using changes::Check;
-using changes::Plan;
-using failover::Facts;
-
 constexpr std::string_view rotate = "password rotate";
-constexpr Millis secret_read_in{10'000};
-constexpr int64_t file_arrives_in_s = 120;  // a mounted Secret: kubelet's sync period and its cache
+constexpr Millis secret_read_timeout{10'000};
+constexpr int64_t mount_delay_seconds = 120;  // for a mounted Secret: the kubelet's sync period plus its cache
 
-// What only reads it at the start of its container.
+// True if the pod gets the Secret as an environment variable, which is read only when a container starts.
 bool reads_at_start(const kube::Pod& pod, const fleet::SecretRef& secret) {
     return std::ranges::any_of(pod.containers, [&](const kube::Container& container) {
         return std::ranges::any_of(container.env,
@@ -50,16 +44,16 @@ class PasswordChange {
     PasswordChange(Context& context, changes::ChangeObserver& observer, std::string_view command)
         : context_(context), change_(context, std::string(command), observer) {}
 
-    Result<PasswordFacts> look() {
+    Result<PasswordFacts> observe() {
         TRY_ASSIGN(one_, one_instance(context_));
         find_secret();
         TRY(survey(context_, one_, [this](const Facts& facts) { return access(facts); }));
         change_.examined(one_.facts.instance, one_.facts.picture);
-        PasswordFacts known{std::move(one_.facts), {}, {}, secret_, {}, {}};
-        TRY(read_since(known));
-        TRY(ask_nodes(known));
-        ask_sentinels(known);
-        return known;
+        PasswordFacts state{std::move(one_.facts), {}, {}, secret_, {}, {}};
+        TRY(read_since(state));
+        TRY(ask_nodes(state));
+        ask_sentinels(state);
+        return state;
     }
 
     changes::OperationResult nothing_to_do() const { return change_.nothing_to_do(); }
@@ -84,56 +78,56 @@ class PasswordChange {
         return needed;
     }
 
-    // When the second password came: the Secret says it, or the journal of who brought it.
-    Result<void> read_since(PasswordFacts& known) {
+    // Reads when the second password was added, from the Secret or else from the rotation's journal.
+    Result<void> read_since(PasswordFacts& state) {
         if (secret_) {
-            const Deadline deadline = Deadline::after(secret_read_in);
+            const Deadline deadline = Deadline::after(secret_read_timeout);
             TRY_ASSIGN(
                 const kube::SecretObject secret,
                 kube::await(*context_.client(),
-                            kube::read_secret(*context_.client(), known.facts.instance.ns, secret_->name, deadline),
+                            kube::read_secret(*context_.client(), state.facts.instance.ns, secret_->name, deadline),
                             deadline));
             const auto found = secret.data.find(since_key(secret_->key));
-            if (found != secret.data.end()) known.since = found->second.reveal();
-            find_pods_to_restart(known);
+            if (found != secret.data.end()) state.since = found->second.reveal();
+            find_pods_to_restart(state);
             return {};
         }
-        const changes::SystemId system = changes::system_of(known.facts.instance, known.facts.picture);
+        const changes::SystemId system = changes::system_of(state.facts.instance, state.facts.picture);
         const auto is_rotation = [](const changes::JournalSummary& one) { return one.command == rotate; };
         for (const changes::Recorded& recorded :
              changes::read_journals(context_.environment(), changes::all_journals, is_rotation)) {
             if (!changes::concerns(recorded, system)) continue;
-            known.since = recorded.started;
+            state.since = recorded.started;
             break;
         }
         return {};
     }
 
-    void find_pods_to_restart(PasswordFacts& known) const {
-        const std::optional<int64_t> since = parse_rfc3339(known.since);
+    void find_pods_to_restart(PasswordFacts& state) const {
+        const std::optional<int64_t> since = parse_rfc3339(state.since);
         if (!since) return;
-        const bool arrived = std::time(nullptr) - *since > file_arrives_in_s;
+        const bool mount_updated = std::time(nullptr) - *since > mount_delay_seconds;
         for (const kube::Pod& pod : one_.found.inventory.pods) {
-            const bool ours = std::ranges::any_of(known.facts.instance.nodes,
+            const bool ours = std::ranges::any_of(state.facts.instance.nodes,
                                                   [&](const fleet::Node& node) { return node.uid == pod.meta.uid; });
             const std::optional<int64_t> created = parse_rfc3339(pod.created);
-            if (ours && created && *created <= *since && (!arrived || reads_at_start(pod, *secret_)))
-                known.pods_to_restart.push_back(pod.meta.name);
+            if (ours && created && *created <= *since && (!mount_updated || reads_at_start(pod, *secret_)))
+                state.pods_to_restart.push_back(pod.meta.name);
         }
     }
 
-    Result<void> ask_nodes(PasswordFacts& known) {
-        const Facts& facts = known.facts;
+    Result<void> ask_nodes(PasswordFacts& state) {
+        const Facts& facts = state.facts;
         std::vector<fleet::Call> calls;
         calls.reserve(facts.instance.nodes.size());
         for (const fleet::Node& node : facts.instance.nodes)
             calls.push_back({&node, {{"ACL", "GETUSER", "default"}, {"CONFIG", "GET", "aclfile"}, {"CLIENT", "LIST"}}});
         const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
-        const std::optional<int64_t> since = parse_rfc3339(known.since);
+        const std::optional<int64_t> since = parse_rfc3339(state.since);
         for (size_t i = 0; i < outcomes.size(); i++) {
-            NodePasswords& node = known.nodes.emplace_back();
+            NodePasswords& node = state.nodes.emplace_back();
             const Result<std::optional<redis::Login>> login = context_.login(facts.instance.nodes[i]);
-            // --to-password-file is the one of those that refuse the first.
+            // Nodes that refuse the first password are reached with --to-password-file.
             node.differs = context_.uses_other_password(facts.instance.nodes[i]);
             if (!outcomes[i].replies) {
                 node.count = fail(outcomes[i].replies.error());
@@ -157,15 +151,15 @@ class PasswordChange {
         return {};
     }
 
-    void ask_sentinels(PasswordFacts& known) {
+    void ask_sentinels(PasswordFacts& state) {
         std::vector<fleet::Call> calls;
-        calls.reserve(known.facts.instance.sentinels.size());
-        for (const fleet::Node& node : known.facts.instance.sentinels)
+        calls.reserve(state.facts.instance.sentinels.size());
+        for (const fleet::Node& node : state.facts.instance.sentinels)
             calls.push_back({&node, {{"ACL", "GETUSER", "default"}, {"SENTINEL", "CONFIG", "GET", "sentinel-pass"}}});
         const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
         for (size_t i = 0; i < outcomes.size(); i++) {
-            SentinelPasswords& sentinel = known.sentinels.emplace_back();
-            const fleet::SecretRef* secret = context_.password_secret(known.facts.instance.sentinels[i]);
+            SentinelPasswords& sentinel = state.sentinels.emplace_back();
+            const fleet::SecretRef* secret = context_.password_secret(state.facts.instance.sentinels[i]);
             sentinel.shared = secret && secret_ && secret->name == secret_->name && secret->key == secret_->key;
             if (!outcomes[i].replies) {
                 sentinel.count = fail(outcomes[i].replies.error());
@@ -183,23 +177,24 @@ class PasswordChange {
     std::optional<fleet::SecretRef> secret_;
 };
 
-// A file that is not there yet gets the new password; `resume` finds it by this path.
-Result<PasswordWish> wish_for(const PasswordOptions& options, const PasswordFacts& known) {
-    PasswordWish wish{options.file, false, options.sentinels, options.overrides};
+// A missing file will receive the generated password. The path is absolute so that `resume` finds it.
+Result<RotateRequest> request_for(const PasswordOptions& options, const PasswordFacts& state) {
+    RotateRequest request{options.file, false, options.sentinels};
     const bool from_stdin = options.file == "-";
-    if (!known.secret && (options.file.empty() || from_stdin))
+    if (!state.secret && (options.file.empty() || from_stdin))
         return fail(ErrorCode::usage, "no file is given for the new password",
                     "no Secret holds it here, and an interrupted change reads it again",
-                    "redisctl password rotate --new-password-file FILE (a new one is made if there is no such file)");
+                    Hint("password rotate", "--new-password-file", "FILE") +
+                        ", which makes a new password if there is no such file");
     if (from_stdin) TRY(changes::new_password_from(options.file));
-    if (options.file.empty() || from_stdin) return wish;
-    wish.file = std::filesystem::absolute(options.file).lexically_normal().string();
-    wish.file_exists = std::filesystem::exists(wish.file);
-    if (wish.file_exists) TRY(changes::new_password_from(wish.file));
-    if (known.secret && !wish.file_exists)
+    if (options.file.empty() || from_stdin) return request;
+    request.file = std::filesystem::absolute(options.file).lexically_normal().string();
+    request.file_exists = std::filesystem::exists(request.file);
+    if (request.file_exists) TRY(changes::new_password_from(request.file));
+    if (state.secret && !request.file_exists)
         return fail(ErrorCode::usage, fmt::format("there is no file {}", options.file), {},
                     "without --new-password-file a new password is made");
-    return wish;
+    return request;
 }
 
 }  // namespace
@@ -207,36 +202,32 @@ Result<PasswordWish> wish_for(const PasswordOptions& options, const PasswordFact
 Result<changes::Ended> rotate_password(Context& context, const PasswordOptions& options,
                                        changes::ChangeObserver& observer) {
     PasswordChange change(context, observer, rotate);
-    TRY_ASSIGN(const PasswordFacts known, change.look());
-    TRY_ASSIGN(const PasswordWish wish, wish_for(options, known));
-    TRY_ASSIGN(std::vector<Check> checks, rotate_checks(known, wish));
-    return change.run(plan_rotate(known, wish), std::move(checks));
+    TRY_ASSIGN(const PasswordFacts state, change.observe());
+    TRY_ASSIGN(const RotateRequest request, request_for(options, state));
+    return change.run(plan_rotate(state, request), rotate_checks(state, request));
 }
 
 Result<changes::Ended> finish_rotation(Context& context, const PasswordOptions& options,
                                        changes::ChangeObserver& observer) {
     PasswordChange change(context, observer, "password rotate --finish");
-    TRY_ASSIGN(const PasswordFacts known, change.look());
-    const auto two = [](const auto& node) { return node.count.value_or(1) > 1; };
-    if (std::ranges::none_of(known.nodes, two) && std::ranges::none_of(known.sentinels, two) &&
-        (!known.secret || known.since.empty()))
+    TRY_ASSIGN(const PasswordFacts state, change.observe());
+    const auto has_two = [](const auto& node) { return node.count.value_or(1) > 1; };
+    if (std::ranges::none_of(state.nodes, has_two) && std::ranges::none_of(state.sentinels, has_two) &&
+        (!state.secret || state.since.empty()))
         return change.nothing_to_do();
-    PasswordWish wish;
-    wish.overrides = options.overrides;
-    TRY_ASSIGN(std::vector<Check> checks, finish_checks(known, wish));
-    return change.run(plan_finish(known), std::move(checks));
+    TRY_ASSIGN(std::vector<Check> checks, finish_checks(state, options.overrides));
+    return change.run(plan_finish(state), std::move(checks));
 }
 
 Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions&, changes::ChangeObserver& observer) {
     PasswordChange change(context, observer, "password sync");
-    TRY_ASSIGN(const PasswordFacts known, change.look());
-    const auto differing = std::ranges::count_if(known.nodes, &NodePasswords::differs);
-    if (differing == static_cast<std::ptrdiff_t>(known.nodes.size()))
+    TRY_ASSIGN(const PasswordFacts state, change.observe());
+    if (std::ranges::all_of(state.nodes, &NodePasswords::differs))
         return fail(ErrorCode::usage, "all nodes refuse the first password", {},
                     "give the one that they are to have with --password-file FILE");
-    TRY_ASSIGN(std::vector<Check> checks, sync_checks(known));
-    if (!needs_password_sync(known) && std::ranges::none_of(checks, changes::refuses)) return change.nothing_to_do();
-    return change.run(plan_password_sync(known), std::move(checks));
+    std::vector<Check> checks = common_checks(state);
+    if (!needs_password_sync(state) && std::ranges::none_of(checks, changes::refuses)) return change.nothing_to_do();
+    return change.run(plan_password_sync(state), std::move(checks));
 }
 
 }  // namespace redisctl::password

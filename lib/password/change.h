@@ -1,4 +1,4 @@
-// The password of an instance: a new one beside the old, the old one removed, and nodes that have another one.
+// Password changes: add a new password, remove the old one, and align nodes that have a different one.
 #pragma once
 
 #include "base/result.h"
@@ -12,12 +12,12 @@
 namespace redisctl::password {
 
 struct PasswordOptions {
-    std::string file;  // --new-password-file; empty: one is made
+    std::string file;  // --new-password-file; empty: generate a password
     bool sentinels = false;
     std::vector<std::string> overrides;
 };
 
-// What refuses them is in the result. Errors: usage; those of the look; output's own.
+// A refusal is in the result. Errors: usage; those of the survey and of the output.
 Result<changes::Ended> rotate_password(Context& context, const PasswordOptions& options,
                                        changes::ChangeObserver& observer);
 Result<changes::Ended> finish_rotation(Context& context, const PasswordOptions& options,

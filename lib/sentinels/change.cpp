@@ -19,30 +19,27 @@ namespace redisctl::sentinels {
 
 namespace {
 
-using changes::Check;
-using changes::Plan;
+constexpr Millis failover_timeout{20'000}, poll_interval{500};
 
-constexpr Millis failover_ends_in{20'000}, look_again_in{500};
-
-// What both changes have around their own checks and plan.
+// The parts that reset, sync and set share.
 class SentinelChange {
   public:
     SentinelChange(Context& context, const SentinelChangeOptions& options, changes::ChangeObserver& observer,
                    const char* command)
         : context_(context), options_(options), change_(context, command, observer, options.parent) {}
 
-    // A failover of theirs is waited for: it ends within its own time, and no change can begin before.
-    Result<CouncilFacts> look() {
-        TRY_ASSIGN(seen_, look_at_sentinels(context_));
-        const Millis patience = std::min(failover_ends_in, context_.globals().timeout.value_or(failover_ends_in));
-        for (const Deadline end = Deadline::after(change_.is_dry_run() ? Millis(0) : patience);
+    // Waits for a running Sentinel failover first: it ends by itself, and no change can begin before that.
+    Result<GroupFacts> observe() {
+        TRY_ASSIGN(state_, look_at_sentinels(context_));
+        const Millis timeout = std::min(failover_timeout, context_.globals().timeout.value_or(failover_timeout));
+        for (const Deadline end = Deadline::after(change_.is_dry_run() ? Millis(0) : timeout);
              is_failing_over() && !end.passed();) {
             context_.messages().progress("waiting until the Sentinels finish their failover");
-            TRY(context_.loop().pause(Deadline::after(look_again_in)));
-            TRY_ASSIGN(seen_, look_at_sentinels(context_));
+            TRY(context_.loop().pause(Deadline::after(poll_interval)));
+            TRY_ASSIGN(state_, look_at_sentinels(context_));
         }
         context_.messages().progress({});
-        const auto& instances = seen_.look.found.inventory.instances;
+        const auto& instances = state_.look.found.inventory.instances;
         if (instances.size() != 1) {
             std::vector<std::string> names;
             for (const fleet::Instance& instance : instances) names.push_back(instance.full_name());
@@ -50,13 +47,13 @@ class SentinelChange {
                         fmt::format("found {} instances with Sentinels, but this command works on one at a time",
                                     instances.size()),
                         fmt::format("there are: {}", fmt::join(names, ", ")),
-                        fmt::format("--instance {}", instances.front().name));
+                        Hint::again("--instance", instances.front().name));
         }
-        CouncilFacts facts{seen_.look.pictures.front(), seen_.councils.front()};
-        if (std::none_of(facts.picture.sentinels.begin(), facts.picture.sentinels.end(),
-                         [](const auto& sentinel) { return sentinel.view.has_value(); }))
+        GroupFacts facts{state_.look.pictures.front(), state_.councils.front()};
+        if (std::ranges::none_of(facts.picture.sentinels,
+                                 [](const auto& sentinel) { return sentinel.view.has_value(); }))
             return fail(*facts.picture.sentinels.front().error);
-        // What they remember is not known, and nothing is changed there.
+        // A Sentinel that does not answer has an unknown state and is not changed.
         for (const auto& sentinel : facts.picture.sentinels)
             if (sentinel.error)
                 result_.report.warnings.push_back(
@@ -68,22 +65,22 @@ class SentinelChange {
                 std::vector<std::string> names;
                 for (const auto& sentinel : facts.picture.sentinels) names.push_back(sentinel.name);
                 return fail(ErrorCode::not_found, fmt::format("there is no Sentinel {}", printable(name)),
-                            fmt::format("there are: {}", fmt::join(names, ", ")), "redisctl sentinel");
+                            fmt::format("there are: {}", fmt::join(names, ", ")), Hint("sentinel"));
             }
         return facts;
     }
 
     bool is_failing_over() const {
-        return std::ranges::any_of(seen_.look.pictures, [](const topology::Picture& picture) {
+        return std::ranges::any_of(state_.look.pictures, [](const topology::Picture& picture) {
             return std::ranges::any_of(picture.sentinels, [](const topology::SentinelPicture& sentinel) {
                 return sentinel.master && redis::has_flag(sentinel.master->flags, "failover_in_progress");
             });
         });
     }
 
-    const fleet::Instance& instance() const { return seen_.look.found.inventory.instances.front(); }
+    const fleet::Instance& instance() const { return state_.look.found.inventory.instances.front(); }
 
-    // `kept`: what somebody may have wanted to change, and why it stays.
+    // `kept`: by name, why an entry that looks stale is not removed.
     changes::OperationResult nothing_to_do(const std::map<std::string, std::string>& kept = {}) {
         for (const auto& [name, why] : kept)
             result_.report.warnings.push_back({ErrorCode::timeout, fmt::format("{}: {}", name, why), {}, {}, {}});
@@ -100,64 +97,65 @@ class SentinelChange {
     Context& context_;
     const SentinelChangeOptions& options_;
     changes::Change change_;
-    SentinelLook seen_;
+    SentinelLook state_;
     changes::OperationResult& result_ = change_.result();
 };
 
-// nullopt: the master does not say.
-std::optional<std::vector<std::string>> renamed_on(Context& context, const CouncilFacts& facts,
-                                                   const fleet::Instance& instance) {
-    const auto& names = commands_of_sentinel();
+// The commands that Sentinel needs and the master has renamed; nullopt: the master does not report them.
+std::optional<std::vector<std::string>> renamed_commands(Context& context, const GroupFacts& facts,
+                                                         const fleet::Instance& instance) {
+    // The commands that a Sentinel sends to Redis (redis src/sentinel.c sentinelInstanceMapCommand).
+    const std::vector<std::string> names{"PING",   "INFO",   "PUBLISH", "SUBSCRIBE", "SLAVEOF",
+                                         "CONFIG", "CLIENT", "SCRIPT",  "MULTI",     "EXEC"};
     redis::Request request{"COMMAND", "INFO"};
     request.insert(request.end(), names.begin(), names.end());
-    for (const fleet::Node& node : instance.nodes) {
-        if (node.name != facts.council.master) continue;
-        const fleet::Call call{&node, {request}};
-        const std::vector<fleet::Outcome> outcomes = context.ask(std::span(&call, 1));
-        if (!outcomes[0].replies) return std::nullopt;
-        const redis::Value& reply = outcomes[0].replies->front();
-        if (reply.is_error() || reply.elements.size() != names.size()) return std::nullopt;
-        std::vector<std::string> renamed;
-        for (size_t i = 0; i < names.size(); i++)
-            if (!redis::is_known(reply.elements[i])) renamed.push_back(names[i]);
-        return renamed;
-    }
-    return std::nullopt;
+    const auto master = std::ranges::find(instance.nodes, facts.council.master, &fleet::Node::name);
+    if (master == instance.nodes.end()) return std::nullopt;
+    const fleet::Call call{&*master, {request}};
+    const std::vector<fleet::Outcome> outcomes = context.ask(std::span(&call, 1));
+    if (!outcomes[0].replies) return std::nullopt;
+    const redis::Value& reply = outcomes[0].replies->front();
+    if (reply.is_error() || reply.elements.size() != names.size()) return std::nullopt;
+    std::vector<std::string> renamed;
+    for (size_t i = 0; i < names.size(); i++)
+        if (!redis::is_known(reply.elements[i])) renamed.push_back(names[i]);
+    return renamed;
 }
 
 }  // namespace
 
 Result<changes::Ended> reset_sentinels(Context& context, const SentinelChangeOptions& options,
                                        changes::ChangeObserver& observer) {
-    const ResetWish wish{options.sentinels, options.overrides, options.patience};
+    const ResetOptions request{options.sentinels, options.overrides, options.patience};
     SentinelChange change(context, options, observer, "sentinel reset");
-    TRY_ASSIGN(CouncilFacts facts, change.look());
+    TRY_ASSIGN(GroupFacts facts, change.observe());
     for (topology::CouncilMember& member : facts.council.members)
         for (auto* list : {&member.replicas, &member.sentinels})
-            for (topology::Recalled& one : *list)
-                if (options.is_gone && options.is_gone(one.told.host)) one.standing = topology::Standing::ghost;
-    if (to_reset(facts, wish).empty() && unread(facts, wish).empty()) return change.nothing_to_do(not_gone_yet(facts));
-    TRY_ASSIGN(std::vector<Check> checks, reset_checks(facts, wish));
-    return change.run(plan_reset(facts, wish), std::move(checks));
+            for (topology::Recalled& entry : *list)
+                if (options.is_gone && options.is_gone(entry.told.host)) entry.standing = topology::Standing::ghost;
+    if (to_reset(facts, request).empty() && unreadable(facts, request).empty())
+        return change.nothing_to_do(silent_replicas(facts));
+    TRY_ASSIGN(std::vector<Check> checks, reset_checks(facts, request));
+    return change.run(plan_reset(facts, request), std::move(checks));
 }
 
 Result<changes::Ended> sync_sentinels(Context& context, const SentinelChangeOptions& options,
                                       changes::ChangeObserver& observer) {
     SentinelChange change(context, options, observer, "sentinel sync");
-    TRY_ASSIGN(const CouncilFacts facts, change.look());
+    TRY_ASSIGN(const GroupFacts facts, change.observe());
     const Agreement agreement =
         agreement_of(facts, options.sentinels.empty() ? std::string() : options.sentinels.back());
-    if (in_step(facts, agreement)) return change.nothing_to_do();
-    const SyncWish wish{options.overrides, options.patience, renamed_on(context, facts, change.instance())};
-    TRY_ASSIGN(std::vector<Check> checks, sync_checks(facts, agreement, wish));
-    return change.run(plan_sync(facts, agreement, wish), std::move(checks));
+    if (in_sync(facts, agreement)) return change.nothing_to_do();
+    const SyncOptions request{options.overrides, options.patience, renamed_commands(context, facts, change.instance())};
+    TRY_ASSIGN(std::vector<Check> checks, sync_checks(facts, agreement, request));
+    return change.run(plan_sync(facts, agreement, request), std::move(checks));
 }
 
 Result<changes::Ended> set_on_sentinels(Context& context, const SentinelChangeOptions& options, const std::string& name,
                                         const std::string& value, changes::ChangeObserver& observer) {
     TRY_ASSIGN(const SentinelSetting setting, read_sentinel_setting(name, value));
     SentinelChange change(context, options, observer, "sentinel set");
-    TRY_ASSIGN(const CouncilFacts facts, change.look());
+    TRY_ASSIGN(const GroupFacts facts, change.observe());
     if (is_set_everywhere(facts, setting)) return change.nothing_to_do();
     return change.run(plan_set(facts, setting), set_checks(facts, setting));
 }

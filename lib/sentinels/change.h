@@ -1,5 +1,4 @@
-// Changes of the Sentinels themselves: entries that they are to forget, settings and a master that they are to agree
-// on.
+// Changes to the Sentinels themselves: remove stale entries, and make them agree on the master and its settings.
 #pragma once
 
 #include "base/result.h"
@@ -15,15 +14,15 @@
 namespace redisctl::sentinels {
 
 struct SentinelChangeOptions {
-    std::vector<std::string> sentinels;  // reset: only these; sync: the last one's settings count where none have most
+    std::vector<std::string> sentinels;  // reset: only these; sync: the last one decides where there is no majority
     std::vector<std::string> overrides;
-    Millis patience{60'000};  // until a changed one knows all nodes again
-    // reset: hosts whose pods are certainly gone for good; nullptr: who falls silent counts as gone after a while.
+    Millis patience{60'000};  // until a changed Sentinel knows all nodes again
+    // reset: identifies hosts whose pods are gone for good; nullptr: a silent host counts as gone after a while.
     std::function<bool(const std::string& host)> is_gone = nullptr;
     changes::TaskRun* parent = nullptr;  // a larger change that this one is a step of
 };
 
-// What refuses them is in the result. Errors: usage; not_found, for a Sentinel; those of the look; output's own.
+// A refusal is in the result. Errors: usage; not_found, for a Sentinel; those of the poll and of the output.
 Result<changes::Ended> reset_sentinels(Context& context, const SentinelChangeOptions& options,
                                        changes::ChangeObserver& observer);
 Result<changes::Ended> sync_sentinels(Context& context, const SentinelChangeOptions& options,

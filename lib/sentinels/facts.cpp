@@ -1,5 +1,6 @@
 #include "sentinels/facts.h"
 
+#include "base/hint.h"
 #include "changes/executor/sentinel_conditions.h"
 #include "changes/plan/steps.h"
 #include "redis/sentinel_view.h"
@@ -18,38 +19,35 @@ using topology::Recalled;
 using topology::SentinelPicture;
 using topology::Standing;
 
-const NodePicture* CouncilFacts::master() const {
-    const auto found = std::find_if(picture.nodes.begin(), picture.nodes.end(),
-                                    [&](const NodePicture& node) { return node.name == council.master; });
+const NodePicture* GroupFacts::master() const {
+    const auto found = std::ranges::find(picture.nodes, council.master, &NodePicture::name);
     return found == picture.nodes.end() ? nullptr : &*found;
 }
 
-std::optional<size_t> CouncilFacts::index_of(const std::string& sentinel) const {
+std::optional<size_t> GroupFacts::index_of(const std::string& sentinel) const {
     for (size_t i = 0; i < picture.sentinels.size(); i++)
         if (picture.sentinels[i].name == sentinel) return i;
     return std::nullopt;
 }
 
-Check sentinel_check(std::string name, std::string node, bool good, std::string value, std::string limit,
-                     std::string hint) {
-    Check check;
-    check.name = std::move(name);
-    check.node = std::move(node);
-    check.verdict = good ? Verdict::ok : Verdict::block;
-    check.value = std::move(value);
-    check.limit = std::move(limit);
-    if (!good) check.hint = std::move(hint);
-    return check;
+bool is_unreachable(const redis::SentinelMaster& master) {
+    return has_flag(master.flags, "s_down") || has_flag(master.flags, "disconnected");
 }
 
-void check_calm(const CouncilFacts& facts, std::vector<Check>& out) {
+Check sentinel_check(std::string name, std::string node, bool good, std::string value, std::string limit,
+                     std::string hint) {
+    if (good) hint.clear();
+    return {std::move(name), verdict_if(good), std::move(node), std::move(value), std::move(limit), std::move(hint)};
+}
+
+void check_stable(const GroupFacts& facts, std::vector<Check>& out) {
     const NodePicture* master = facts.master();
     const bool answers = master && master->view && master->view->role == Role::master;
     out.push_back(sentinel_check("master", facts.council.master, answers,
                                  answers                        ? "answers"
                                  : facts.council.master.empty() ? "it is unclear which node is the master"
                                                                 : "it does not answer as a master",
-                                 "a master that answers", "redisctl sentinel check"));
+                                 "a master that answers", Hint("sentinel check")));
     std::string tilted, failing_over;
     const auto add = [](std::string& list, const std::string& name) { list += (list.empty() ? "" : ", ") + name; };
     for (const SentinelPicture& sentinel : facts.picture.sentinels) {
@@ -61,10 +59,10 @@ void check_calm(const CouncilFacts& facts, std::vector<Check>& out) {
                                  "no Sentinel in TILT mode", "wait 30 s"));
     out.push_back(sentinel_check("failover", failing_over, failing_over.empty(),
                                  failing_over.empty() ? "none" : "in progress", "no failover in progress",
-                                 "wait until it ends: redisctl sentinel"));
+                                 "wait until it ends: " + Hint("sentinel")));
 }
 
-std::vector<Condition> all_calm(const CouncilFacts& facts) {
+std::vector<Condition> stable_conditions(const GroupFacts& facts) {
     std::vector<Condition> calm;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
         const SentinelPicture& sentinel = facts.picture.sentinels[i];
@@ -74,19 +72,20 @@ std::vector<Condition> all_calm(const CouncilFacts& facts) {
     return calm;
 }
 
-SentinelKnows what_lives(const CouncilFacts& facts, size_t sentinel, const std::string& master_name) {
+SentinelKnows live_nodes(const GroupFacts& facts, size_t sentinel, const std::string& master_name) {
     SentinelKnows knows{facts.picture.sentinels[sentinel].name, master_name, {}, {}, true};
-    const auto lives = [](const Recalled& one) {
-        return one.standing == Standing::here || (one.standing == Standing::elsewhere && one.heard);
+    const auto is_live = [](const Recalled& entry) {
+        return entry.standing == Standing::here || (entry.standing == Standing::elsewhere && entry.heard);
     };
     for (const CouncilMember& member : facts.council.members) {
         if (!member.on_master) continue;
-        for (const Recalled& one : member.replicas)
-            if (lives(one) && one.heard) knows.replicas.emplace(one.address, one.told.id);
-        for (const Recalled& one : member.sentinels) {
-            if (!lives(one) || one.node == knows.node) continue;
-            const auto other = one.node.empty() ? std::nullopt : facts.index_of(one.node);
-            if (!other || facts.council.members[*other].on_master) knows.sentinels.emplace(one.address, one.told.id);
+        for (const Recalled& entry : member.replicas)
+            if (is_live(entry) && entry.heard) knows.replicas.emplace(entry.address, entry.told.id);
+        for (const Recalled& entry : member.sentinels) {
+            if (!is_live(entry) || entry.node == knows.node) continue;
+            const auto other = entry.node.empty() ? std::nullopt : facts.index_of(entry.node);
+            if (!other || facts.council.members[*other].on_master)
+                knows.sentinels.emplace(entry.address, entry.told.id);
         }
     }
     return knows;
@@ -94,28 +93,28 @@ SentinelKnows what_lives(const CouncilFacts& facts, size_t sentinel, const std::
 
 SentinelValues to_change(const redis::SentinelMaster& master, const SentinelValues& wanted, SentinelValues& before) {
     SentinelValues set;
-    const SentinelValues has = settings_of(master);
+    const SentinelValues current = settings_of(master);
     for (const auto& [name, value] : wanted) {
-        const auto found = has.find(name);
-        if (found != has.end() && found->second == value) continue;
+        const auto found = current.find(name);
+        if (found != current.end() && found->second == value) continue;
         set[name] = value;
-        if (found != has.end()) before[name] = found->second;
+        if (found != current.end()) before[name] = found->second;
     }
     return set;
 }
 
-Step& add_settings_step(Plan& plan, const SentinelPicture& sentinel, const std::map<std::string, std::string>& settings,
-                        const std::map<std::string, std::string>& before, std::string_view to) {
+Step& add_settings_step(Plan& plan, const SentinelPicture& sentinel, const SentinelValues& settings,
+                        const SentinelValues& before, std::string_view to) {
     const redis::SentinelMaster& master = *sentinel.master;
     const std::string& name = sentinel.name;
-    const auto words_of = [&](const std::map<std::string, std::string>& some) {
+    const auto words_of = [&](const SentinelValues& values) {
         Words words{"SENTINEL", "SET", master.name};
-        for (const auto& [key, value] : some) words.insert(words.end(), {key, value});
+        for (const auto& [key, value] : values) words.insert(words.end(), {key, value});
         return words;
     };
-    const auto text_of = [](const std::map<std::string, std::string>& some) {
+    const auto text_of = [](const SentinelValues& values) {
         std::string text;
-        for (const auto& [key, value] : some) text += fmt::format("{}{} {}", text.empty() ? "" : ", ", key, value);
+        for (const auto& [key, value] : values) text += fmt::format("{}{} {}", text.empty() ? "" : ", ", key, value);
         return text;
     };
     Step& set = add_step(plan, "set-" + name, fmt::format("Set {}{}: {}.", name, to, text_of(settings)), name,
@@ -131,7 +130,17 @@ Step& add_settings_step(Plan& plan, const SentinelPicture& sentinel, const std::
     return set;
 }
 
-Plan begin_sentinel_plan(const CouncilFacts& facts, std::string command) {
+Step& add_discovery_step(Plan& plan, const SentinelKnows& knows, Millis timeout) {
+    Step& step = add_step(plan, "find-" + knows.node,
+                          fmt::format("Wait until {} has found the {} replicas and {} other Sentinels that are up.",
+                                      knows.node, knows.replicas.size(), knows.sentinels.size()),
+                          knows.node, Wait{timeout.count()});
+    step.after = {knows};
+    step.patience_ms = timeout.count();
+    return step;
+}
+
+Plan begin_sentinel_plan(const GroupFacts& facts, std::string command) {
     Plan plan;
     plan.command = std::move(command);
     plan.instance = facts.picture.name;

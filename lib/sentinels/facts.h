@@ -1,6 +1,7 @@
-// What changes of Sentinels decide by, and what their plans have in common.
+// The facts that Sentinel changes decide by, and the checks and steps that their plans share.
 #pragma once
 
+#include "base/time.h"
 #include "changes/plan/check.h"
 #include "changes/plan/plan.h"
 #include "health/facts.h"
@@ -17,39 +18,44 @@ namespace redisctl::sentinels {
 
 using namespace failover;
 
-struct CouncilFacts {
+struct GroupFacts {
     topology::Picture picture;
     topology::Council council;
 
-    const topology::NodePicture* master() const;  // nullptr: not clear who it is, or none of the nodes
+    const topology::NodePicture* master() const;  // nullptr: the master is unclear, or is not a node of the instance
     std::optional<size_t> index_of(const std::string& sentinel) const;
 };
 
-// A check that says no, or one that says yes.
+// The Sentinel considers this master down, or has no connection to it.
+bool is_unreachable(const redis::SentinelMaster& master);
+
+// A check that passes or blocks. The hint is kept only if it blocks.
 Check sentinel_check(std::string name, std::string node, bool good, std::string value, std::string limit,
                      std::string hint = {});
 
-// No TILT, no failover under way, the master is there and answers as one.
-void check_calm(const CouncilFacts& facts, std::vector<Check>& out);
+// Checks that no Sentinel is in TILT mode or in a failover, and that the master answers as a master.
+void check_stable(const GroupFacts& facts, std::vector<Check>& out);
 
-// Of all that answer and watch the instance's master by this name.
-std::vector<Condition> all_calm(const CouncilFacts& facts);
+// A SentinelCalm condition for each Sentinel that answers and watches the instance's master.
+std::vector<Condition> stable_conditions(const GroupFacts& facts);
 
-// All that this Sentinel should know of what lives: the master's replicas, and the Sentinels that watch the master.
-SentinelKnows what_lives(const CouncilFacts& facts, size_t sentinel, const std::string& master_name);
+// The live nodes that this Sentinel must know: the master's replicas, and the other Sentinels that watch the master.
+SentinelKnows live_nodes(const GroupFacts& facts, size_t sentinel, const std::string& master_name);
 
 using SentinelValues = std::map<std::string, std::string>;
 
-// Of the wanted settings those that a Sentinel has otherwise for this master; `before`: as it has them.
+// The wanted settings that differ from the Sentinel's for this master. `before` receives their current values.
 SentinelValues to_change(const redis::SentinelMaster& master, const SentinelValues& wanted, SentinelValues& before);
 
-// The step that gives a Sentinel which watches the master other settings, and on the way back those that it had.
-// `to`: more of the sentence "Set S: quorum 2.", such as " to the values of the majority".
-Step& add_settings_step(Plan& plan, const topology::SentinelPicture& sentinel,
-                        const std::map<std::string, std::string>& settings,
-                        const std::map<std::string, std::string>& before, std::string_view to = {});
+// Adds the step that changes the settings of a Sentinel that watches the master; its undo restores `before`. `to`
+// extends the sentence "Set S: quorum 2.", for example with " to the values of the majority".
+Step& add_settings_step(Plan& plan, const topology::SentinelPicture& sentinel, const SentinelValues& settings,
+                        const SentinelValues& before, std::string_view to = {});
 
-// The beginning of a plan: whose, and who is who.
-Plan begin_sentinel_plan(const CouncilFacts& facts, std::string command);
+// Adds the step that waits until a changed Sentinel has found the live nodes again.
+Step& add_discovery_step(Plan& plan, const SentinelKnows& knows, Millis timeout);
+
+// A plan without steps that names the instance, its master and its Sentinels.
+Plan begin_sentinel_plan(const GroupFacts& facts, std::string command);
 
 }  // namespace redisctl::sentinels

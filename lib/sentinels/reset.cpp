@@ -2,7 +2,6 @@
 
 #include "changes/plan/steps.h"
 #include "failover/pre_checks.h"
-#include "redis/sentinel_view.h"
 #include "topology/candidacy.h"
 #include "topology/findings.h"
 
@@ -15,7 +14,6 @@ namespace redisctl::sentinels {
 
 namespace {
 
-using redis::has_flag;
 using topology::CouncilMember;
 using topology::NodePicture;
 using topology::Recalled;
@@ -24,21 +22,22 @@ using topology::SentinelPicture;
 using topology::some_of;
 using topology::Standing;
 
-constexpr int64_t hello_fresh_ms = 10'000;  // a Sentinel says hello every 2 s
+constexpr const char* quorum_left = "quorum-left";
+constexpr int64_t hello_fresh_ms = 10'000;  // a Sentinel sends a hello every 2 s
 
-bool is_gone(const Recalled& one) {
-    return one.standing == Standing::ghost || one.standing == Standing::crossed;
+bool is_stale(const Recalled& entry) {
+    return entry.standing == Standing::ghost || entry.standing == Standing::crossed;
 }
 
-std::vector<const Recalled*> gone_of(const CouncilMember& member) {
+std::vector<const Recalled*> stale_entries(const CouncilMember& member) {
     std::vector<const Recalled*> gone;
     for (const auto* list : {&member.replicas, &member.sentinels})
-        for (const Recalled& one : *list)
-            if (is_gone(one)) gone.push_back(&one);
+        for (const Recalled& entry : *list)
+            if (is_stale(entry)) gone.push_back(&entry);
     return gone;
 }
 
-// RESET takes a pattern.
+// SENTINEL RESET takes a glob pattern.
 std::string escaped(const std::string& name) {
     std::string pattern;
     for (const char c : name) {
@@ -48,8 +47,8 @@ std::string escaped(const std::string& name) {
     return pattern;
 }
 
-// Sentinel takes every replica that the master lists (redis src/sentinel.c sentinelRefreshInstanceInfo).
-bool found_again(const Recalled& replica, const CouncilFacts& facts) {
+// Sentinel adds every replica that the master lists (redis src/sentinel.c sentinelRefreshInstanceInfo).
+bool found_again(const Recalled& replica, const GroupFacts& facts) {
     const NodePicture& master = *facts.master();
     for (const redis::AttachedReplica& line : master.view->replicas)
         if (line.host == replica.told.host && line.port == replica.told.port) return true;
@@ -60,31 +59,31 @@ bool found_again(const Recalled& replica, const CouncilFacts& facts) {
     return false;
 }
 
-// What would be forgotten for good though it lives, or may come back.
-std::vector<std::string> lost_by_reset(const CouncilFacts& facts, size_t i) {
+// The nodes that a reset would remove for good, although they are up or may come back.
+std::vector<std::string> lost_by_reset(const GroupFacts& facts, size_t i) {
     const CouncilMember& member = facts.council.members[i];
     std::vector<std::string> lost;
     if (!facts.master() || !facts.master()->view) return lost;
-    for (const Recalled& one : member.replicas) {
-        const std::string& name = one.node.empty() ? one.address : one.node;
-        if (is_gone(one) || one.node == facts.council.master || found_again(one, facts)) continue;
+    for (const Recalled& entry : member.replicas) {
+        const std::string& name = entry.node.empty() ? entry.address : entry.node;
+        if (is_stale(entry) || entry.node == facts.council.master || found_again(entry, facts)) continue;
         lost.push_back(
-            one.standing == Standing::silent
+            entry.standing == Standing::silent
                 ? name + " does not answer now; if it comes back later, the Sentinels do not make it follow the master"
                 : fmt::format("{} is up, but {} does not list it", name, facts.council.master));
     }
-    for (const Recalled& one : member.sentinels) {
-        const std::string& name = one.node.empty() ? one.address : one.node;
-        if (is_gone(one) || one.standing == Standing::silent) continue;
-        const auto other = facts.index_of(one.node);
-        const bool says_hello = other ? facts.council.members[*other].on_master
-                                      : one.told.hello_ms.value_or(hello_fresh_ms + 1) <= hello_fresh_ms;
-        if (!says_hello) lost.push_back(name + " does not announce itself on this master");
+    for (const Recalled& entry : member.sentinels) {
+        const std::string& name = entry.node.empty() ? entry.address : entry.node;
+        if (is_stale(entry) || entry.standing == Standing::silent) continue;
+        const auto other = facts.index_of(entry.node);
+        const bool sends_hello = other ? facts.council.members[*other].on_master
+                                       : entry.told.hello_ms.value_or(hello_fresh_ms + 1) <= hello_fresh_ms;
+        if (!sends_hello) lost.push_back(name + " does not announce itself on this master");
     }
     return lost;
 }
 
-int64_t highest_quorum(const CouncilFacts& facts) {
+int64_t highest_quorum(const GroupFacts& facts) {
     int64_t quorum = 1;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++)
         if (facts.council.members[i].on_master)
@@ -92,63 +91,58 @@ int64_t highest_quorum(const CouncilFacts& facts) {
     return quorum;
 }
 
-std::vector<size_t> wished(const CouncilFacts& facts, const ResetWish& options) {
+std::vector<size_t> selected(const GroupFacts& facts, const ResetOptions& options) {
     std::vector<size_t> sentinels;
     const auto& names = options.sentinels;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++)
-        if (names.empty() || std::find(names.begin(), names.end(), facts.picture.sentinels[i].name) != names.end())
+        if (names.empty() || std::ranges::find(names, facts.picture.sentinels[i].name) != names.end())
             sentinels.push_back(i);
     return sentinels;
 }
 
-const std::vector<std::string_view>& reset_overrides() {
-    static const std::vector<std::string_view> names{"quorum-left"};
-    return names;
-}
-
 }  // namespace
 
-std::vector<size_t> to_reset(const CouncilFacts& facts, const ResetWish& options) {
+std::vector<size_t> to_reset(const GroupFacts& facts, const ResetOptions& options) {
     std::vector<size_t> sentinels;
-    for (const size_t i : wished(facts, options))
-        if (!gone_of(facts.council.members[i]).empty()) sentinels.push_back(i);
+    for (const size_t i : selected(facts, options))
+        if (!stale_entries(facts.council.members[i]).empty()) sentinels.push_back(i);
     return sentinels;
 }
 
-std::vector<size_t> unread(const CouncilFacts& facts, const ResetWish& options) {
+std::vector<size_t> unreadable(const GroupFacts& facts, const ResetOptions& options) {
     std::vector<size_t> sentinels;
-    for (const size_t i : wished(facts, options))
+    for (const size_t i : selected(facts, options))
         if (facts.picture.sentinels[i].master && facts.council.members[i].error) sentinels.push_back(i);
     return sentinels;
 }
 
-std::map<std::string, std::string> not_gone_yet(const CouncilFacts& facts) {
+std::map<std::string, std::string> silent_replicas(const GroupFacts& facts) {
     std::map<std::string, std::string> silent;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
         const auto& master = facts.picture.sentinels[i].master;
         if (!master) continue;
-        for (const Recalled& one : facts.council.members[i].replicas)
-            if (one.standing == Standing::silent)
-                silent.try_emplace(one.node.empty() ? one.address : one.node,
+        for (const Recalled& entry : facts.council.members[i].replicas)
+            if (entry.standing == Standing::silent)
+                silent.try_emplace(entry.node.empty() ? entry.address : entry.node,
                                    fmt::format("no answer for {}; it counts as gone after {}. Until then the Sentinels "
                                                "make it a replica when it comes back",
-                                               rough_time(one.told.silent_ms.value_or(0)),
+                                               rough_time(entry.told.silent_ms.value_or(0)),
                                                rough_time(topology::gone_after_ms(*master))));
     }
     return silent;
 }
 
-Result<std::vector<Check>> reset_checks(const CouncilFacts& facts, const ResetWish& options) {
+Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOptions& options) {
     std::vector<Check> checks;
-    check_calm(facts, checks);
-    const auto on_master = std::count_if(facts.council.members.begin(), facts.council.members.end(),
-                                         [](const CouncilMember& member) { return member.on_master && !member.error; });
+    check_stable(facts, checks);
+    const auto on_master = std::ranges::count_if(
+        facts.council.members, [](const CouncilMember& member) { return member.on_master && !member.error; });
     const int64_t quorum = highest_quorum(facts);
-    checks.push_back(sentinel_check("quorum-left", "", on_master - 1 >= quorum,
+    checks.push_back(sentinel_check(quorum_left, "", on_master - 1 >= quorum,
                                     fmt::format("{} while one of them is reset", on_master - 1),
                                     fmt::format("at least the quorum, {}", quorum), "start the missing Sentinels"));
     checks.back().overridable = true;
-    for (const size_t i : unread(facts, options)) {
+    for (const size_t i : unreadable(facts, options)) {
         const Error& error = *facts.council.members[i].error;
         checks.push_back(sentinel_check("memory", facts.picture.sentinels[i].name, false,
                                         fmt::format("unknown: {}", error.message), "its list of nodes can be read",
@@ -158,66 +152,57 @@ Result<std::vector<Check>> reset_checks(const CouncilFacts& facts, const ResetWi
     for (const size_t i : to_reset(facts, options)) {
         const SentinelPicture& sentinel = facts.picture.sentinels[i];
         const CouncilMember& member = facts.council.members[i];
-        const bool hears = member.on_master && !has_flag(sentinel.master->flags, "s_down") &&
-                           !has_flag(sentinel.master->flags, "disconnected");
-        checks.push_back(sentinel_check("watches-master", sentinel.name, hears,
-                                        hears              ? "connected"
+        const bool connected = member.on_master && !is_unreachable(*sentinel.master);
+        checks.push_back(sentinel_check("watches-master", sentinel.name, connected,
+                                        connected          ? "connected"
                                         : member.on_master ? "not connected"
                                                            : "watches " + member.watches,
                                         "it is connected to the master, through which it finds the others again",
-                                        "redisctl sentinel sync"));
+                                        Hint("sentinel sync")));
         const std::vector<std::string> lost = lost_by_reset(facts, i);
         checks.push_back(sentinel_check("live-nodes", sentinel.name, lost.empty(),
                                         lost.empty() ? "none" : some_of(lost), "no running node is removed",
-                                        "redisctl sentinel replicas"));
+                                        Hint("sentinel", "replicas")));
     }
-    TRY(apply_overrides(checks, options.overrides, reset_overrides()));
+    TRY(apply_overrides(checks, options.overrides, {quorum_left}));
     return checks;
 }
 
-Plan plan_reset(const CouncilFacts& facts, const ResetWish& options) {
+Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
     Plan plan = begin_sentinel_plan(facts, "sentinel reset");
-    std::vector<Condition> settled;  // those that were reset before
-    bool first = true, gone_replica = false;
-    std::set<std::string> silent;  // Sentinels whose pods are there
+    std::vector<Condition> settled;  // of the Sentinels that were reset earlier
+    bool gone_replica = false;
+    std::set<std::string> silent;  // Sentinels that do not answer, but whose pods exist
     for (const size_t i : to_reset(facts, options)) {
         const SentinelPicture& sentinel = facts.picture.sentinels[i];
         if (!sentinel.master) continue;
         const std::string& name = sentinel.master->name;
         SentinelForgot forgot{sentinel.name, name, {}};
         std::vector<std::string> gone;
-        for (const Recalled* one : gone_of(facts.council.members[i])) {
-            forgot.addresses.push_back(one->address);
-            gone.push_back(one->standing == Standing::crossed ? fmt::format("{} ({})", one->address, one->node)
-                           : one->told.silent_ms
-                               ? fmt::format("{} (no answer for {})", one->address, rough_time(*one->told.silent_ms))
-                               : one->address);
+        for (const Recalled* entry : stale_entries(facts.council.members[i])) {
+            forgot.addresses.push_back(entry->address);
+            gone.push_back(entry->standing == Standing::crossed ? fmt::format("{} ({})", entry->address, entry->node)
+                           : entry->told.silent_ms              ? fmt::format("{} (no answer for {})", entry->address,
+                                                                              rough_time(*entry->told.silent_ms))
+                                                                : entry->address);
         }
-        for (const Recalled& one : facts.council.members[i].sentinels)
-            if (one.standing == Standing::silent) silent.insert(one.node);
-        for (const Recalled& one : facts.council.members[i].replicas)
-            gone_replica = gone_replica || one.standing == Standing::ghost;
+        for (const Recalled& entry : facts.council.members[i].sentinels)
+            if (entry.standing == Standing::silent) silent.insert(entry.node);
+        for (const Recalled& entry : facts.council.members[i].replicas)
+            gone_replica |= entry.standing == Standing::ghost;
         Step& reset =
             add_step(plan, "reset-" + sentinel.name, fmt::format("{} forgets {}.", sentinel.name, some_of(gone)),
                      sentinel.name, Send{{{sentinel.name, {{"SENTINEL", "RESET", escaped(name)}}}}});
-        reset.before = all_calm(facts);
+        reset.before = stable_conditions(facts);
         reset.before.insert(reset.before.end(), settled.begin(), settled.end());
         reset.after = reset.already = {forgot};
-        // What it forgot cannot be told to it again.
-        reset.commits = first;
+        // A reset cannot be undone, so the first one commits.
+        reset.commits = settled.empty();
         reset.achieved = fmt::format("{} forgot {}", sentinel.name, some_of(gone));
-        first = false;
 
-        SentinelKnows knows = what_lives(facts, i, name);
-        knows.quorum =
-            std::find(options.overrides.begin(), options.overrides.end(), "quorum-left") == options.overrides.end();
-        Step& found =
-            add_step(plan, "find-" + sentinel.name,
-                     fmt::format("Wait until {} has found the {} replicas and {} other Sentinels that are up.",
-                                 sentinel.name, knows.replicas.size(), knows.sentinels.size()),
-                     sentinel.name, Wait{options.patience.count()});
-        found.after = {knows, forgot};
-        found.patience_ms = options.patience.count();
+        SentinelKnows knows = live_nodes(facts, i, name);
+        knows.quorum = std::ranges::find(options.overrides, quorum_left) == options.overrides.end();
+        add_discovery_step(plan, knows, options.timeout).after.emplace_back(forgot);
         settled.push_back(knows);
     }
     for (const std::string& name : silent)

@@ -1,11 +1,9 @@
-// Sentinels that forget what is gone, one at a time: what has to hold for it, and the plan. Pure. SENTINEL RESET makes
-// one forget everything but the master's address; what lives it finds again by the master's INFO and by the hellos of
-// the others. Nothing else of what it forgets comes back.
+// The checks and the plan that remove stale entries from Sentinels, one Sentinel at a time. Pure. SENTINEL RESET drops
+// everything but the master's address. The Sentinel finds live nodes again through the master's INFO and the other
+// Sentinels' hellos; any other entry is lost.
 #pragma once
 
 #include "base/result.h"
-#include "changes/plan/check.h"
-#include "changes/plan/plan.h"
 #include "sentinels/facts.h"
 
 #include <map>
@@ -14,24 +12,24 @@
 
 namespace redisctl::sentinels {
 
-struct ResetWish {
-    std::vector<std::string> sentinels;  // only these; empty: all that remember something gone
+struct ResetOptions {
+    std::vector<std::string> sentinels;  // only these; empty: all that have stale entries
     std::vector<std::string> overrides;
-    Millis patience{60'000};  // until one that was reset has found everything again
+    Millis timeout{60'000};  // until a reset Sentinel has found all nodes again
 };
 
-// Those that remember what is gone, or another instance's nodes, among the wished ones.
-std::vector<size_t> to_reset(const CouncilFacts& facts, const ResetWish& options);
+// The selected Sentinels that list nodes that are gone or belong to another instance.
+std::vector<size_t> to_reset(const GroupFacts& facts, const ResetOptions& options);
 
-// Of the wished ones, those that answered and did not say what they remember.
-std::vector<size_t> unread(const CouncilFacts& facts, const ResetWish& options);
+// The selected Sentinels that answered, but whose node lists could not be read.
+std::vector<size_t> unreadable(const GroupFacts& facts, const ResetOptions& options);
 
-// By name: the replicas that are silent and are not forgotten yet, since they may come back, and for how long.
-std::map<std::string, std::string> not_gone_yet(const CouncilFacts& facts);
+// By name, a note for each silent replica that is kept because it may still come back.
+std::map<std::string, std::string> silent_replicas(const GroupFacts& facts);
 
-// Errors: usage, when the wish overrides what cannot be.
-Result<std::vector<Check>> reset_checks(const CouncilFacts& facts, const ResetWish& options);
+// Errors: usage, for a check that cannot be overridden.
+Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOptions& options);
 
-Plan plan_reset(const CouncilFacts& facts, const ResetWish& options);
+Plan plan_reset(const GroupFacts& facts, const ResetOptions& options);
 
 }  // namespace redisctl::sentinels

@@ -4,7 +4,6 @@
 #include "topology/findings.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -29,7 +28,7 @@ std::string as_value_name(std::string_view name) {
     return out;
 }
 
-std::string who_sets_it_back(const topology::Picture& picture, std::string_view name) {
+std::string revert_note(const topology::Picture& picture, std::string_view name) {
     if (picture.traits().has_operator())
         return fmt::format(
             "the operator sets {} back within 30 s where spec.sentinel.customConfig of the RedisFailover "
@@ -60,11 +59,11 @@ Result<SentinelSetting> read_sentinel_setting(const std::string& name, const std
     if (!number || *number < 1)
         return fail(ErrorCode::usage, fmt::format("invalid value '{}' for {}", printable(value), name),
                     is_time(name) ? "it takes milliseconds, or a duration such as 5s" : "it takes a number from 1 on",
-                    fmt::format("redisctl sentinel set {} {}", name, is_time(name) ? "5s" : "1"));
+                    Hint("sentinel set", name, is_time(name) ? "5s" : "1"));
     return SentinelSetting{name, std::to_string(*number)};
 }
 
-bool is_set_everywhere(const CouncilFacts& facts, const SentinelSetting& setting) {
+bool is_set_everywhere(const GroupFacts& facts, const SentinelSetting& setting) {
     return std::ranges::all_of(facts.picture.sentinels, [&](const SentinelPicture& sentinel) {
         if (!sentinel.master) return false;
         SentinelValues before;
@@ -72,9 +71,9 @@ bool is_set_everywhere(const CouncilFacts& facts, const SentinelSetting& setting
     });
 }
 
-std::vector<Check> set_checks(const CouncilFacts& facts, const SentinelSetting& setting) {
+std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& setting) {
     std::vector<Check> checks;
-    check_calm(facts, checks);
+    check_stable(facts, checks);
     std::vector<std::string> others;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++)
         if (!facts.council.members[i].on_master) others.push_back(facts.picture.sentinels[i].name);
@@ -82,19 +81,19 @@ std::vector<Check> set_checks(const CouncilFacts& facts, const SentinelSetting& 
         "sentinels", "", others.empty(),
         others.empty() ? fmt::format("all {} watch it", facts.picture.sentinels.size())
                        : "these do not watch it, or do not answer: " + topology::some_of(others),
-        "every Sentinel answers and watches the master: all take the setting, or none", "redisctl sentinel check"));
+        "every Sentinel answers and watches the master: all take the setting, or none", Hint("sentinel check")));
     if (setting.name == "quorum") {
         const size_t count = facts.picture.sentinels.size();
         checks.push_back(sentinel_check("quorum", "",
                                         parse_int(setting.value).value_or(0) <= static_cast<int64_t>(count),
                                         fmt::format("{} of {} Sentinels", setting.value, count),
                                         "no more than there are Sentinels: else no failover begins",
-                                        fmt::format("redisctl sentinel set quorum {}", count / 2 + 1)));
+                                        Hint("sentinel set", "quorum", count / 2 + 1)));
     }
     return checks;
 }
 
-Plan plan_set(const CouncilFacts& facts, const SentinelSetting& setting) {
+Plan plan_set(const GroupFacts& facts, const SentinelSetting& setting) {
     Plan plan = begin_sentinel_plan(facts, "sentinel set");
     for (const SentinelPicture& sentinel : facts.picture.sentinels) {
         if (!sentinel.master) continue;
@@ -102,8 +101,7 @@ Plan plan_set(const CouncilFacts& facts, const SentinelSetting& setting) {
         const SentinelValues set = to_change(*sentinel.master, {{setting.name, setting.value}}, before);
         if (!set.empty()) add_settings_step(plan, sentinel, set, before);
     }
-    if (const std::string note = who_sets_it_back(facts.picture, setting.name); !note.empty())
-        plan.notes.push_back(note);
+    if (const std::string note = revert_note(facts.picture, setting.name); !note.empty()) plan.notes.push_back(note);
     return plan;
 }
 

@@ -20,88 +20,81 @@ using redis::SentinelMaster;
 using topology::SentinelPicture;
 using topology::some_of;
 
-// The word that more than half of them say; empty: there is none.
-std::string majority(const std::map<std::string, size_t>& words, size_t of) {
-    for (const auto& [word, count] : words)
-        if (2 * count > of) return word;
+// The value that has more than half of the votes; empty if there is none.
+std::string majority(const std::map<std::string, size_t>& votes, size_t total) {
+    for (const auto& [value, count] : votes)
+        if (2 * count > total) return value;
     return {};
 }
 
-// What one has to do to agree.
-struct Odd {
+// What one Sentinel must change to agree with the majority.
+struct Correction {
     size_t sentinel = 0;
-    SentinelValues set, before;       // it watches the master, with other settings
-    bool anew = false;                // it has to watch the master anew
-    std::vector<SentinelMaster> old;  // what it watches now and is not to watch any more
+    SentinelValues set, before;       // if it watches the master with other settings
+    bool remonitor = false;           // it needs SENTINEL MONITOR
+    std::vector<SentinelMaster> old;  // the masters that it must stop watching
 };
 
-std::vector<Odd> odd_ones(const CouncilFacts& facts, const Agreement& agreement) {
-    std::vector<Odd> odd;
+std::vector<Correction> corrections(const GroupFacts& facts, const Agreement& agreement) {
+    std::vector<Correction> fixes;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
         const SentinelPicture& sentinel = facts.picture.sentinels[i];
         if (!sentinel.view) continue;
-        Odd one;
-        one.sentinel = i;
+        Correction fix;
+        fix.sentinel = i;
         if (facts.council.members[i].on_master && sentinel.master->name == agreement.name) {
-            one.set = to_change(*sentinel.master, agreement.settings, one.before);
-            if (!one.set.empty()) odd.push_back(std::move(one));
+            fix.set = to_change(*sentinel.master, agreement.settings, fix.before);
+            if (!fix.set.empty()) fixes.push_back(std::move(fix));
             continue;
         }
-        one.anew = true;
-        // What it watches besides under names of their own is somebody's, and left to it.
+        fix.remonitor = true;
+        // Masters that it watches under other names belong to other instances, and stay.
         for (const SentinelMaster& master : sentinel.view->masters)
             if (master.name == agreement.name ||
                 (facts.council.members[i].on_master && master.name == sentinel.master->name))
-                one.old.push_back(master);
-        odd.push_back(std::move(one));
+                fix.old.push_back(master);
+        fixes.push_back(std::move(fix));
     }
-    return odd;
+    return fixes;
 }
 
-// What they name is no vote against the master: a node that follows it by its own word, or an address where neither
-// they nor we reach anybody, as after all pods got new ones.
-std::map<std::string, size_t> out_of_date(const CouncilFacts& facts) {
-    std::map<std::string, size_t> named;
+// Counts the Sentinels whose master is merely outdated, which is no vote against the real one. They watch a replica of
+// the master, or an address that neither they nor redisctl can reach, as after all pods got new addresses.
+std::map<std::string, size_t> out_of_date(const GroupFacts& facts) {
+    std::map<std::string, size_t> outdated;
     const auto& nodes = facts.picture.nodes;
     for (const SentinelPicture& sentinel : facts.picture.sentinels) {
         if (!sentinel.view || !sentinel.master || facts.council.master.empty()) continue;
-        const std::string& flags = sentinel.master->flags;
-        const bool lost = redis::has_flag(flags, "s_down") || redis::has_flag(flags, "disconnected");
         const auto node = std::ranges::find(nodes, sentinel.master_node, &topology::NodePicture::name);
         if (node == nodes.end() || !node->view) {
-            if (lost) named["an address where nobody answers"]++;
-        } else if (node->view->role == redis::Role::replica && !node->master_node.empty() &&
-                   node->master_node == facts.council.master) {
-            named[node->name + ", which follows it"]++;
+            if (is_unreachable(*sentinel.master)) outdated["an address where nobody answers"]++;
+        } else if (node->view->role == redis::Role::replica && node->master_node == facts.council.master) {
+            outdated[node->name + ", which follows it"]++;
         }
     }
-    return named;
+    return outdated;
 }
 
-void check_majority(const CouncilFacts& facts, const Agreement& agreement, std::vector<Check>& out) {
+void check_majority(const GroupFacts& facts, const Agreement& agreement, std::vector<Check>& out) {
     const auto answering = static_cast<size_t>(std::ranges::count_if(
         facts.picture.sentinels, [](const SentinelPicture& sentinel) { return sentinel.view.has_value(); }));
     const std::string master = facts.council.master.empty() ? "the master" : facts.council.master;
     std::string value = fmt::format("{} of {} Sentinels that answer watch {}", agreement.agreeing, answering, master);
-    size_t for_it = agreement.agreeing;
+    size_t in_favor = agreement.agreeing;
     for (const auto& [what, count] : out_of_date(facts)) {
-        for_it += count;
+        in_favor += count;
         value += fmt::format("; {} watch {}", count, what);
     }
     out.push_back(
-        sentinel_check("majority", "", 2 * for_it > answering, value, "more than half of them", "redisctl sentinel"));
+        sentinel_check("majority", "", 2 * in_favor > answering, value, "more than half of them", Hint("sentinel")));
     out.back().overridable = !agreement.name.empty();
 }
 
-const std::vector<std::string_view>& sync_overrides() {
-    static const std::vector<std::string_view> names{"majority", "scripts-elsewhere", "renamed-commands"};
-    return names;
-}
-
-void check_one(const CouncilFacts& facts, const Agreement& agreement, const Odd& odd, std::vector<Check>& out) {
-    const SentinelPicture& sentinel = facts.picture.sentinels[odd.sentinel];
+void check_remonitor(const GroupFacts& facts, const Agreement& agreement, const Correction& fix,
+                     std::vector<Check>& out) {
+    const SentinelPicture& sentinel = facts.picture.sentinels[fix.sentinel];
     std::set<std::string> scripts;
-    for (const SentinelMaster& master : odd.old) scripts.insert(master.scripts.begin(), master.scripts.end());
+    for (const SentinelMaster& master : fix.old) scripts.insert(master.scripts.begin(), master.scripts.end());
     out.push_back(sentinel_check("scripts", sentinel.name, scripts.empty(),
                                  scripts.empty() ? "none" : fmt::format("it has a {}", fmt::join(scripts, " and a ")),
                                  "no script, because SENTINEL REMOVE deletes it and SENTINEL SET may not restore it",
@@ -117,90 +110,83 @@ void check_one(const CouncilFacts& facts, const Agreement& agreement, const Odd&
     const bool elsewhere = topology::is_loopback(agreement.host) && !sentinel.pod.empty();
     out.push_back(sentinel_check("address", sentinel.name, !elsewhere,
                                  fmt::format("{}:{}", agreement.host, agreement.port),
-                                 "an address that all Sentinels can use", "redisctl sentinel"));
+                                 "an address that all Sentinels can use", Hint("sentinel")));
 }
 
 }  // namespace
 
-const std::vector<std::string>& commands_of_sentinel() {
-    static const std::vector<std::string> names{"PING",   "INFO",   "PUBLISH", "SUBSCRIBE", "SLAVEOF",
-                                                "CONFIG", "CLIENT", "SCRIPT",  "MULTI",     "EXEC"};
-    return names;
-}
-
-Agreement agreement_of(const CouncilFacts& facts, const std::string& like) {
+Agreement agreement_of(const GroupFacts& facts, const std::string& like) {
     Agreement agreement;
-    std::map<std::string, std::string> named;
+    SentinelValues preferred;
     for (const SentinelPicture& sentinel : facts.picture.sentinels)
-        if (sentinel.name == like && sentinel.master)
-            for (const auto& [name, value] : settings_of(*sentinel.master)) named[name] = value;
+        if (sentinel.name == like && sentinel.master) preferred = settings_of(*sentinel.master);
     const auto& members = facts.council.members;
-    const bool astray =
-        std::none_of(members.begin(), members.end(), [](const auto& member) { return member.on_master; });
-    size_t asked = 0;
+    const bool none_on_master = std::ranges::none_of(members, &topology::CouncilMember::on_master);
+    size_t voters = 0;
     std::map<std::string, size_t> names, addresses, scripts;
     std::map<std::string, std::map<std::string, size_t>> values;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
         const SentinelPicture& sentinel = facts.picture.sentinels[i];
-        const bool of_ours = sentinel.view && sentinel.master && !sentinel.master_node.empty();
-        if (!members[i].on_master && !(astray && of_ours)) continue;
+        const bool on_own_node = sentinel.view && sentinel.master && !sentinel.master_node.empty();
+        if (!members[i].on_master && !(none_on_master && on_own_node)) continue;
         const SentinelMaster& master = *sentinel.master;
-        asked++;
+        voters++;
         if (members[i].on_master) agreement.agreeing++;
         names[master.name]++;
         if (members[i].on_master) addresses[fmt::format("{} {}", master.host, master.port.value_or(0))]++;
         for (const auto& [name, value] : settings_of(master)) values[name][value]++;
         for (const std::string& script : master.scripts) scripts[script]++;
     }
-    agreement.name = majority(names, asked);
+    agreement.name = majority(names, voters);
     if (agreement.name.empty()) agreement.undecided.emplace_back("the master's name");
-    // The same node may have two addresses; the one that most say is good for all.
-    const auto most = std::max_element(addresses.begin(), addresses.end(),
-                                       [](const auto& a, const auto& b) { return a.second < b.second; });
+    // The master may have two addresses. The more common one works for all Sentinels.
+    const auto most =
+        std::ranges::max_element(addresses, [](const auto& a, const auto& b) { return a.second < b.second; });
     if (most != addresses.end()) {
         agreement.host = most->first.substr(0, most->first.find(' '));
         agreement.port = std::atoll(most->first.c_str() + most->first.find(' ') + 1);
-    } else if (const topology::NodePicture* master = facts.master(); master && asked > 0) {
+    } else if (const topology::NodePicture* master = facts.master(); master && voters > 0) {
         const size_t colon = master->address.rfind(':');
         agreement.host = master->address.substr(0, colon);
         agreement.port = std::atoll(master->address.c_str() + colon + 1);
     }
-    for (const auto& [name, said] : values) {
-        const std::string value = majority(said, asked);
+    for (const auto& [name, votes] : values) {
+        const std::string value = majority(votes, voters);
         if (!value.empty())
             agreement.settings[name] = value;
-        else if (const auto chosen = named.find(name); chosen != named.end())
+        else if (const auto chosen = preferred.find(name); chosen != preferred.end())
             agreement.settings[name] = chosen->second;
         else
             agreement.undecided.push_back(name);
     }
     for (const auto& [script, count] : scripts)
-        if (2 * count > asked) agreement.scripts.push_back(script);
+        if (2 * count > voters) agreement.scripts.push_back(script);
     return agreement;
 }
 
-bool in_step(const CouncilFacts& facts, const Agreement& agreement) {
-    return agreement.undecided.empty() && odd_ones(facts, agreement).empty();
+bool in_sync(const GroupFacts& facts, const Agreement& agreement) {
+    return agreement.undecided.empty() && corrections(facts, agreement).empty();
 }
 
-Result<std::vector<Check>> sync_checks(const CouncilFacts& facts, const Agreement& agreement, const SyncWish& options) {
+Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement& agreement,
+                                       const SyncOptions& options) {
     std::vector<Check> checks;
-    check_calm(facts, checks);
+    check_stable(facts, checks);
     check_majority(facts, agreement, checks);
     const auto& members = facts.council.members;
-    const auto right = std::ranges::find_if(members, [](const auto& member) { return member.on_master; });
+    const auto agreeing = std::ranges::find_if(members, &topology::CouncilMember::on_master);
     checks.push_back(sentinel_check(
         "settings", "", agreement.undecided.empty(),
         agreement.undecided.empty() ? "most Sentinels agree" : "no majority for " + some_of(agreement.undecided),
         "the same value on more than half of the Sentinels that watch the master",
-        right == members.end()
-            ? std::string("redisctl sentinel")
-            : fmt::format("redisctl sentinel sync --like {}",
-                          facts.picture.sentinels[static_cast<size_t>(right - members.begin())].name)));
-    const std::vector<Odd> odd = odd_ones(facts, agreement);
-    for (const Odd& one : odd)
-        if (one.anew) check_one(facts, agreement, one, checks);
-    if (std::any_of(odd.begin(), odd.end(), [](const Odd& one) { return one.anew; })) {
+        agreeing == members.end()
+            ? Hint("sentinel")
+            : Hint("sentinel sync", "--like",
+                   facts.picture.sentinels[static_cast<size_t>(agreeing - members.begin())].name)));
+    const std::vector<Correction> fixes = corrections(facts, agreement);
+    for (const Correction& fix : fixes)
+        if (fix.remonitor) check_remonitor(facts, agreement, fix, checks);
+    if (std::ranges::any_of(fixes, &Correction::remonitor)) {
         const bool known = options.renamed.has_value();
         checks.push_back(sentinel_check(
             "renamed-commands", facts.council.master, known && options.renamed->empty(),
@@ -211,17 +197,17 @@ Result<std::vector<Check>> sync_checks(const CouncilFacts& facts, const Agreemen
         if (!known) checks.back().verdict = Verdict::unknown;
         checks.back().overridable = true;
     }
-    TRY(apply_overrides(checks, options.overrides, sync_overrides()));
+    TRY(apply_overrides(checks, options.overrides, {"majority", "scripts-elsewhere", "renamed-commands"}));
     return checks;
 }
 
-Plan plan_sync(const CouncilFacts& facts, const Agreement& agreement, const SyncWish& options) {
+Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOptions& options) {
     Plan plan = begin_sentinel_plan(facts, "sentinel sync");
-    for (const Odd& odd : odd_ones(facts, agreement)) {
-        const std::string& name = facts.picture.sentinels[odd.sentinel].name;
+    for (const Correction& fix : corrections(facts, agreement)) {
+        const std::string& name = facts.picture.sentinels[fix.sentinel].name;
         const SentinelWatches watches{name, agreement.name, agreement.host, agreement.port};
-        if (!odd.anew) {
-            add_settings_step(plan, facts.picture.sentinels[odd.sentinel], odd.set, odd.before,
+        if (!fix.remonitor) {
+            add_settings_step(plan, facts.picture.sentinels[fix.sentinel], fix.set, fix.before,
                               " to the values of the majority");
             continue;
         }
@@ -229,7 +215,7 @@ Plan plan_sync(const CouncilFacts& facts, const Agreement& agreement, const Sync
             name, {}, agreement.name, agreement.host, agreement.port, agreement.settings, facts.council.master};
         std::string before = "nothing";
         const SentinelMaster* same_name = nullptr;
-        for (const SentinelMaster& old : odd.old) {
+        for (const SentinelMaster& old : fix.old) {
             monitor.forget.push_back(old.name);
             before = fmt::format("{} at {}:{}", old.name, old.host, old.port.value_or(0));
             if (old.name == agreement.name) same_name = &old;
@@ -242,8 +228,8 @@ Plan plan_sync(const CouncilFacts& facts, const Agreement& agreement, const Sync
                                   : SentinelWatches{name, agreement.name, "", 0}};
         watch.after = watch.already = {watches, SentinelSettings{name, agreement.name, agreement.settings}};
         watch.undone = watch.before;
-        if (odd.old.empty()) watch.undo = {Send{{{name, {{"SENTINEL", "REMOVE", agreement.name}}}}}};
-        for (const SentinelMaster& old : odd.old)
+        if (fix.old.empty()) watch.undo = {Send{{{name, {{"SENTINEL", "REMOVE", agreement.name}}}}}};
+        for (const SentinelMaster& old : fix.old)
             watch.undo.push_back(Monitor{name,
                                          {agreement.name},
                                          old.name,
@@ -254,25 +240,18 @@ Plan plan_sync(const CouncilFacts& facts, const Agreement& agreement, const Sync
         watch.achieved = fmt::format("{} watches {} at {}:{} (previously {})", name, agreement.name, agreement.host,
                                      agreement.port, before);
 
-        const SentinelKnows knows = what_lives(facts, odd.sentinel, agreement.name);
-        Step& found =
-            add_step(plan, "find-" + name,
-                     knows.replicas.empty() && knows.sentinels.empty()
-                         ? fmt::format("Wait until {} is connected to enough others for a failover.", name)
-                         : fmt::format("Wait until {} has found the {} replicas and {} other Sentinels that are up.",
-                                       name, knows.replicas.size(), knows.sentinels.size()),
-                     name, Wait{options.patience.count()});
-        found.after = {knows};
-        found.patience_ms = options.patience.count();
-        // It watches the right master; the wrong one would be no better.
+        const SentinelKnows knows = live_nodes(facts, fix.sentinel, agreement.name);
+        Step& found = add_discovery_step(plan, knows, options.timeout);
+        if (knows.replicas.empty() && knows.sentinels.empty())
+            found.why = fmt::format("Wait until {} is connected to enough others for a failover.", name);
+        // A timeout is no reason to undo the step: the wrong master would be no better.
         found.essential = false;
-        // One of ours that is a replica by now, as after all Sentinels were restarted, has no other side that greets.
+        // If it watched a replica of this instance, as after all Sentinels restarted, no other group sends it hellos.
         const auto& nodes = facts.picture.nodes;
         const auto watched =
-            std::ranges::find(nodes, facts.picture.sentinels[odd.sentinel].master_node, &topology::NodePicture::name);
-        const bool of_another = watched == nodes.end() || !watched->view || watched->view->role == redis::Role::master;
-        if (same_name && of_another && !redis::has_flag(same_name->flags, "s_down") &&
-            !redis::has_flag(same_name->flags, "disconnected"))
+            std::ranges::find(nodes, facts.picture.sentinels[fix.sentinel].master_node, &topology::NodePicture::name);
+        const bool is_foreign = watched == nodes.end() || !watched->view || watched->view->role == redis::Role::master;
+        if (same_name && is_foreign && !is_unreachable(*same_name))
             plan.notes.push_back(
                 fmt::format("the Sentinels of {}:{} may still list {}. As long as both masters are called {}, it finds "
                             "them again: reset both sides at once, or rename one master",

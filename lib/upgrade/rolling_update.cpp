@@ -209,7 +209,7 @@ class Roll {
         if (topology::decided_elsewhere(picture().system)) return;
         const std::string home = topology::home_pod(instance(), picture().system);
         if (!home.empty()) home_ = home;
-        guard_.see(instance(), picture(), {});
+        guard_.observe(instance(), picture(), {});
         const auto writes = guard::ask_own_writes(context_.fleet(), instance(), guard_.suspects());
         for (const guard::Judgement::Attach& one : guard_.judge(writes).attach) {
             if (!one.was_master && home.empty()) continue;
@@ -246,8 +246,7 @@ class Roll {
         // An old master that needs a full resync cannot load what the newer one sends. It goes next, and then it can.
         unfinished_ = Error{ErrorCode::conflict, fmt::format("the switch to {} is not finished", picture().master),
                             fmt::format("{} did not follow the new master before its pod was replaced", options.from),
-                            fmt::format("redisctl resume -n {} --instance {}", instance().ns, instance().name),
-                            "SWITCH_UNFINISHED"};
+                            Hint("resume", "-n", instance().ns, "--instance", instance().name), "SWITCH_UNFINISHED"};
         return {};
     }
 

@@ -17,13 +17,13 @@ namespace {
 
 using Lines = std::vector<std::string>;
 
-// The chart's three pods after a switch to redis-1, and a guard that has seen them so.
+// The chart's three pods after a switch to redis-1, and a guard that has polled them.
 struct Guarded {
     Guarded() {
         world.view("redis-1") = master_view("run-1");
         world.follow("redis-0", "redis-1");
         world.follow("redis-2", "redis-1");
-        look();
+        poll();
     }
 
     // A new process, in the role that the chart gives it.
@@ -39,14 +39,14 @@ struct Guarded {
         }
     }
 
-    void look(const std::string& services_lead_to = {}) { guard.see(world.instance(), world.look(), services_lead_to); }
+    void poll(const std::string& routed_to = {}) { guard.observe(world.instance(), world.look(), routed_to); }
 
-    // What it says after one more look: "attach NODE" and "CODE NODE: cause".
-    Lines says(OwnWrites writes = {false, 0}) {
-        look();
-        std::map<std::string, Result<OwnWrites>> told;
-        for (const std::string& name : guard.suspects()) told.emplace(name, writes);
-        return lines(guard.judge(told));
+    // The judgement after one more poll: "attach NODE" and "CODE NODE: cause".
+    Lines judge(OwnWrites writes = {false, 0}) {
+        poll();
+        std::map<std::string, Result<OwnWrites>> reported;
+        for (const std::string& name : guard.suspects()) reported.emplace(name, writes);
+        return lines(guard.judge(reported));
     }
 
     static Lines lines(const Judgement& judgement) {
@@ -76,7 +76,7 @@ redis::Value list(std::vector<redis::Value> elements) {
     return reply;
 }
 
-// Of the commands GET is known, and SET, which writes.
+// COMMAND INFO knows only GET, INFO and SET, which writes.
 std::vector<redis::Value> replies(const std::string& info, const std::string& now,
                                   const std::string& calls = "cmdstat_set:calls=1\r\n", int64_t client = 7) {
     redis::Value id;
@@ -99,7 +99,7 @@ std::vector<redis::Value> replies(const std::string& info, const std::string& no
 
 TEST_CASE("While all follow the master there is nothing to do") {
     Guarded it;
-    CHECK(it.says() == Lines{});
+    CHECK(it.judge() == Lines{});
     CHECK(it.guard.master() == "redis-1");
     CHECK_FALSE(it.guard.at_home());
     CHECK(it.guard.host() == "redis-1.redis-headless.default.svc");
@@ -109,14 +109,14 @@ TEST_CASE("While all follow the master there is nothing to do") {
 TEST_CASE("The home pod comes back empty, as a second master: it is attached") {
     Guarded it;
     it.restart("redis-0");
-    CHECK(it.says() == Lines{"attach redis-0, a master, process run-redis-0-again"});
-    CHECK(it.says() == Lines{"attach redis-0, a master, process run-redis-0-again"});  // as long as it is one
+    CHECK(it.judge() == Lines{"attach redis-0, a master, process run-redis-0-again"});
+    CHECK(it.judge() == Lines{"attach redis-0, a master, process run-redis-0-again"});  // while it stays a master
 }
 
 TEST_CASE("It comes back with what it had when it followed the master: it is attached") {
     Guarded it;
     it.restart("redis-0");
-    CHECK(it.says({false, 5000}) == Lines{"attach redis-0, a master, process run-redis-0-again"});
+    CHECK(it.judge({false, 5000}) == Lines{"attach redis-0, a master, process run-redis-0-again"});
 }
 
 TEST_CASE("It has taken writes since it came back: those would be destroyed") {
@@ -124,7 +124,7 @@ TEST_CASE("It has taken writes since it came back: those would be destroyed") {
     it.restart("redis-0");
     it.restart("redis-2");
     CHECK(
-        it.says({true, 1}) ==
+        it.judge({true, 1}) ==
         Lines{"DIVERGED redis-0: redis-0 has accepted writes since it came back, and attaching it would delete them"});
 }
 
@@ -133,19 +133,19 @@ TEST_CASE("It has bytes of the common history that the master never had") {
     it.restart("redis-0");
     it.world.view("redis-0").replid2 = history_a;
     it.world.view("redis-0").second_offset = 1011;
-    CHECK(it.says({false, 9}) ==
+    CHECK(it.judge({false, 9}) ==
           Lines{"DIVERGED redis-0: redis-0 has 10 bytes that redis-1 never had, and attaching it would delete them"});
     it.world.view("redis-0").second_offset = 1001;
-    CHECK(it.says({false, 9}) == Lines{"attach redis-0, a master, process run-redis-0-again"});
+    CHECK(it.judge({false, 9}) == Lines{"attach redis-0, a master, process run-redis-0-again"});
 }
 
-TEST_CASE("Nobody saw it follow, its history is another, and it has keys: nobody knows whether the master has them") {
+TEST_CASE("A second master with keys and an unrelated history that was never seen as a replica raises an alarm") {
     World world(sb_replica());
     world.view("redis-1") = master_view("run-1");
     world.follow("redis-2", "redis-1");
     world.view("redis-0").replid = history_b;
     Guard guard;
-    guard.see(world.instance(), world.look(), "redis-1");
+    guard.observe(world.instance(), world.look(), "redis-1");
     REQUIRE(guard.suspects() == Lines{"redis-0"});
     const std::map<std::string, Result<OwnWrites>> keys{{"redis-0", OwnWrites{false, 3}}},
         empty{{"redis-0", OwnWrites{false, 0}}};
@@ -154,16 +154,16 @@ TEST_CASE("Nobody saw it follow, its history is another, and it has keys: nobody
     CHECK(Guarded::lines(guard.judge(empty)) == Lines{"attach redis-0, a master, process run-0"});
 }
 
-TEST_CASE("A second master that was promoted, and did not restart, is somebody's will") {
+TEST_CASE("A second master that was promoted, and did not restart, raises an alarm") {
     Guarded it;
     it.world.promote("redis-2");
-    CHECK(it.says() == Lines{"TWO_MASTERS redis-2: redis-2 was not restarted, so something promoted it"});
+    CHECK(it.judge() == Lines{"TWO_MASTERS redis-2: redis-2 was not restarted, so something promoted it"});
 }
 
-TEST_CASE("Whether it wrote cannot be asked: it is left alone") {
+TEST_CASE("A second master that cannot be checked for writes is left alone") {
     Guarded it;
     it.restart("redis-0");
-    it.look();
+    it.poll();
     const std::map<std::string, Result<OwnWrites>> silent{
         {"redis-0", fail(ErrorCode::timeout, "redis-0 did not answer")}};
     CHECK(Guarded::lines(it.guard.judge(silent)) == Lines{"TWO_MASTERS redis-0: redis-0 did not answer"});
@@ -172,130 +172,130 @@ TEST_CASE("Whether it wrote cannot be asked: it is left alone") {
 TEST_CASE("Another pod comes back and follows the home pod: it is attached to the master") {
     Guarded it;
     it.restart("redis-2");
-    CHECK(it.says() == Lines{"attach redis-2, process run-redis-2-again"});
+    CHECK(it.judge() == Lines{"attach redis-2, process run-redis-2-again"});
 }
 
 TEST_CASE("Both come back: the one that follows home is attached when home has nothing of its own") {
     Guarded it;
     it.restart("redis-0");
     it.restart("redis-2");
-    CHECK(it.says() ==
+    CHECK(it.judge() ==
           Lines{"attach redis-0, a master, process run-redis-0-again", "attach redis-2, process run-redis-2-again"});
 }
 
-TEST_CASE("What still loads its file is waited for, and so is who follows it") {
+TEST_CASE("A node that is loading is left alone, and so are its replicas") {
     Guarded it;
     it.restart("redis-0");
     it.restart("redis-2");
     it.world.view("redis-0").loading = true;
-    CHECK(it.says() == Lines{});
+    CHECK(it.judge() == Lines{});
 }
 
 TEST_CASE("The master itself is restarted: nobody is promoted") {
     Guarded it;
     it.restart("redis-1");
-    CHECK(it.says() == Lines{"NO_MASTER redis-1: redis-1 was restarted; the guard never promotes a node"});
+    CHECK(it.judge() == Lines{"NO_MASTER redis-1: redis-1 was restarted; the guard never promotes a node"});
     it.restart("redis-0");  // empty, and a master: attaching the others to it would destroy what they have
-    CHECK(it.says() == Lines{"NO_MASTER redis-1: redis-1 was restarted; the guard never promotes a node"});
+    CHECK(it.judge() == Lines{"NO_MASTER redis-1: redis-1 was restarted; the guard never promotes a node"});
 }
 
 TEST_CASE("The master does not answer, then it does again") {
     Guarded it;
     const redis::NodeView before = it.world.view("redis-1");
     it.world.silence("redis-1");
-    CHECK(it.says() == Lines{"NO_MASTER redis-1: redis-1 does not answer; the guard never promotes a node"});
+    CHECK(it.judge() == Lines{"NO_MASTER redis-1: redis-1 does not answer; the guard never promotes a node"});
     it.world.answers().nodes.at(1) = before;
-    CHECK(it.says() == Lines{});
+    CHECK(it.judge() == Lines{});
 }
 
-TEST_CASE("Somebody else's switch is followed") {
+TEST_CASE("The guard follows an external switchover") {
     Guarded it;
     it.world.promote("redis-2");
     it.world.follow("redis-0", "redis-2");
     it.world.follow("redis-1", "redis-2");
-    CHECK(it.says() == Lines{});
+    CHECK(it.judge() == Lines{});
     CHECK(it.guard.master() == "redis-2");
     it.restart("redis-0");
-    CHECK(it.says() == Lines{"attach redis-0, a master, process run-redis-0-again"});
+    CHECK(it.judge() == Lines{"attach redis-0, a master, process run-redis-0-again"});
 }
 
-TEST_CASE("At home nobody is attached: a second master is somebody's, and is only told of") {
+TEST_CASE("While the master is on its home pod, a second master only raises an alarm") {
     World world(sb_replica());
     Guard guard;
-    guard.see(world.instance(), world.look(), {});
+    guard.observe(world.instance(), world.look(), {});
     CHECK(guard.at_home());
     world.promote("redis-2");
-    guard.see(world.instance(), world.look(), {});
+    guard.observe(world.instance(), world.look(), {});
     CHECK(Guarded::lines(guard.judge({{"redis-2", OwnWrites{false, 0}}})) == Lines{"TWO_MASTERS redis-2: "});
 }
 
-TEST_CASE("Where the guard fails over, what the deposed master's pod brings back was given up, and only that") {
+TEST_CASE("After a failover the old master's loaded data is given up, but not its new writes") {
     Guarded it;
     it.world.silence("redis-1");
-    CHECK(it.says().size() == 1);
+    CHECK(it.judge().size() == 1);
     it.world.promote("redis-2");
-    it.look();
+    it.poll();
     it.guard.was_promoted("redis-2", "redis-1");
     CHECK(it.guard.master() == "redis-2");
     it.world.answers().nodes.at(1) = master_view("run-redis-1-again");
     it.world.view("redis-1").replid = std::string(40, 'c');
-    CHECK(it.says({false, 1'000}) == Lines{"attach redis-1, a master, process run-redis-1-again"});
-    CHECK(it.says({true, 1'000}).front().starts_with("DIVERGED redis-1: redis-1 has accepted writes"));
+    CHECK(it.judge({false, 1'000}) == Lines{"attach redis-1, a master, process run-redis-1-again"});
+    CHECK(it.judge({true, 1'000}).front().starts_with("DIVERGED redis-1: redis-1 has accepted writes"));
 }
 
 TEST_CASE("An outage lasts as long as nobody hears the master, and says what would end it") {
-    using Way = Outage::Way;
+    using Remedy = Outage::Remedy;
     World world(sb_replica());
     Outage outage;
     TimePoint now = SteadyClock::now();
-    const auto look = [&] {
-        outage.see(world.instance(), world.look(), world.answers(), now += Millis(1'000));
-        return outage.way();
+    const auto poll = [&] {
+        outage.observe(world.instance(), world.look(), world.answers(), now += Millis(1'000));
+        return outage.remedy();
     };
     const auto link = [&](const std::string& replica, bool up, std::optional<int64_t> heard_seconds_ago) {
         world.view(replica).link_up = up;
         world.view(replica).last_io_seconds = heard_seconds_ago;
     };
-    CHECK(look() == Way::none);
+    CHECK(poll() == Remedy::none);
 
     const redis::NodeView master = world.view("redis-0");
     world.silence("redis-0");
-    CHECK(look() == Way::none);  // its replicas heard it just now
+    CHECK(poll() == Remedy::none);  // its replicas heard it just now
     link("redis-1", true, 5);
     link("redis-2", true, 5);
-    CHECK(look() == Way::wait);
+    CHECK(poll() == Remedy::wait);
     link("redis-1", false, {});
-    CHECK(look() == Way::failover);
+    CHECK(poll() == Remedy::failover);
     CHECK(outage.lasted(now) == Millis(1'000));
     link("redis-2", true, 0);
-    CHECK(look() == Way::none);
+    CHECK(poll() == Remedy::none);
     CHECK(outage.lasted(now) == Millis(0));
     link("redis-2", false, {});
-    CHECK(look() == Way::failover);
+    CHECK(poll() == Remedy::failover);
 
-    // It speaks, so it lives.
+    // A master that replies with an error is alive.
     world.silence("redis-0", {ErrorCode::unauthenticated, "wrong password", {}, {}, {}});
-    CHECK(look() == Way::none);
+    CHECK(poll() == Remedy::none);
     world.silence("redis-0", {ErrorCode::server, "it is loading", {}, {}, "LOADING"});
-    CHECK(look() == Way::none);
+    CHECK(poll() == Remedy::none);
 
-    // Back, and the chart made it follow one that follows it.
+    // The master restarts as a replica of its own replica.
     world.answers().nodes.at(0) = master;
-    CHECK(look() == Way::none);
+    CHECK(poll() == Remedy::none);
     world.follow("redis-0", "redis-1");
     world.follow("redis-1", "redis-0");
-    CHECK(look() == Way::heal);
+    CHECK(poll() == Remedy::heal);
 }
 
 TEST_CASE("A guard that starts beside two masters follows the Services, or nobody") {
     World world(sb_replica());
     world.promote("redis-1");
     Guard guard;
-    guard.see(world.instance(), world.look(), {});
+    guard.observe(world.instance(), world.look(), {});
     CHECK(guard.master().empty());
     CHECK(Guarded::lines(guard.judge({})) == Lines{"NO_MASTER : redis-0, redis-1 are masters, and the Services do not "
                                                    "route to exactly one of them; the guard never promotes a node"});
-    guard.see(world.instance(), world.look(), "redis-1");
+    guard.observe(world.instance(), world.look(), "redis-1");
     CHECK(guard.master() == "redis-1");
     CHECK(guard.suspects() == Lines{"redis-0"});
 }
@@ -307,17 +307,17 @@ TEST_CASE("Whether a node has taken writes since its start is read from its INFO
             "\r\nrdb_last_save_time:" + saved + "\r\n# Keyspace\r\n" + keyspace;
         return read_own_writes(replies(info, "1000"));
     };
-    CHECK_FALSE(wrote("0", "900")->wrote);  // it counts as saved at its start
-    CHECK_FALSE(wrote("0", "901")->wrote);  // seconds are whole ones
+    CHECK_FALSE(wrote("0", "900")->wrote);  // startup counts as a save
+    CHECK_FALSE(wrote("0", "901")->wrote);  // times are whole seconds
     CHECK(wrote("1", "900")->wrote);
-    CHECK(wrote("0", "950")->wrote);  // saved since: what it had changed is not told any more
+    CHECK(wrote("0", "950")->wrote);  // a later save has reset the change counter
     CHECK(wrote("0", "900")->keys == 0);
     CHECK(wrote("0", "900", "db0:keys=7,expires=1,avg_ttl=0\r\ndb3:keys=5,expires=0,avg_ttl=0\r\n")->keys == 12);
     CHECK(wrote("", "900").error().message == "the node does not report how much it has changed since its start");
     CHECK(read_own_writes({text("")}).error().message == "the node did not answer INFO, TIME and COMMAND");
 }
 
-TEST_CASE("What an AOF brought counts as changed, and was written by nobody") {
+TEST_CASE("Data loaded from an AOF does not count as accepted writes") {
     const auto wrote = [](const char* version, const std::string& calls, int64_t client = 7) {
         const std::string info = std::string("# Server\r\nredis_version:") + version +
                                  "\r\nuptime_in_seconds:100\r\n# Persistence\r\nrdb_changes_since_last_save:50\r\n"
@@ -328,9 +328,9 @@ TEST_CASE("What an AOF brought counts as changed, and was written by nobody") {
         CAPTURE(version);
         CHECK_FALSE(wrote(version, "cmdstat_get:calls=3\r\n"));
         CHECK(wrote(version, "cmdstat_get:calls=3\r\ncmdstat_set:calls=1\r\n"));
-        CHECK(wrote(version, "cmdstat_search.add:calls=1\r\n"));  // nobody tells whether it writes
+        CHECK(wrote(version, "cmdstat_search.add:calls=1\r\n"));  // its flags are unknown
     }
-    // Somebody set the counts back.
+    // The statistics were reset.
     CHECK(wrote("7.0.15", "cmdstat_config|resetstat:calls=1\r\n"));
     CHECK(wrote("6.2.7", "", 30));
 }

@@ -30,9 +30,9 @@ topology::Recalled recalled(const std::string& node, const std::string& address,
     return one;
 }
 
-// A master m with two replicas that it lists, and three Sentinels on it; each remembers all that lives.
-CouncilFacts healthy() {
-    CouncilFacts facts;
+// A master m that lists two replicas, and three Sentinels that watch it and know all live nodes.
+GroupFacts healthy() {
+    GroupFacts facts;
     facts.picture.name = "redis";
     facts.picture.ns = "default";
     facts.council.master = "m";
@@ -75,7 +75,7 @@ CouncilFacts healthy() {
     return facts;
 }
 
-void watch(CouncilFacts& facts, size_t i, const redis::SentinelMaster& master, const std::string& node) {
+void watch(GroupFacts& facts, size_t i, const redis::SentinelMaster& master, const std::string& node) {
     facts.picture.sentinels[i].view->masters = {master};
     facts.picture.sentinels[i].master = master;
     facts.picture.sentinels[i].master_node = node;
@@ -89,7 +89,7 @@ Lines steps(const Plan& plan) {
     return ids;
 }
 
-// "name" of each check that refuses.
+// The names of the checks that refuse.
 Lines refusing(const Result<std::vector<Check>>& checks) {
     REQUIRE(checks);
     Lines names;
@@ -101,11 +101,11 @@ Lines refusing(const Result<std::vector<Check>>& checks) {
 }  // namespace
 
 TEST_CASE("a reset forgets what is gone, one Sentinel after the other") {
-    CouncilFacts facts = healthy();
+    GroupFacts facts = healthy();
     facts.picture.sentinels[0].master->name = facts.picture.sentinels[0].view->masters[0].name = "my[1]*";
     facts.council.members[0].sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));
     facts.council.members[2].replicas.push_back(recalled("other/o/o-0", "10.0.0.5:6379", Standing::crossed));
-    const ResetWish options;
+    const ResetOptions options;
     CHECK(to_reset(facts, options) == std::vector<size_t>{0, 2});
     CHECK(refusing(reset_checks(facts, options)) == Lines{});
     const Plan plan = plan_reset(facts, options);
@@ -123,7 +123,7 @@ TEST_CASE("a reset forgets what is gone, one Sentinel after the other") {
                                                                 {"10.0.1.2:26379", "id of 10.0.1.2:26379"}});
     // The third is reset only when the first has found everything again.
     const auto& before = plan.steps[2].before;
-    CHECK(std::any_of(before.begin(), before.end(), [](const Condition& condition) {
+    CHECK(std::ranges::any_of(before, [](const Condition& condition) {
         const auto* one = std::get_if<SentinelKnows>(&condition);
         return one != nullptr && one->node == "s0";
     }));
@@ -131,14 +131,14 @@ TEST_CASE("a reset forgets what is gone, one Sentinel after the other") {
     REQUIRE(again);
     CHECK(to_json(*again) == to_json(plan));
 
-    ResetWish only;
+    ResetOptions only;
     only.sentinels = {"s1", "s2"};
     CHECK(to_reset(facts, only) == std::vector<size_t>{2});
 }
 
-TEST_CASE("a reset is refused where something that lives would be forgotten, or too few would be left") {
+TEST_CASE("a reset is refused if it would remove a live node, or leave too few Sentinels") {
     struct {
-        void (*spoil)(CouncilFacts&);
+        void (*spoil)(GroupFacts&);
         Lines checks;
     } cases[] = {
         {[](auto& f) { f.picture.nodes[0].view->replicas.pop_back(); }, {"live-nodes"}},
@@ -165,13 +165,13 @@ TEST_CASE("a reset is refused where something that lives would be forgotten, or 
          {"quorum-left", "memory"}},
     };
     for (const auto& one : cases) {
-        CouncilFacts facts = healthy();
+        GroupFacts facts = healthy();
         facts.council.members[0].sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));
         one.spoil(facts);
         CHECK(refusing(reset_checks(facts, {})) == one.checks);
     }
-    // A replica that the master lists by another name, and follows it, is found again.
-    CouncilFacts facts = healthy();
+    // A replica that follows the master is found again, even if the master lists it by another name.
+    GroupFacts facts = healthy();
     facts.council.members[0].replicas[0].told.host = "redis-1.redis.default.svc";
     topology::NodePicture replica;
     replica.name = "r1";
@@ -182,20 +182,20 @@ TEST_CASE("a reset is refused where something that lives would be forgotten, or 
     facts.council.members[0].sentinels.push_back(recalled("", "10.0.1.7:26379", Standing::ghost));
     CHECK(refusing(reset_checks(facts, {})) == Lines{});
 
-    ResetWish options;
+    ResetOptions options;
     options.overrides = {"live-nodes"};
     CHECK(reset_checks(facts, options).error().message == "check live-nodes cannot be overridden");
 }
 
-TEST_CASE("a sync sets what differs, as most have it, and can take it back") {
-    CouncilFacts facts = healthy();
-    CHECK(in_step(facts, agreement_of(facts)));
-    auto odd = *facts.picture.sentinels[1].master;
-    odd.down_after_ms = 30'000;
-    odd.quorum = 1;
-    watch(facts, 1, odd, "m");
+TEST_CASE("a sync sets differing values to the majority's, and can be undone") {
+    GroupFacts facts = healthy();
+    CHECK(in_sync(facts, agreement_of(facts)));
+    auto drifted = *facts.picture.sentinels[1].master;
+    drifted.down_after_ms = 30'000;
+    drifted.quorum = 1;
+    watch(facts, 1, drifted, "m");
     const Agreement agreement = agreement_of(facts);
-    CHECK(!in_step(facts, agreement));
+    CHECK(!in_sync(facts, agreement));
     CHECK(refusing(sync_checks(facts, agreement, {})) == Lines{});
     const Plan plan = plan_sync(facts, agreement, {});
     CHECK(steps(plan) == Lines{"set-s1"});
@@ -206,19 +206,19 @@ TEST_CASE("a sync sets what differs, as most have it, and can take it back") {
           "s1 has down-after-milliseconds 5000, quorum 2 (previously down-after-milliseconds 30000, quorum 1)");
 }
 
-TEST_CASE("a sync makes one that watches something else watch the master") {
-    CouncilFacts facts = healthy();
+TEST_CASE("a sync points a Sentinel that watches something else at the master") {
+    GroupFacts facts = healthy();
     redis::SentinelMaster foreign = *facts.picture.sentinels[1].master;
     foreign.host = "10.9.9.9";
-    redis::SentinelMaster besides = foreign;
-    besides.name = "another";
+    redis::SentinelMaster unrelated = foreign;
+    unrelated.name = "another";
     watch(facts, 1, foreign, "");
-    facts.picture.sentinels[1].view->masters.push_back(besides);
+    facts.picture.sentinels[1].view->masters.push_back(unrelated);
     facts.picture.sentinels[2].view->masters.clear();
     facts.picture.sentinels[2].master.reset();
     facts.council.members[2].on_master = false;
     facts.council.members[2].watches.clear();
-    SyncWish options;
+    SyncOptions options;
     options.renamed.emplace();
     const Agreement agreement = agreement_of(facts);
     CHECK(agreement.agreeing == 1);
@@ -250,11 +250,11 @@ TEST_CASE("a sync makes one that watches something else watch the master") {
           Lines{"scripts", "scripts-elsewhere", "address", "scripts-elsewhere", "address"});
 }
 
-TEST_CASE("a sync leads Sentinels back that were all restarted with the first master's name") {
-    CouncilFacts facts = healthy();
+TEST_CASE("a sync corrects Sentinels that were all restarted with the first master's name") {
+    GroupFacts facts = healthy();
     facts.picture.nodes[0].address = "10.0.0.1:6379";
     for (size_t i = 0; i < 3; i++) watch(facts, i, *facts.picture.sentinels[i].master, "first");
-    SyncWish options;
+    SyncOptions options;
     options.renamed.emplace();
     const Agreement agreement = agreement_of(facts);
     CHECK(agreement.agreeing == 0);
@@ -266,7 +266,7 @@ TEST_CASE("a sync leads Sentinels back that were all restarted with the first ma
     CHECK(lines_of(plan.steps[0].action).at(1) == "s0> SENTINEL MONITOR mymaster 10.0.0.1 6379 2");
     CHECK(lines_of(plan.steps[0].undo.at(0)).at(1) == "s0> SENTINEL MONITOR mymaster 10.0.0.9 6379 2");
 
-    // What they name follows the master, so they are out of date, and no vote against it.
+    // The node that they watch follows the master, so they are outdated and do not vote against it.
     options.overrides = {};
     topology::NodePicture first = facts.picture.nodes[0];
     first.name = "first";
@@ -281,49 +281,49 @@ TEST_CASE("a sync leads Sentinels back that were all restarted with the first ma
     CHECK(refusing(sync_checks(facts, agreement_of(facts), options)) == Lines{"majority", "settings"});
 }
 
-TEST_CASE("settings without a majority are nobody's to choose") {
-    CouncilFacts facts = healthy();
+TEST_CASE("settings without a majority refuse a sync") {
+    GroupFacts facts = healthy();
     for (size_t i = 0; i < 3; i++) facts.picture.sentinels[i].master->parallel_syncs = static_cast<int64_t>(i) + 1;
     const Agreement agreement = agreement_of(facts);
     CHECK(agreement.undecided == Lines{"parallel-syncs"});
-    CHECK(!in_step(facts, agreement));
+    CHECK(!in_sync(facts, agreement));
     CHECK(refusing(sync_checks(facts, agreement, {})) == Lines{"settings"});
 }
 
-TEST_CASE("what a Sentinel says now is held against what a plan wants") {
-    SentinelAnswer word;
-    word.view.tilt = false;
+TEST_CASE("a Sentinel's answer is compared with a plan's conditions") {
+    SentinelAnswer answer;
+    answer.view.tilt = false;
     redis::SentinelMaster master;
     master.name = "mymaster";
     master.host = "10.0.0.9";
     master.port = 6379;
     master.flags = "master";
     master.quorum = 2;
-    word.master = master;
-    word.memory.quorum_ok = true;
-    word.memory.replicas = {{"10.0.0.1", 6379, "r1", "slave", 100, {}}};
-    word.memory.sentinels = {{"10.0.1.1", 26379, "s1", "sentinel", 100, {}}};
+    answer.master = master;
+    answer.memory.quorum_ok = true;
+    answer.memory.replicas = {{"10.0.0.1", 6379, "r1", "slave", 100, {}}};
+    answer.memory.sentinels = {{"10.0.1.1", 26379, "s1", "sentinel", 100, {}}};
     const SentinelKnows knows{"s0", "mymaster", {{"10.0.0.1:6379", ""}}, {{"10.0.1.99:26379", "s1"}}, true};
-    CHECK(what_differs(knows, word) == "");
-    CHECK(what_differs(SentinelCalm{"s0", "mymaster"}, word) == "");
-    CHECK(what_differs(SentinelForgot{"s0", "mymaster", {"10.0.0.7:6379"}}, word) == "");
-    CHECK(what_differs(SentinelForgot{"s0", "mymaster", {"10.0.1.1:26379"}}, word) == "s0 remembers 10.0.1.1:26379");
-    CHECK(what_differs(SentinelWatches{"s0", "mymaster", "10.0.0.9", 6379}, word) == "");
-    CHECK(what_differs(SentinelWatches{"s0", "mymaster", "", 0}, word) == "s0 watches mymaster at 10.0.0.9:6379");
-    CHECK(what_differs(SentinelSettings{"s0", "mymaster", {{"quorum", "3"}}}, word) == "s0 has quorum 2");
+    CHECK(what_differs(knows, answer) == "");
+    CHECK(what_differs(SentinelCalm{"s0", "mymaster"}, answer) == "");
+    CHECK(what_differs(SentinelForgot{"s0", "mymaster", {"10.0.0.7:6379"}}, answer) == "");
+    CHECK(what_differs(SentinelForgot{"s0", "mymaster", {"10.0.1.1:26379"}}, answer) == "s0 remembers 10.0.1.1:26379");
+    CHECK(what_differs(SentinelWatches{"s0", "mymaster", "10.0.0.9", 6379}, answer) == "");
+    CHECK(what_differs(SentinelWatches{"s0", "mymaster", "", 0}, answer) == "s0 watches mymaster at 10.0.0.9:6379");
+    CHECK(what_differs(SentinelSettings{"s0", "mymaster", {{"quorum", "3"}}}, answer) == "s0 has quorum 2");
 
-    word.memory.quorum_ok = false;
-    word.memory.quorum_words = "NOQUORUM 1 usable Sentinels.";
-    CHECK(what_differs(knows, word) == "SENTINEL CKQUORUM on s0: NOQUORUM 1 usable Sentinels.");
-    word.memory.sentinels[0].flags = "sentinel,s_down";
-    CHECK(what_differs(knows, word) == "s0 has no connection to the Sentinel 10.0.1.99:26379 yet");
-    word.memory.replicas.clear();
-    CHECK(what_differs(knows, word) == "s0 has no connection to the replica 10.0.0.1:6379 yet");
-    word.master->flags = "master,failover_in_progress";
-    CHECK(what_differs(SentinelCalm{"s0", "mymaster"}, word) == "s0 is running a failover of mymaster");
-    word.view.tilt = true;
-    CHECK(what_differs(SentinelCalm{"s0", "mymaster"}, word) == "s0 is in TILT mode");
-    word.master.reset();
-    CHECK(what_differs(knows, word) == "s0 does not watch mymaster");
-    CHECK(what_differs(SentinelWatches{"s0", "mymaster", "", 0}, word) == "");
+    answer.memory.quorum_ok = false;
+    answer.memory.quorum_words = "NOQUORUM 1 usable Sentinels.";
+    CHECK(what_differs(knows, answer) == "SENTINEL CKQUORUM on s0: NOQUORUM 1 usable Sentinels.");
+    answer.memory.sentinels[0].flags = "sentinel,s_down";
+    CHECK(what_differs(knows, answer) == "s0 has no connection to the Sentinel 10.0.1.99:26379 yet");
+    answer.memory.replicas.clear();
+    CHECK(what_differs(knows, answer) == "s0 has no connection to the replica 10.0.0.1:6379 yet");
+    answer.master->flags = "master,failover_in_progress";
+    CHECK(what_differs(SentinelCalm{"s0", "mymaster"}, answer) == "s0 is running a failover of mymaster");
+    answer.view.tilt = true;
+    CHECK(what_differs(SentinelCalm{"s0", "mymaster"}, answer) == "s0 is in TILT mode");
+    answer.master.reset();
+    CHECK(what_differs(knows, answer) == "s0 does not watch mymaster");
+    CHECK(what_differs(SentinelWatches{"s0", "mymaster", "", 0}, answer) == "");
 }
