@@ -305,7 +305,7 @@ Plan plan_rotate(const PasswordFacts& state, const RotateRequest& request) {
     builder.accept(answering_nodes(state, [](size_t) { return true; }));
     builder.masterauth(answering_nodes(state, [&](size_t i) { return logs_in_as_default(state.facts.nodes[i]); }));
     const bool shared = std::ranges::any_of(state.sentinels, &SentinelPasswords::shared);
-    if (request.sentinels || shared) builder.rotate_sentinels();
+    if ((request.sentinels && !state.sentinels.empty()) || shared) builder.rotate_sentinels();
     if (sentinels_are_default(state.facts)) builder.auth_pass();
     if (state.secret) builder.put_in_secret();
     builder.persist();
@@ -337,7 +337,8 @@ bool needs_password_sync(const PasswordFacts& state) {
 
 Plan plan_password_sync(const PasswordFacts& state) {
     const auto others = answering_nodes(state, [&](size_t i) { return !state.nodes[i].differs; });
-    const PasswordAt new_password{.node = state.facts.instance.nodes[others.front()].name};
+    // If none of them answers, the nodes-answer check refuses the plan.
+    const PasswordAt new_password{.node = state.facts.instance.nodes[others.empty() ? 0 : others.front()].name};
     PlanBuilder builder(state, "password sync", new_password);
     builder.accept(answering_nodes(state, [&](size_t i) { return state.nodes[i].differs; }));
     builder.masterauth(answering_nodes(state, [&](size_t i) {

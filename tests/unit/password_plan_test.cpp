@@ -43,3 +43,19 @@ TEST_CASE("A new password is stored before any server gets it, and a rotation ca
     CHECK(std::ranges::any_of(plan.steps, [](const Step& step) { return !step.undo.empty(); }));
     CHECK(commit_step(plan_finish(with_passwords(world, 2))) != nullptr);
 }
+
+TEST_CASE("--sentinels adds no step to an instance without Sentinels") {
+    const PasswordFacts state = with_passwords(FactsWorld(), 1);
+    CHECK(plan_rotate(state, {"/new-password", false, true}).steps.size() ==
+          plan_rotate(state, {"/new-password", false, false}).steps.size());
+}
+
+TEST_CASE("A sync is refused if only nodes with another password answer") {
+    FactsWorld world;
+    world.silence("redis-1");
+    world.silence("redis-2");
+    PasswordFacts state = with_passwords(world, 1);
+    state.nodes[0].differs = true;
+    CHECK(plan_password_sync(state).command == "password sync");
+    CHECK(verdict(common_checks(state), "nodes-answer").starts_with("block: silent"));
+}
