@@ -23,7 +23,7 @@ Result<ExitCode> run(Context& context, const CompletionOptions& options) {
                                            : std::string();
     if (script.empty())
         return fail(ErrorCode::usage, fmt::format("unknown shell '{}'", printable(shell)), "available: bash, zsh, fish",
-                    "redisctl completion bash");
+                    Hint("completion", "bash"));
     TRY(context.output().write(script));
     return ExitCode::ok;
 }

@@ -1,3 +1,4 @@
+#include "base/shell_words.h"
 #include "base/text.h"
 #include "cli/called_as.h"
 #include "cli/help.h"
@@ -36,7 +37,7 @@ Result<ExitCode> run(Context& context, const HelpOptions& options) {
         return fail(ErrorCode::usage,
                     fmt::format("unknown command or topic '{}'{}", printable(about),
                                 meant ? fmt::format("; did you mean '{}'?", *meant) : std::string()),
-                    {}, meant ? fmt::format("redisctl help {}", *meant) : std::string("redisctl help"));
+                    {}, meant ? Hint("help", *words_of_line(*meant)) : Hint("help"));
     }
     TRY(context.output().write(in_name_of(name_in(context.environment()), std::move(text))));
     return ExitCode::ok;

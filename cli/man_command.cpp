@@ -24,7 +24,7 @@ Result<ExitCode> run(Context& context, const ManOptions& options) {
     }
     if (text.empty())
         return fail(ErrorCode::usage, fmt::format("unknown manual page '{}'", printable(options.page.front())), {},
-                    "redisctl man");
+                    Hint("man"));
     TRY(context.output().write(text));
     return ExitCode::ok;
 }

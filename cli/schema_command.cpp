@@ -29,7 +29,7 @@ Result<ExitCode> run(Context& context, const SchemaOptions& options) {
         return fail(ErrorCode::usage,
                     fmt::format("unknown kind '{}'{}", printable(options.kind.front()),
                                 meant ? fmt::format("; did you mean '{}'?", *meant) : std::string()),
-                    {}, meant ? fmt::format("redisctl schema {}", *meant) : std::string("redisctl schema"));
+                    {}, meant ? Hint("schema", *meant) : Hint("schema"));
     }
     TRY(context.output().write(text));
     return ExitCode::ok;

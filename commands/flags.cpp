@@ -19,7 +19,7 @@ Result<int64_t> number_flag(std::string_view flag, const std::string& text, int6
     if (!number || *number < least)
         return fail(ErrorCode::usage,
                     fmt::format("{}: '{}' is not a number of at least {}", flag, printable(text), least), {},
-                    fmt::format("{} {}", flag, otherwise));
+                    Hint::again(flag, std::to_string(otherwise)));
     return *number;
 }
 
@@ -28,7 +28,7 @@ Result<std::optional<int64_t>> database_flag(std::string_view flag, const std::s
     const auto number = parse_int(text);
     if (!number || *number < 0 || *number > kMostDatabases)
         return fail(ErrorCode::usage, fmt::format("{}: '{}' is not a valid database number", flag, printable(text)), {},
-                    fmt::format("{} 0", flag));
+                    Hint::again(flag, "0"));
     return number;
 }
 

@@ -59,16 +59,16 @@ class BackupParts {
         TRY_ASSIGN(retain_, number_flag("--retain", options_.retain, 1, 0));
         if (contents_.objects && !contents_.all() && context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "plain hosts have no Kubernetes objects",
-                        "--host and --sentinel do not use Kubernetes", "redisctl backup k8s -n NAMESPACE");
+                        "--host and --sentinel do not use Kubernetes", Hint("backup k8s", "-n", "NAMESPACE"));
         from_ = backup_from(options_.from);
         if (!options_.with_secrets) {
             if (options_.passphrase_file.empty()) return {};
             return fail(ErrorCode::usage, "--passphrase-file works only with --with-secrets",
-                        "without it passwords are left out and nothing is encrypted", "--with-secrets");
+                        "without it passwords are left out and nothing is encrypted", Hint::again("--with-secrets"));
         }
         if (options_.passphrase_file.empty())
-            return fail(ErrorCode::usage, "--with-secrets needs a passphrase",
-                        "passwords are only written encrypted", "--passphrase-file FILE");
+            return fail(ErrorCode::usage, "--with-secrets needs a passphrase", "passwords are only written encrypted",
+                        Hint::again("--passphrase-file", "FILE"));
         passwords_ = Passwords::kept;
         TRY_ASSIGN(std::string text, text_of_file(options_.passphrase_file));
         TRY_ASSIGN(seal_, backup::Encryptor::with(Secret(without_line_end(std::move(text)))));

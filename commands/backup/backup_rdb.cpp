@@ -47,7 +47,7 @@ class BackupRdb {
             if (!number || *number < 1)
                 return fail(ErrorCode::usage,
                             fmt::format("--retain: '{}' is not a valid number of backups", printable(options_.retain)),
-                            "it must be 1 or more", "--retain 7");
+                            "it must be 1 or more", Hint::again("--retain", "7"));
             settings_.retain = static_cast<size_t>(*number);
         }
         TRY(read_duration(options_.idle, settings_.waiting.idle));

@@ -98,9 +98,10 @@ class BackgroundSave {
         }
         savings_[i].role = role_of(*info);
         if (&kind_ == &rewrite_saving && redis::flag_of(*info, "aof_enabled") == false)
-            savings_[i].error = Error{
-                ErrorCode::refused, fmt::format("the AOF of {} is off", asked_.nodes[i].node->name),
-                "there is nothing to rewrite", "redisctl bgsave, or redisctl config set appendonly yes", "AOF_OFF"};
+            savings_[i].error =
+                Error{ErrorCode::refused, fmt::format("the AOF of {} is off", asked_.nodes[i].node->name),
+                      "there is nothing to rewrite", Hint("bgsave") + ", or " + Hint("config set", "appendonly", "yes"),
+                      "AOF_OFF"};
     }
 
     // After a signal the servers go on.
@@ -128,7 +129,7 @@ class BackgroundSave {
                 saving.error = Error{ErrorCode::timeout,
                                      fmt::format("{} is still running", kind_.what),
                                      "it did not finish in time",
-                                     "redisctl persistence",
+                                     Hint("persistence"),
                                      {}};
         for (const Saving& saving : savings_)
             if (saving.state == SavingState::failed && saving.error) return fail(*saving.error);

@@ -87,7 +87,7 @@ class RestoreAll {
         if (chosen_.manifest && chosen_.manifest->has_rdb()) return {};
         return fail(ErrorCode::not_found, fmt::format("{} has no data", printable(options_.what.front())),
                     chosen_.manifest ? "it contains " + chosen_.manifest->contents() : "it was not made by backup all",
-                    "redisctl restore config, or redisctl backup list");
+                    Hint("restore config") + ", or " + Hint("backup list"));
     }
 
     // The RDB is read to its end by its own restore.
@@ -95,14 +95,10 @@ class RestoreAll {
         TRY_ASSIGN(const std::vector<backup::Check> checks, backup::check_parts(chosen_.folder(), manifest()));
         for (const backup::Check& check : checks)
             if (check.has_failed() && check.name != backup::complete_check)
-                return fail(
-                    Error{ErrorCode::refused, "the backup does not match its manifest", check.value,
-                          fmt::format("redisctl backup verify {}{}", shell_word(options_.what.front()), in_dir()),
-                          "NOT_WHOLE"});
+                return fail(Error{ErrorCode::refused, "the backup does not match its manifest", check.value,
+                                  Hint("backup verify", options_.what.front()), "NOT_WHOLE"});
         return {};
     }
-
-    std::string in_dir() const { return restore_.dir.empty() ? "" : " --dir " + shell_word(restore_.dir); }
 
     std::vector<std::string> lines_to_apply(const Named& named) const {
         std::vector<std::string> lines;
@@ -110,13 +106,14 @@ class RestoreAll {
         // Into the place that was named, and no other: the backup's own may be alive.
         const kube::Client* client = context_.client();
         const std::string ns = client && !client->config().ns.empty() ? client->config().ns : named.manifest->ns;
-        const std::string into = ns == named.manifest->ns ? "" : " --into " + ns;
-        for (const Part* part : parts_of(*named.manifest, "k8s"))
-            lines.push_back(fmt::format(
-                "redisctl backup show {} {}{}{}{} | kubectl apply -f -", named.manifest->id, part->name, into, in_dir(),
-                !part->encrypted                   ? ""
-                : options_.passphrase_file.empty() ? " --passphrase-file FILE"
-                                                   : " --passphrase-file " + shell_word(options_.passphrase_file)));
+        for (const Part* part : parts_of(*named.manifest, "k8s")) {
+            Hint show("backup show", named.manifest->id, part->name);
+            if (ns != named.manifest->ns) show = show.with("--into", ns);
+            if (part->encrypted)
+                show = show.with("--passphrase-file",
+                                 options_.passphrase_file.empty() ? "FILE" : options_.passphrase_file);
+            lines.push_back(show + " | " + Hint::kubectl("apply", "-f", "-"));
+        }
         return lines;
     }
 
@@ -157,10 +154,10 @@ class RestoreAll {
             return SettingsRestored{};
         }
         if (error.reason == reasons::node_silent)
-            error.hint = fmt::format(
-                "redisctl restore rdb {0}{1} restores only the data, redisctl restore config {0}{1} --node NODE "
-                "restores the settings of the nodes that answer",
-                shell_word(options_.what.front()), in_dir());
+            error.hint =
+                fmt::format("to restore only the data: {}; to restore the settings of the nodes that answer: {}",
+                            Hint("restore rdb", options_.what.front()),
+                            Hint("restore config", options_.what.front(), "--node", "NODE"));
         return fail(std::move(error));
     }
 
@@ -168,8 +165,8 @@ class RestoreAll {
         TRY_ASSIGN(const SettingsRestored settings, do_settings(dry));
         if (settings.exit != ExitCode::ok && !settings.only_at_start) {
             context_.output().note(
-                "no key was written, because the settings could not be restored first; to restore only the data: "
-                "redisctl restore rdb");
+                "no key was written, because the settings could not be restored first; to restore only the data: " +
+                Hint("restore rdb"));
             return settings.exit;
         }
         Console console(context_);

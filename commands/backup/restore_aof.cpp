@@ -60,7 +60,7 @@ class RestoreAof {
         const std::string& what = options_.what.front();
         std::error_code failed;
         const bool is_path = std::filesystem::exists(what, failed);
-        std::vector<std::string> words{"restore", "aof", is_path ? std::filesystem::absolute(what).string() : what};
+        std::vector<std::string> words{is_path ? std::filesystem::absolute(what).string() : what};
         const auto add = [&](const char* flag, const std::string& value) {
             if (!value.empty()) words.insert(words.end(), {flag, value});
         };

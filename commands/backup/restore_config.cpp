@@ -58,9 +58,12 @@ constexpr std::array<std::string_view, 25> kOfTheNode{"aclfile",
                                                       "user"};
 
 // To watch another address a Sentinel has to forget what it does not tell: auth-pass, renamed commands.
-constexpr const char* kSentinelsStay =
-    "the Sentinels' settings in the backup are not restored: redisctl sentinel sync aligns the Sentinels, redisctl "
-    "backup show prints what was saved";
+std::string sentinels_not_restored() {
+    return fmt::format(
+        "the Sentinels' settings in the backup are not restored; to align the Sentinels: {}; to print what was saved: "
+        "{}",
+        Hint("sentinel sync"), Hint("backup show"));
+}
 
 class RestoreConfig {
   public:
@@ -76,7 +79,7 @@ class RestoreConfig {
         TRY_ASSIGN(seen_, look_at_one(context_, "restore config works on one at a time"));
         TRY(read_backup());
         TRY(compare());
-        if (of_sentinels_) notes_.push_back(kSentinelsStay);
+        if (of_sentinels_) notes_.push_back(sentinels_not_restored());
         if (changes_.empty()) {
             TRY(print("noop"));
             if (!json() && !options_.shown) {
@@ -122,7 +125,7 @@ class RestoreConfig {
         return fail(ErrorCode::not_found,
                     fmt::format("the backup {} has no settings of {}", printable(options_.backup.front()),
                                 printable(picture().full_name())),
-                    {}, "redisctl backup list");
+                    {}, Hint("backup list"));
     }
 
     Result<void> compare() {
@@ -151,7 +154,7 @@ class RestoreConfig {
             if (!seen_names_.contains(name))
                 return fail(ErrorCode::not_found, fmt::format("the backup has no parameter {}", printable(name)),
                             redis::is_secret_parameter(name) ? "passwords are saved only with --with-secrets" : "",
-                            "redisctl backup show ID NODE");
+                            Hint("backup show", "ID", "NODE"));
         return {};
     }
 

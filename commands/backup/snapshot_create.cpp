@@ -78,14 +78,14 @@ Result<void> print(Context& context, const SnapshotPlan& plan, const SnapshotMad
     item["restoreSize"] = text_or_null(made.snapshot.restore_size);
     item["restoreBytes"] = value_or_null(bytes);
     item["tookMs"] = planned ? Json(nullptr) : Json(made.took_ms);
-    item["remove"] = plan.removal();
+    item["remove"] = plan.removal().text();
     document.add_item(std::move(item));
     document.add_name(plan.name());
     if (made.error) document.add_error({plan.picture().full_name(), plan.source.node->name, *made.error});
     if (!planned && !made.on_disk.synced)
         document.add_finding({"SNAPSHOT_AS_AFTER_A_CRASH", Severity::warning, plan.picture().full_name(),
                               plan.source.node->name, "it contains " + made.on_disk.says,
-                              "redisctl config set appendfsync everysec, or redisctl backup rdb"});
+                              Hint("config set", "appendfsync", "everysec") + ", or " + Hint("backup rdb")});
     if (!planned) {
         output::Table table{"", {{"SNAPSHOT"}, {"NODE"}, {"READY"}, {"SIZE"}, {"KEYS"}, {"TOOK"}}, {}};
         table.rows.push_back(

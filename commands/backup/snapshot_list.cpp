@@ -80,7 +80,7 @@ Result<ExitCode> run_snapshot_list(Context& context) {
     TRY_ASSIGN(const fleet::Found found, context.find());
     if (!context.in_kubernetes())
         return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
-                          "they are copies of Kubernetes volumes", "redisctl backup list", "NO_POD"});
+                          "they are copies of Kubernetes volumes", Hint("backup list"), "NO_POD"});
     TRY_ASSIGN(const std::vector<Listed> listed, find_snapshots(context, found.inventory));
     output::Document document("SnapshotList", context.kube_context());
     output::Table table{"",
@@ -132,7 +132,7 @@ Result<ExitCode> run_snapshot_list(Context& context) {
                  Error{ErrorCode::server,
                        fmt::format("the driver could not create VolumeSnapshot {}", snapshot.meta.name),
                        printable(snapshot.error),
-                       fmt::format("kubectl delete volumesnapshot {} -n {}", snapshot.meta.name, snapshot.meta.ns),
+                       Hint::kubectl("delete volumesnapshot", snapshot.meta.name, "-n", snapshot.meta.ns),
                        "SNAPSHOT_FAILED"}});
         }
         table.rows.push_back({instance->full_name(), snapshot.meta.name, note.node, snapshot.claim,

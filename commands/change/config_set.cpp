@@ -66,22 +66,23 @@ class ConfigSet {
         parameter_ = lower(options_.parameter.front());
         if (parameter_.find_first_of("*?[") != std::string::npos)
             return fail(ErrorCode::usage, fmt::format("'{}' is a pattern, not a parameter", printable(parameter_)),
-                        "only one parameter can be set at a time", "redisctl config get 'PATTERN' lists them");
+                        "only one parameter can be set at a time", "to list them: " + Hint("config get", parameter_));
         const int ways = !options_.value.empty() + options_.value_stdin + !options_.value_file.empty();
         if (ways != 1)
             return fail(ErrorCode::usage, ways == 0 ? "no value given" : "more than one value given",
                         "give it as the second argument, with --value-stdin or with --value-file",
-                        "redisctl config set maxmemory 512mb");
+                        Hint("config set", "maxmemory", "512mb"));
         if (!options_.value.empty() && redis::is_secret_parameter(parameter_))
             return fail(ErrorCode::usage, fmt::format("the value of {} is a secret", parameter_),
                         "other processes on this machine can read the arguments",
-                        fmt::format("redisctl config set {} --value-stdin", parameter_));
+                        Hint("config set", parameter_, "--value-stdin"));
         if (!options_.value.empty()) {
             value_ = options_.value.front();
             return {};
         }
         if (options_.value_stdin && (context_.globals().redis.from_stdin || context_.globals().sentinel.from_stdin))
-            return fail(ErrorCode::usage, "stdin cannot hold both the value and a password", {}, "--value-file FILE");
+            return fail(ErrorCode::usage, "stdin cannot hold both the value and a password", {},
+                        Hint::again("--value-file", "FILE"));
         TRY_ASSIGN(std::string text, options_.value_stdin ? text_of_stdin() : text_of_file(options_.value_file));
         value_ = without_line_end(std::move(text));
         return {};
@@ -90,7 +91,7 @@ class ConfigSet {
     Result<void> find_nodes() {
         TRY_ASSIGN(const auto nodes, nodes_to_set(context_, seen_, [](const std::string&) { return true; }));
         for (const auto& [node, role] : nodes) nodes_.push_back({node, role, parameter_, value_, {}});
-        if (nodes_.empty()) return fail(ErrorCode::not_found, "no Redis server found to change", {}, "redisctl pods");
+        if (nodes_.empty()) return fail(ErrorCode::not_found, "no Redis server found to change", {}, Hint("pods"));
         std::vector<fleet::Call> calls;
         for (const SettingChange& node : nodes_) calls.push_back({node.node, {{"CONFIG", "GET", parameter_}}});
         const std::vector<fleet::Outcome> outcomes = context_.ask(calls);

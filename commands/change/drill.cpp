@@ -65,8 +65,7 @@ std::vector<Finding> findings_of(const drill::Report& report) {
     const std::string instance = report.ns.empty() ? report.instance : report.ns + "/" + report.instance;
     const auto add = [&](const std::string& code, Severity severity, const std::string& message,
                          const std::string& remedy) {
-        findings.push_back(
-            {code, severity, instance, "", message, remedy.empty() ? "redisctl explain " + code : remedy});
+        findings.push_back({code, severity, instance, "", message, remedy.empty() ? Hint("explain", code) : remedy});
     };
     const drill::Remedies& remedies = report.remedies;
     if (report.emptied)
@@ -156,7 +155,7 @@ Result<ExitCode> run(Context& context, const DrillFlags& flags) {
         const Result<net::HostPort> address = net::parse_host_port(there, 6379);
         if (!address || sign == 0)
             return fail(ErrorCode::usage, fmt::format("--client: '{}' is not understood", printable(text)), {},
-                        "--client haproxy=db.example.com:6379");
+                        Hint::again("--client", "haproxy=db.example.com:6379"));
         const std::string name = text.substr(0, sign);
         if (name == "sentinel" || name == "node" ||
             std::ranges::any_of(options.clients, [&](const auto& one) { return one.first == name; }))
@@ -256,10 +255,10 @@ void bind_show(Spec& spec) {
             return fail(ErrorCode::not_found,
                         ids->empty() ? "no drill was made from this machine"
                                      : fmt::format("there is no drill {}", printable(ids->front())),
-                        {}, "redisctl drill list");
+                        {}, Hint("drill list"));
         if (!ids->empty() && reports.size() > 1)
             return fail(ErrorCode::not_found, fmt::format("several drills begin with {}", printable(ids->front())), {},
-                        "redisctl drill list");
+                        Hint("drill list"));
         return show(context, {reports.front()}, true);
     };
 }

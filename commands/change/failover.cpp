@@ -71,7 +71,7 @@ Result<ExitCode> run(Context& context, const SwitchFlags& flags, const std::stri
     for (const std::string& node : context.globals().nodes) {
         if (!options.promote.empty() && options.promote != node)
             return fail(ErrorCode::usage, "more than one node is to be promoted",
-                        fmt::format("{} and {} are named", options.promote, node), "--promote NODE");
+                        fmt::format("{} and {} are named", options.promote, node), Hint::again("--promote", "NODE"));
         options.promote = node;
     }
     options.probe = !flags.no_probe;

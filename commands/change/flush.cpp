@@ -57,7 +57,7 @@ std::string plan_text(const Context& context, const FlushPlan& plan) {
         fmt::format("  also on   {}\n", replicas.empty() ? "no replica" : fmt::format("{}", fmt::join(replicas, ", ")));
     if (const auto clients = plan.nodes.front().before->clients)
         text += fmt::format("  clients   {} connected to the master\n", *clients);
-    return text + "  undo      not possible; to save the data first: redisctl backup rdb\n";
+    return text + fmt::format("  undo      not possible; to save the data first: {}\n", Hint("backup rdb"));
 }
 
 Json node_json(const FlushedNode& node, const Flushed& flushed, std::optional<Error>& error) {
@@ -68,14 +68,14 @@ Json node_json(const FlushedNode& node, const Flushed& flushed, std::optional<Er
     if (done && unknown && is_master)
         error = Error{unknown->code, fmt::format("unknown whether {} was flushed", node.node->name),
                       fmt::format("the connection broke after the command was sent: {}", unknown->message),
-                      "redisctl dbsize", reasons::unknown_outcome};
+                      Hint("dbsize"), reasons::unknown_outcome};
     if (done && unknown && !error) error = *unknown;
     if (done && !error && !node.after) error = node.after.error();
     if (done && !error && !is_master && !node.followed.value_or(false))
         error = Error{ErrorCode::timeout, fmt::format("{} has not flushed yet", node.node->name),
                       node.after->link_up.value_or(false) ? "it has not applied all writes of the master"
                                                           : "its link to the master is down",
-                      "redisctl replica-lag", "NOT_FOLLOWED"};
+                      Hint("replica-lag"), "NOT_FOLLOWED"};
     Json json{{"name", node.node->name}, {"role", redis::role_name(node.role)}};
     json["keysBefore"] = keys(node.before);
     json["keysAfter"] = done && !unknown ? keys(node.after) : Json(nullptr);
@@ -127,7 +127,7 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
     if (options.all == !options.database.empty())
         return fail(ErrorCode::usage,
                     options.all ? "--all and --db cannot be used together" : "--db or --all is missing",
-                    "flush deletes one database or all of them", "redisctl flush --db 0");
+                    "flush deletes one database or all of them", Hint("flush", "--db", "0"));
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     FlushPlan plan;
     DocumentConsole console(context, [&] { return plan_text(context, plan); });

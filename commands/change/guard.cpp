@@ -54,7 +54,7 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
     TRY(read_duration(flags.failover_after, options.failover_after));
     if (context.globals().change.step)
         return fail(ErrorCode::usage, "--step cannot be used with guard", "it repairs without a user at the terminal",
-                    "redisctl guard --dry-run");
+                    Hint("guard", "--dry-run"));
     GuardConsole console(context, flags);
     TRY_ASSIGN(const changes::Ended result, guard::keep_guard(context, options, console));
     const bool all_told =

@@ -90,7 +90,7 @@ Result<Recorded> recorded_one(const Context& context, const std::vector<std::str
 std::string outcome_text(const Recorded& recorded, const Json& result) {
     std::string text = recorded.ended                ? fmt::format("{}: {}\n", recorded.ended_at, recorded.outcome)
                        : recorded.running            ? "still running\n"
-                       : recorded.goes_on_by.empty() ? "unfinished: redisctl resume " + recorded.operation + "\n"
+                       : recorded.goes_on_by.empty() ? "unfinished: " + Hint("resume", recorded.operation) + "\n"
                                                      : "unfinished: " + recorded.goes_on_by + "\n";
     text += cost_text(result);
     if (!recorded.goes_on_by.empty())

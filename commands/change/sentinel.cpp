@@ -298,7 +298,9 @@ Result<ExitCode> run_view(Context& context, const SentinelOptions& options) {
 Result<ExitCode> run_check(Context& context) {
     TRY_ASSIGN(const SentinelLook seen, look_at_sentinels(context));
     Answered answered;
-    output::Document document = document_of(context, seen, answered, "redisctl sentinel check");
+    // A finding must not recommend the running command, whatever flags follow its name.
+    const std::string own = Hint("sentinel check");
+    output::Document document = document_of(context, seen, answered, own.substr(0, own.find(" --")));
     for (size_t i = 0; i < seen.look.pictures.size(); i++)
         document.add_table(check_table(seen.look.pictures[i], seen.councils[i]));
     TRY(context.output().print(document));

@@ -92,7 +92,7 @@ Result<ExitCode> show(Context& context, const ConfigOptions& options, bool only_
     for (const fleet::Instance& instance : asked.found.inventory.instances)
         if (tables.contains(&instance)) document.add_table(tables.at(&instance).table(instance.full_name()));
     return print_known(context, std::move(document), asked,
-                       {"parameter", "parameters", options.patterns, "redisctl config get"},
+                       {"parameter", "parameters", options.patterns, Hint("config get")},
                        differs ? ExitCode::bad_answer : shown(answered));
 }
 

@@ -68,7 +68,7 @@ class Origins {
     Result<ExitCode> run() {
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "plain hosts have no Kubernetes objects with settings",
-                        "--host and --sentinel do not use Kubernetes", "redisctl config get");
+                        "--host and --sentinel do not use Kubernetes", Hint("config get"));
         TRY_ASSIGN(const Asked asked, ask_each(context_, {}, parameter_requests(options_.patterns), Sentinels::left_out));
         for (const fleet::Instance& instance : asked.found.inventory.instances) {
             TRY_ASSIGN(ConfigSources sources, read_config_sources(context_, instance));
@@ -87,7 +87,7 @@ class Origins {
         }
         const ExitCode code = shown(answered);
         return print_known(context_, std::move(document), asked,
-                           {"parameter", "parameters", options_.patterns, "redisctl config get"},
+                           {"parameter", "parameters", options_.patterns, Hint("config get")},
                            code == ExitCode::ok && !all_read ? ExitCode::partial : code);
     }
 

@@ -46,7 +46,7 @@ struct Target {
 Result<void> check_words(const ExecOptions& options) {
     if (options.command.empty())
         return fail(ErrorCode::usage, "no command given", "put the Redis command after --",
-                    "redisctl exec -- INFO memory");
+                    Hint("exec", "--", "INFO", "memory"));
     if (options.master + options.replicas + options.all > 1)
         return fail(ErrorCode::usage, "--master, --replicas and --all cannot be used together");
     const std::string name = printable(options.command.front());
@@ -54,12 +54,13 @@ Result<void> check_words(const ExecOptions& options) {
         case Danger::changes_roles:
             return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}", name),
                               "it changes replication without any checks",
-                              "redisctl failover, redisctl resync-replica or redisctl heal", "CHANGES_ROLES"});
+                              fmt::format("{}, {}, or {}", Hint("failover"), Hint("resync-replica"), Hint("heal")),
+                              "CHANGES_ROLES"});
         case Danger::session:
             return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}", name),
                               "it never ends, or affects only its own connection, which is closed at once",
-                              lower(name) == "select"    ? "redisctl exec --db N -- COMMAND"
-                              : lower(name) == "monitor" ? "redisctl monitor"
+                              lower(name) == "select"    ? Hint("exec", "--db", "N", "--", "COMMAND").text()
+                              : lower(name) == "monitor" ? Hint("monitor").text()
                                                          : "",
                               "ABOUT_THE_SESSION"});
         default:
@@ -80,10 +81,10 @@ Result<std::vector<Target>> targets_of(const Look& seen, const ExecOptions& opti
         const fleet::Instance& instance = seen.found.inventory.instances[i];
         const bool by_role = globals.nodes.empty() && !options.all;
         if (by_role && !options.replicas && picture.master.empty())
-            return fail(Error{ErrorCode::refused,
-                              fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-                              "without --node, --replicas or --all, the command goes to the master",
-                              "redisctl master-info, or redisctl exec --node NODE -- …", "NO_MASTER"});
+            return fail(Error{
+                ErrorCode::refused, fmt::format("cannot tell which node of {} is the master", picture.full_name()),
+                "without --node, --replicas or --all, the command goes to the master",
+                fmt::format("{}, or {} …", Hint("master-info"), Hint("exec", "--node", "NODE", "--")), "NO_MASTER"});
         for (const topology::NodePicture& node : picture.nodes) {
             const auto found = std::ranges::find(instance.nodes, node.name, &fleet::Node::name);
             if (found == instance.nodes.end()) continue;
@@ -96,7 +97,7 @@ Result<std::vector<Target>> targets_of(const Look& seen, const ExecOptions& opti
         }
     }
     if (targets.empty())
-        return fail(Error{ErrorCode::not_found, "no matching node to send the command to", {}, "redisctl role", {}});
+        return fail(Error{ErrorCode::not_found, "no matching node to send the command to", {}, Hint("role"), {}});
     return targets;
 }
 
@@ -120,7 +121,7 @@ Result<void> refuse_writes(Context& context, const std::vector<Target>& targets,
             return fail(Error{ErrorCode::refused,
                               fmt::format("{} is not sent to {}", printable(command.front()), calls[i].node->name),
                               "it is a write command, and a replica refuses or loses writes",
-                              "redisctl exec --master -- …", "WRITE_TO_REPLICA"});
+                              Hint("exec", "--master", "--") + " …", "WRITE_TO_REPLICA"});
     }
     return {};
 }
@@ -136,7 +137,7 @@ Result<void> consent_to(const Look& seen, const std::vector<Target>& targets, co
                 Error{ErrorCode::refused,
                       fmt::format("{} is not sent to several instances at once", printable(options.command.front())),
                       {},
-                      "--instance NAME",
+                      Hint::again("--instance", "NAME"),
                       "SEVERAL_INSTANCES"});
         names += fmt::format("{}{} ({})", names.empty() ? "" : ", ", target.node->name, target.role_word());
     }

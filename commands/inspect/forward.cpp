@@ -68,7 +68,7 @@ class Forwarding {
             const auto number = parse_int(options_.port.front());
             if (!number || *number < 0 || *number > 65535)
                 return fail(ErrorCode::usage, fmt::format("invalid port '{}'", printable(options_.port.front())), {},
-                            "redisctl forward 6380, or 0 for a free one");
+                            Hint("forward", 6380) + ", or 0 for a free one");
             wanted = static_cast<uint16_t>(*number);
         }
         Millis interval = kInterval;
@@ -91,7 +91,7 @@ class Forwarding {
                 Error{ErrorCode::refused,
                       fmt::format("cannot tell which node of {} is the master", first.pictures.front().full_name()),
                       "without --node, the port forwards to the master",
-                      "redisctl master-info, or redisctl forward --node NODE", "NO_MASTER"});
+                      Hint("master-info") + ", or " + Hint("forward", "--node", "NODE"), "NO_MASTER"});
         TRY(listen(wanted, lead.is_sentinel ? kUsualSentinelPort : kUsualPort, *lead.node));
         TRY(go_to(lead, true));
         while (!context_.output().closed()) {

@@ -29,7 +29,7 @@ Result<void> take_port(std::string_view flag, const std::string& text, uint16_t&
     const auto port = parse_port(text);
     if (!port)
         return fail(ErrorCode::usage, fmt::format("{}: invalid port '{}'", flag, printable(text)),
-                    "it must be 1 to 65535", fmt::format("{} {}", flag, target));
+                    "it must be 1 to 65535", Hint::again(flag, std::to_string(target)));
     target = *port;
     return {};
 }
@@ -42,7 +42,7 @@ Result<void> take_word(std::string_view flag, const std::string& text, std::stri
     });
     if (!plain)
         return fail(ErrorCode::usage, fmt::format("{}: invalid value '{}'", flag, printable(text)),
-                    "only letters, digits and -._/:*[]%@ are allowed", fmt::format("{} {}", flag, target));
+                    "only letters, digits and -._/:*[]%@ are allowed", Hint::again(flag, target));
     target = text;
     return {};
 }
@@ -66,14 +66,14 @@ Result<clients::HaproxyWish> wish_of(const HaproxyGenerateOptions& options) {
         if (!is_name)
             return fail(ErrorCode::usage,
                         fmt::format("--password-variable: '{}' is not a valid variable name", printable(name)), {},
-                        "--password-variable REDIS_PASSWORD");
+                        Hint::again("--password-variable", "REDIS_PASSWORD"));
         wish.password_variable = name;
     }
     if (!options.interval.empty()) {
         auto interval = parse_duration(options.interval);
         if (!interval || *interval < Millis(10) || *interval > Millis(60'000))
             return fail(ErrorCode::usage, fmt::format("--interval: invalid time '{}'", printable(options.interval)),
-                        "it must be 10ms to 60s", "--interval 100ms");
+                        "it must be 10ms to 60s", Hint::again("--interval", "100ms"));
         wish.interval = *interval;
     }
     wish.with_secrets = options.with_secrets;
@@ -104,7 +104,7 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     const clients::Upstream upstream = upstream_of(context, seen, 0);
     if (upstream.nodes.empty())
         return fail(ErrorCode::not_found, fmt::format("{} has no Redis node", picture.full_name()),
-                    "only Sentinels were found", "redisctl pods");
+                    "only Sentinels were found", Hint("pods"));
 
     output::Document document("HaproxyConfig", context.kube_context());
     for (const topology::NodePicture& node : picture.nodes)

@@ -72,7 +72,7 @@ Result<ExitCode> run(Context& context, const InfoOptions& options) {
     for (const fleet::Instance& instance : asked.found.inventory.instances)
         if (tables.contains(&instance)) document.add_table(tables.at(&instance).table(instance.full_name()));
     return print_known(context, std::move(document), asked,
-                       {"section", "sections", options.sections, "redisctl info everything"}, shown(answered));
+                       {"section", "sections", options.sections, Hint("info", "everything")}, shown(answered));
 }
 
 void bind_info(Spec& spec) {

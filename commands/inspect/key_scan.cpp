@@ -51,7 +51,7 @@ Result<Choice> choose(const Look& seen, size_t instance, const NodeNames& wanted
         return fail(Error{ErrorCode::unreachable,
                           fmt::format("no node of {} answered", picture.full_name()),
                           {},
-                          "redisctl status",
+                          Hint("status"),
                           {}});
     const auto found = std::ranges::find(nodes, best->name, &fleet::Node::name);
     if (found == nodes.end()) return fail(ErrorCode::internal, fmt::format("{} is not in the inventory", best->name));

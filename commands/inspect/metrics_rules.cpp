@@ -95,14 +95,14 @@ Result<ExitCode> run(Context& context, const RulesOptions& options) {
         auto bytes = parse_bytes(options.max_bytes);
         if (!bytes)
             return fail(ErrorCode::usage, fmt::format("--max-bytes: invalid size '{}'", printable(options.max_bytes)),
-                        {}, "--max-bytes 10MiB");
+                        {}, Hint::again("--max-bytes", "10MiB"));
         max_bytes = *bytes;
     }
     if (!options.max_age.empty()) {
         auto age = parse_duration(options.max_age);
         if (!age || *age < Millis(1000))
             return fail(ErrorCode::usage, fmt::format("--max-age: invalid time '{}'", printable(options.max_age)), {},
-                        "--max-age 26h");
+                        Hint::again("--max-age", "26h"));
         max_age = *age;
     }
     const Json groups = Json::array({{{"name", "redisctl"}, {"rules", rules_of(max_bytes, max_age)}}});

@@ -23,7 +23,7 @@ Result<const topology::NodePicture*> freshest_of(const topology::Picture& pictur
     return fail(
         Error{ErrorCode::refused, fmt::format("{} has no replica that can be monitored", picture.full_name()),
               unfit.empty() ? "MONITOR slows a server down, so the master is monitored only with --master" : unfit,
-              "redisctl monitor --master", "NO_REPLICA"});
+              Hint("monitor", "--master"), "NO_REPLICA"});
 }
 
 }  // namespace
@@ -35,7 +35,7 @@ Result<std::vector<MonitorTarget>> monitor_targets(const Look& seen, MonitorOf o
         return fail(Error{ErrorCode::refused,
                           fmt::format("cannot tell which node of {} is the master", picture.full_name()),
                           {},
-                          "redisctl master-info, or redisctl monitor NODE",
+                          Hint("master-info") + ", or " + Hint("monitor", "NODE"),
                           "NO_MASTER"});
     const topology::NodePicture* replica = nullptr;
     if (of == MonitorOf::replica) {
@@ -54,7 +54,7 @@ Result<std::vector<MonitorTarget>> monitor_targets(const Look& seen, MonitorOf o
         return fail(Error{ErrorCode::not_found,
                           "no matching node to monitor",
                           "MONITOR works only on Redis servers; watch shows the events of Sentinels",
-                          "redisctl watch",
+                          Hint("watch"),
                           {}});
     return targets;
 }

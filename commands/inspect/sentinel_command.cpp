@@ -6,8 +6,8 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string_view>
-#include <utility>
 
 namespace redisctl {
 
@@ -29,14 +29,14 @@ constexpr std::array<std::string_view, 13> reading_sentinel{"ckquorum",
                                                             "primaries",
                                                             "replicas",
                                                             "sentinels"};
-constexpr std::array<std::pair<std::string_view, std::string_view>, 6> instead{{
-    {"failover", "redisctl failover"},
-    {"reset", "redisctl sentinel reset"},
-    {"set", "redisctl sentinel set NAME VALUE"},
-    {"monitor", "redisctl sentinel sync"},
-    {"remove", "redisctl sentinel sync"},
-    {"flushconfig", "redisctl sentinel set NAME VALUE"},
-}};
+
+std::optional<Hint> command_replacing(std::string_view subcommand) {
+    if (subcommand == "failover") return Hint("failover");
+    if (subcommand == "reset") return Hint("sentinel reset");
+    if (subcommand == "set" || subcommand == "flushconfig") return Hint("sentinel set", "NAME", "VALUE");
+    if (subcommand == "monitor" || subcommand == "remove") return Hint("sentinel sync");
+    return std::nullopt;
+}
 
 template <size_t size>
 bool has(const std::array<std::string_view, size>& names, const redis::Request& command, size_t from) {
@@ -51,13 +51,12 @@ Result<void> allowed_on_sentinel(const redis::Request& command) {
     const bool is_sentinel = lower(command.front()) == "sentinel";
     const std::string word = is_sentinel && command.size() > 1 ? lower(command[1]) : std::string();
     if (is_sentinel ? word == "slaves" || has(reading_sentinel, command, 1) : has(reading, command, 0)) return {};
-    const auto ours = std::ranges::find(instead, word, &std::pair<std::string_view, std::string_view>::first);
-    return fail(Error{
-        ErrorCode::refused,
-        fmt::format("{}{} is not sent to a Sentinel", printable(command.front()),
-                    word.empty() ? "" : ' ' + printable(command[1])),
-        ours == instead.end() ? "only commands that read are" : "redisctl has its own command for this, with checks",
-        ours == instead.end() ? "redisctl sentinel" : std::string(ours->second), "CHANGES_SENTINEL"});
+    const std::optional<Hint> ours = command_replacing(word);
+    return fail(Error{ErrorCode::refused,
+                      fmt::format("{}{} is not sent to a Sentinel", printable(command.front()),
+                                  word.empty() ? "" : ' ' + printable(command[1])),
+                      ours ? "redisctl has its own command for this, with checks" : "only commands that read are",
+                      ours.value_or(Hint("sentinel")), "CHANGES_SENTINEL"});
 }
 
 }  // namespace redisctl

@@ -30,11 +30,9 @@ struct ShellOptions {
 };
 
 std::string kubectl_exec(const kube::ExecQuestion& question) {
-    const std::string_view streams = question.terminal ? "-it " : question.input ? "-i " : "";
-    std::string text =
-        fmt::format("kubectl exec -n {} {}{} -c {} --", question.ns, streams, question.pod, question.container);
-    for (const std::string& word : question.command) text += ' ' + shell_word(word);
-    return text;
+    Hint exec = Hint::kubectl("exec", "-n", question.ns);
+    if (question.terminal || question.input) exec = exec.with(question.terminal ? "-it" : "-i");
+    return exec.with(question.pod, "-c", question.container, "--", question.command);
 }
 
 // Then the command is given no input at all, and a server that cannot close one need not.
@@ -57,16 +55,16 @@ class Shell {
         Console console(context_);
         TRY(console.agree(instance_.substr(instance_.find('/') + 1), {.is_implied = true}));
         TRY(console.may_go_on(kubectl_exec(question)));
-        context_.output().detail(fmt::format("{}", kubectl_exec(question)));
+        context_.output().detail(kubectl_exec(question));
         Result<int> ended = ShellSession(context_.loop(), *context_.client(), context_.output(), question).run();
         if (ended) return static_cast<ExitCode>(*ended);
         Error error = std::move(ended).error();
         if (error.reason == reasons::no_such_program)
-            error.hint =
-                !options_.command.empty()
-                    ? fmt::format("redisctl shell {}, to see which programs there are", node_.name)
-                    : fmt::format("if the image has no shell: kubectl debug -n {} -it {} --image=busybox --target={}",
-                                  question.ns, question.pod, question.container);
+            error.hint = !options_.command.empty()
+                             ? Hint("shell", node_.name) + ", to see which programs there are"
+                             : "if the image has no shell: " + Hint::kubectl("debug", "-n", question.ns, "-it",
+                                                                             question.pod, "--image=busybox",
+                                                                             "--target=" + question.container);
         return fail(std::move(error));
     }
 
@@ -76,12 +74,12 @@ class Shell {
         if (output::is_document(context_.output().settings().format) && !context_.globals().change.dry_run)
             return fail(ErrorCode::usage, "a shell has no JSON or YAML output",
                         "the output of the command is passed on unchanged",
-                        "redisctl shell --dry-run --json, or redisctl shell -- COMMAND");
+                        Hint("shell", "--dry-run", "--json") + ", or " + Hint("shell", "--", "COMMAND"));
         if (globals.redis.from_stdin || globals.sentinel.from_stdin)
             return fail(ErrorCode::usage, "stdin cannot hold both the password and the command's input", {},
-                        "--password-file FILE");
+                        Hint::again("--password-file", "FILE"));
         if (globals.nodes.size() + options_.node.size() > 1)
-            return fail(ErrorCode::usage, "a shell opens in one pod", "several nodes are given", "redisctl shell NODE");
+            return fail(ErrorCode::usage, "a shell opens in one pod", "several nodes are given", Hint("shell", "NODE"));
         if (!globals.without_kubernetes()) return {};
         const net::HostPort& host = (globals.hosts.empty() ? globals.sentinels : globals.hosts).front();
         return fail(Error{ErrorCode::refused, "plain hosts have no pods to open a shell in",
@@ -103,7 +101,7 @@ class Shell {
             return fail(Error{ErrorCode::refused,
                               fmt::format("cannot tell which node of {} is the master", picture.full_name()),
                               "without NODE, the shell opens in the master's pod",
-                              "redisctl master-info, or redisctl shell NODE", "NO_MASTER"});
+                              Hint("master-info") + ", or " + Hint("shell", "NODE"), "NO_MASTER"});
         found_ = std::move(seen.found);
         return take(picture.master);
     }
@@ -150,7 +148,7 @@ class Shell {
         if (status == pod_.statuses.end() || status->running) return {};
         return fail(Error{ErrorCode::unreachable,
                           fmt::format("container {} of pod {} is not running", question.container, question.pod),
-                          status->waiting_reason, fmt::format("redisctl logs {} -c {}", node_.name, question.container),
+                          status->waiting_reason, Hint("logs", node_.name, "-c", question.container),
                           reasons::not_running});
     }
 

@@ -196,7 +196,7 @@ class Stats {
     Result<void> read_options() {
         if (!options_.duration.empty() && !options_.watch)
             return fail(ErrorCode::usage, "--duration works only with --watch",
-                        "without --watch, stats measures only once", "--watch");
+                        "without --watch, stats measures only once", Hint::again("--watch"));
         if (!options_.duration.empty()) {
             TRY_ASSIGN(const Millis duration, parse_duration(options_.duration));
             end_ = Deadline::after(duration);
@@ -204,7 +204,8 @@ class Stats {
         if (options_.over.empty()) return {};
         TRY_ASSIGN(over_, parse_duration(options_.over));
         if (over_.count() > 0) return {};
-        return fail(ErrorCode::usage, "--over must be more than 0", "a rate is measured over a time", "--over 1s");
+        return fail(ErrorCode::usage, "--over must be more than 0", "a rate is measured over a time",
+                    Hint::again("--over", "1s"));
     }
 
     void look_again() {

@@ -34,10 +34,8 @@ Result<ExitCode> print_known(Context& context, output::Document document, const 
     const std::string message =
         fmt::format("no server has the {} {}", count == 1 ? wanted.one : wanted.several, unknown);
     const bool nothing_else = count > 0 && count == wanted.names.size() && code == ExitCode::ok;
-    if (nothing_else) {
-        const std::string hint = fmt::format("{} shows all", wanted.all);
-        document.add_error({"", "", Error{ErrorCode::not_found, message, {}, hint, {}}});
-    }
+    if (nothing_else)
+        document.add_error({"", "", Error{ErrorCode::not_found, message, {}, "to show all: " + wanted.all, {}}});
     TRY(context.output().print(document));
     if (count > 0 && !nothing_else) context.output().note(message);
     return nothing_else ? ExitCode::not_found : code;

@@ -14,7 +14,7 @@ namespace redisctl {
 struct NamesAsked {
     std::string_view one, several;          // "parameter", "parameters"
     const std::vector<std::string>& names;  // one request each, in this order; empty: all there are
-    std::string_view all;                   // the command that lists them
+    Hint all;                               // the command that lists them
 };
 
 // Prints the document, and says which names every answer left empty. Where nothing else was asked for that is an error

@@ -75,7 +75,7 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
     wish.reads = options.reads;
     if (options.reads && !clients::has_reads(wish.library))
         return fail(ErrorCode::usage, fmt::format("--reads cannot be used with --for {}", wish.library),
-                    "it writes to Redis, and replicas refuse writes", "redisctl uri --reads --for redis-py");
+                    "it writes to Redis, and replicas refuse writes", Hint("uri", "--reads", "--for", "redis-py"));
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--database", options.database));
     if (database) wish.database = static_cast<int>(*database);
     TRY(read_haproxy_flags(options, wish));

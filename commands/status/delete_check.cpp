@@ -53,21 +53,20 @@ void add_findings(output::Document& document, const Deletion& deletion, const st
                                               backups[i].value),
                                   backups[i].hint});
     if (!lost.empty()) {
+        constexpr const char* retain = R"({"spec":{"persistentVolumeReclaimPolicy":"Retain"}})";
         const auto volume = std::ranges::find_if(
             deletion.volumes, [](const DoomedVolume& one) { return one.data() == "lost" && !one.name.empty(); });
         document.add_finding({"DELETE_LOSES_DATA", Severity::warning, first, "",
                               fmt::format("data is lost: {}", topology::some_of(lost)),
                               volume == deletion.volumes.end()
                                   ? ""
-                                  : fmt::format("to keep a volume: kubectl patch pv {} -p "
-                                                "'{{\"spec\":{{\"persistentVolumeReclaimPolicy\":\"Retain\"}}}}'",
-                                                volume->name)});
+                                  : "to keep a volume: " + Hint::kubectl("patch pv", volume->name, "-p", retain)});
     }
     if (clients > 0)
         document.add_finding(
             {"DELETE_HAS_CLIENTS", Severity::warning, first, "",
              fmt::format("{} connected", clients == 1 ? "1 client is" : fmt::format("{} clients are", clients)),
-             "redisctl clients"});
+             Hint("clients")});
 }
 
 output::Table table_of(const Deletion& deletion) {
@@ -95,17 +94,18 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     const std::string what = options.what.empty() ? "instance" : options.what.front();
     if (context.globals().without_kubernetes())
         return fail(ErrorCode::usage, "delete-check is about objects of Kubernetes",
-                    "--host and --sentinel name plain hosts", "redisctl delete-check -n NAMESPACE --instance NAME");
+                    "--host and --sentinel name plain hosts",
+                    Hint("delete-check", "-n", "NAMESPACE", "--instance", "NAME"));
     const std::string dir = options.dir.empty() ? "." : options.dir;
     TRY_ASSIGN(const backup::Catalog shelf, backup::read_shelf(dir));
     context.begin_operation("delete-check");
     TRY_ASSIGN(const Look seen, what == "instance" ? look_at_one(context, "delete-check is about one") : look(context));
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
-    if (instances.empty()) return fail(ErrorCode::not_found, "no Redis was found", {}, "redisctl status -A");
+    if (instances.empty()) return fail(ErrorCode::not_found, "no Redis was found", {}, Hint("status", "-A"));
     const std::string& ns = instances.front().ns;
     if (what == "namespace" && std::ranges::any_of(instances, [&](const auto& one) { return one.ns != ns; }))
         return fail(ErrorCode::usage, "delete-check namespace is about one namespace", "there are systems in several",
-                    fmt::format("redisctl delete-check namespace -n {}", ns));
+                    Hint("delete-check", "namespace", "-n", ns));
     TRY_ASSIGN(const Deletion deletion, foresee_deletion(context, seen,
                                                          what == "crd"         ? Deleted::crd
                                                          : what == "namespace" ? Deleted::name_space

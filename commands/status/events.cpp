@@ -70,7 +70,7 @@ class Events {
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "plain hosts have no events",
                         "events exist only in Kubernetes, which --host and --sentinel do not use",
-                        "redisctl events -n NAMESPACE; for plain hosts: redisctl watch");
+                        Hint("events", "-n", "NAMESPACE") + "; for plain hosts: " + Hint("watch"));
         TRY(find());
         TRY_ASSIGN(const std::vector<Told> events, list());
         if (!options_.follow) return print(events);

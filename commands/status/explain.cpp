@@ -58,7 +58,7 @@ Result<const FindingCode*> named(const std::string& word) {
     return fail(ErrorCode::usage,
                 fmt::format("unknown code '{}'{}", printable(word),
                             meant ? fmt::format("; did you mean '{}'?", *meant) : std::string()),
-                {}, meant ? fmt::format("redisctl explain {}", *meant) : std::string("redisctl explain"));
+                {}, meant ? Hint("explain", *meant) : Hint("explain"));
 }
 
 // A table under each heading.

@@ -57,7 +57,7 @@ class Logs {
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "plain hosts have no logs that redisctl can read",
                         "redisctl reads the logs of pods, and --host and --sentinel do not use Kubernetes",
-                        "redisctl config get logfile shows where a server writes its log");
+                        "to see where a server writes its log: " + Hint("config get", "logfile"));
         TRY_ASSIGN(const fleet::Found found, context_.find());
         TRY_ASSIGN(const NodeNames wanted, wanted_among(found));
         LogSources sources(*context_.client(), wish);

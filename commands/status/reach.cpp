@@ -68,7 +68,7 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
     if (upstream.sentinel.login && upstream.sentinel.read) wish.sentinel_password = upstream.sentinel.login->password;
     if (wish.targets.empty())
         return fail(ErrorCode::not_found, fmt::format("{} has no address that clients could use", instance.full_name()),
-                    "neither a Service nor a node leads to the master", "redisctl uri");
+                    "neither a Service nor a node leads to the master", Hint("uri"));
     if (access.client_certificate) {
         TRY_ASSIGN(wish.certificate, text_for_client(context.globals().cert, "--cert"));
         TRY_ASSIGN(std::string key, text_for_client(context.globals().key, "--key"));
@@ -76,7 +76,7 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
     }
     if (wish.image.empty())
         return fail(ErrorCode::not_found, "no image with redis-cli is known", "no pod of Redis was found",
-                    "--image redis:7");
+                    Hint::again("--image", "redis:7"));
     return wish;
 }
 
@@ -84,11 +84,11 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
     TRY(changes::changes_allowed(context.environment()));
     if (context.globals().without_kubernetes())
         return fail(ErrorCode::usage, "reach starts a client in Kubernetes", "--host and --sentinel name plain hosts",
-                    "from where the application runs: redisctl ping --host HOST:PORT");
+                    "from where the application runs: " + Hint("ping", "--host", "HOST:PORT"));
     for (const std::string& label : options.labels)
         if (label.find('=') == std::string::npos || label.starts_with("="))
             return fail(ErrorCode::usage, fmt::format("--label: invalid label '{}'", printable(label)), {},
-                        "--label app=shop");
+                        Hint::again("--label", "app=shop"));
     Millis wait = reach_wait;
     if (!options.wait.empty()) {
         TRY_ASSIGN(wait, parse_duration(options.wait));

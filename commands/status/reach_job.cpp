@@ -182,7 +182,8 @@ class ReachJob {
         lines.resize(wish_.targets.size());
         if (answer.exit_code == 0) return lines;
         return fail(ErrorCode::server, fmt::format("the client in {} failed", wish_.ns),
-                    fmt::format("exit code {}: {}", answer.exit_code, printable(answer.message)), "--image redis:7");
+                    fmt::format("exit code {}: {}", answer.exit_code, printable(answer.message)),
+                    Hint::again("--image", "redis:7"));
     }
 
     void remove() {

@@ -90,7 +90,7 @@ Finding over_limit(const topology::Picture& picture, const topology::NodePicture
             node.name,
             fmt::format("{} is behind by {}, {}; the limit is {}", node.name, told(node.lag_bytes, "bytes"),
                         told(node.lag_seconds, "s"), asked),
-            fmt::format("redisctl info replication --node {}", node.name)};
+            Hint("info", "replication", "--node", node.name)};
 }
 
 output::Table lag_table(const topology::Picture& picture, const Limits& limits) {

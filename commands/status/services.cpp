@@ -112,7 +112,7 @@ Result<ExitCode> run_services(Context& context) {
     if (context.globals().without_kubernetes())
         return fail(ErrorCode::not_found, "plain hosts have no Services",
                     "Services exist only in Kubernetes, which --host and --sentinel do not use",
-                    "redisctl services -n NAMESPACE; for plain hosts: redisctl status");
+                    Hint("services", "-n", "NAMESPACE") + "; for plain hosts: " + Hint("status"));
     TRY_ASSIGN(const Look seen, look(context));
     if (seen.found.services_error) return fail(*seen.found.services_error);
     output::Document document = begin_document("Services", context, seen);

@@ -39,7 +39,7 @@ Finding refused(Context& context, const kube::Manifest& manifest, const std::str
         if (!changed.empty()) why = fmt::format("it cannot change {}", changed);
         // Its pods go on running, and the new object adopts them.
         hint =
-            fmt::format("before the upgrade: kubectl delete statefulset {} -n {} --cascade=orphan", manifest.name, ns);
+            "before the upgrade: " + Hint::kubectl("delete statefulset", manifest.name, "-n", ns, "--cascade=orphan");
     } else if (is_immutable(error)) {
         hint = fmt::format("keep the old value, or delete {} first", manifest.title());
     }
@@ -55,7 +55,7 @@ Result<ExitCode> run(Context& context, const ManifestOptions& options) {
     const std::string& file = options.file.front();
     if (context.globals().without_kubernetes())
         return fail(ErrorCode::usage, "manifests are for Kubernetes", "--host and --sentinel name plain hosts",
-                    "redisctl upgrade check --host HOST:PORT");
+                    Hint("upgrade check", "--host", "HOST:PORT"));
     auto content = kube::read_local_text(file == "-" ? "/dev/stdin" : file, most_of_manifests);
     if (!content) {
         content.error().code = ErrorCode::usage;

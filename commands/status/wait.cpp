@@ -78,7 +78,7 @@ class WaitingFor {
     Result<void> read_options() {
         if (options_.conditions.empty())
             return fail(ErrorCode::usage, "--for is missing: nothing to wait for",
-                        "allowed: healthy, master=NODE, replicas=N, lag<=SIZE", "redisctl wait --for healthy");
+                        "allowed: healthy, master=NODE, replicas=N, lag<=SIZE", Hint("wait", "--for", "healthy"));
         for (const std::string& text : options_.conditions) {
             TRY_ASSIGN(WaitCondition condition, parse_wait_condition(text));
             conditions_.push_back(std::move(condition));
@@ -96,9 +96,9 @@ class WaitingFor {
         const std::vector<topology::Picture>& pictures = seen.look->pictures;
         for (const WaitCondition& condition : conditions_) {
             if (condition.kind == WaitCondition::Kind::master && pictures.size() > 1)
-                return fail(ErrorCode::not_found,
-                            fmt::format("{}: there are {} instances", condition.text, pictures.size()),
-                            "a node can be the master of only one of them", "--instance " + pictures.front().name);
+                return fail(
+                    ErrorCode::not_found, fmt::format("{}: there are {} instances", condition.text, pictures.size()),
+                    "a node can be the master of only one of them", Hint::again("--instance", pictures.front().name));
             for (const topology::Picture& picture : pictures)
                 if (const std::string lack = missing(condition, picture); !lack.empty())
                     seen.missing.push_back(fmt::format("{}: not {}: {}", picture.full_name(), condition.text, lack));

@@ -51,7 +51,7 @@ Result<WaitCondition> parse_wait_condition(const std::string& text) {
         if (const Result<uint64_t> bytes = parse_bytes(*size))
             return WaitCondition{Awaited::lag, text, {}, static_cast<int64_t>(*bytes)};
     return fail(ErrorCode::usage, fmt::format("--for: invalid condition '{}'", printable(text)),
-                "allowed: healthy, master=NODE, replicas=N, lag<=SIZE", "redisctl wait --for healthy");
+                "allowed: healthy, master=NODE, replicas=N, lag<=SIZE", Hint("wait", "--for", "healthy"));
 }
 
 std::string missing(const WaitCondition& condition, const topology::Picture& picture) {

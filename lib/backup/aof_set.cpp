@@ -109,8 +109,7 @@ Result<AofSet> set_of_file(const std::string& path) {
     if (!lists.empty())
         return fail(Error{ErrorCode::refused, fmt::format("{} is one of several files of an AOF", printable(path)),
                           fmt::format("{} lists them", printable(fs::path(lists.front()).filename().string())),
-                          fmt::format("redisctl restore aof {}", shell_word(fs::absolute(path).parent_path().string())),
-                          "ONE_OF_SEVERAL"});
+                          Hint("restore aof", fs::absolute(path).parent_path().string()), "ONE_OF_SEVERAL"});
     TRY_ASSIGN(ChunkReader pieces, ChunkReader::open(path));
     TRY_ASSIGN(const std::string_view begin, pieces.next());
     if (!begin.starts_with("REDIS") && !begin.starts_with("VALKEY") && !begin.starts_with('*') &&
@@ -125,7 +124,7 @@ Result<AofSet> set_of_file(const std::string& path) {
 
 Error not_whole(const AofSet& set, const std::string& cause) {
     return {ErrorCode::refused, fmt::format("{} cannot be restored", printable(set.path)), cause,
-            set.manifest ? fmt::format("redisctl backup verify {}", shell_word(set.path))
+            set.manifest ? Hint("backup verify", set.path).text()
                          : "to see where it is damaged, and to cut a copy there: redis-check-aof --fix",
             "NOT_WHOLE"};
 }
@@ -158,8 +157,8 @@ Result<AofSet> aof_set(const Named& named) {
         return set_of_folder(named.folder() + "/" + aof_folder_name(*named.manifest), named.manifest);
     if (named.manifest)
         return fail(Error{ErrorCode::refused, fmt::format("the backup {} holds no AOF", printable(named.manifest->id)),
-                          fmt::format("it holds {}", named.manifest->contents()),
-                          fmt::format("redisctl restore rdb {}", shell_word(named.path)), "NO_AOF"});
+                          fmt::format("it holds {}", named.manifest->contents()), Hint("restore rdb", named.path),
+                          "NO_AOF"});
     std::error_code error;
     if (fs::is_directory(named.path, error)) return set_of_folder(named.path, {});
     if (named.path.ends_with(list_ending)) return set_of_folder(fs::absolute(named.path).parent_path(), {});

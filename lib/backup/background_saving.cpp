@@ -112,7 +112,7 @@ void look_at(const SavingKind& kind, Saving& saving, const Result<std::vector<re
     saving.state = SavingState::failed;
     saving.error = Error{ErrorCode::server, fmt::format("{} failed", kind.what),
                          fmt::format("the server reports {}: {}", kind.status, redis::text_of(*info, kind.status)),
-                         "see its log for the reason (disk, or memory to fork): redisctl logs", "SAVE_FAILED"};
+                         "see its log for the reason (disk, or memory to fork): " + Hint("logs"), "SAVE_FAILED"};
 }
 
 }  // namespace redisctl

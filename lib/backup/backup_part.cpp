@@ -27,7 +27,7 @@ Result<std::string> content_of(const std::string& folder, const backup::Part& pa
     sha256.add(text);
     if (text.size() != part.bytes || pieces.size() != part.bytes || sha256.hex() != part.sha256)
         return fail(Error{ErrorCode::io, fmt::format("{} is damaged", printable(part.file)),
-                          "its content differs from its manifest", "redisctl backup verify", reasons::damaged});
+                          "its content differs from its manifest", Hint("backup verify"), reasons::damaged});
     return text;
 }
 
@@ -48,7 +48,7 @@ Result<std::string> text_of_part(const std::string& folder, const backup::Part& 
                                  const std::string& passphrase_file) {
     if (part.encrypted && passphrase_file.empty())
         return fail(ErrorCode::usage, fmt::format("{} is encrypted", printable(part.file)), {},
-                    "--passphrase-file FILE");
+                    Hint::again("--passphrase-file", "FILE"));
     TRY_ASSIGN(std::string text, content_of(folder, part));
     if (part.encrypted) return opened(part, text, passphrase_file);
     return text;

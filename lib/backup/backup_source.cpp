@@ -48,7 +48,7 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
                           fmt::format("it is unclear which data of {} to back up", picture.full_name()),
                           cluster ? "it is a Redis Cluster, and each master has a part of the data"
                                   : fmt::format("{} masters have their own data", masters.size()),
-                          fmt::format("--node {}", masters.empty() ? "NAME" : masters.front()->name), "NO_MASTER"});
+                          Hint::again("--node", masters.empty() ? "NAME" : masters.front()->name), "NO_MASTER"});
     }
     std::erase_if(masters, [&](const NodePicture* node) { return !wanted.has(node->name); });
 
@@ -62,15 +62,16 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
         why = from == BackupFrom::master ? "as requested" : why_this(*chosen, 0, passed_over);
     }
     if (!chosen)
-        return fail(Error{ErrorCode::unreachable,
-                          fmt::format("no {} of {} can be backed up",
-                                      from == BackupFrom::best      ? "node"
-                                      : from == BackupFrom::replica ? "replica"
-                                                                    : "master",
-                                      picture.full_name()),
-                          unfit.empty() ? "there is none" : unfit,
-                          from == BackupFrom::replica && !masters.empty() ? "--from master" : "redisctl status",
-                          "NO_SOURCE"});
+        return fail(
+            Error{ErrorCode::unreachable,
+                  fmt::format("no {} of {} can be backed up",
+                              from == BackupFrom::best      ? "node"
+                              : from == BackupFrom::replica ? "replica"
+                                                            : "master",
+                              picture.full_name()),
+                  unfit.empty() ? "there is none" : unfit,
+                  from == BackupFrom::replica && !masters.empty() ? Hint::again("--from", "master") : Hint("status"),
+                  "NO_SOURCE"});
     const auto node = std::find_if(instance.nodes.begin(), instance.nodes.end(),
                                    [&](const fleet::Node& each) { return each.name == chosen->name; });
     if (node == instance.nodes.end())

@@ -53,7 +53,7 @@ Result<std::vector<Named>> find_backups(const std::string& what, const std::stri
             found.push_back({shelved.path, shelved.manifest});
     if (found.empty())
         return fail(ErrorCode::not_found, fmt::format("there is no backup '{}' in {}", printable(what), folder), {},
-                    fmt::format("redisctl backup list --dir {}", shell_word(folder)));
+                    Hint("backup list", "--dir", folder));
     return found;
 }
 

@@ -44,15 +44,14 @@ Result<void> look_at_claim(Context& context, const std::string& snapshot_class, 
     if (plan.claim.phase != "Bound" || plan.claim.volume.empty())
         return fail(Error{ErrorCode::refused, fmt::format("PersistentVolumeClaim {} is not bound", plan.volume.claim),
                           fmt::format("its phase is {}", plan.claim.phase.empty() ? "unknown" : plan.claim.phase),
-                          fmt::format("kubectl describe pvc {} -n {}", plan.volume.claim, plan.instance().ns),
-                          "NOT_BOUND"});
+                          Hint::kubectl("describe pvc", plan.volume.claim, "-n", plan.instance().ns), "NOT_BOUND"});
     const auto volume = kube::await(client, kube::read_persistent_volume(client, plan.claim.volume, until), until);
     if (!volume && volume.error().code == ErrorCode::interrupted) return fail(volume.error());
     if (volume && volume->csi_driver.empty())
         return fail(Error{ErrorCode::refused, fmt::format("the volume of {} has no CSI driver", plan.volume.claim),
                           fmt::format("PersistentVolume {} is of type {}, which has no snapshots", plan.claim.volume,
                                       volume->type.empty() ? "unknown" : volume->type),
-                          "redisctl backup rdb needs no volume", "NOT_CSI"});
+                          "a backup without a volume: " + Hint("backup rdb"), "NOT_CSI"});
     // Where volumes may not be read the claim says by whom its volume was made.
     plan.driver = volume ? volume->csi_driver : plan.claim.provisioner;
     if (plan.driver.empty() && snapshot_class.empty()) {
@@ -108,8 +107,8 @@ std::string SnapshotPlan::name() const {
     return volume.claim.substr(0, longest - end.size()) + end;
 }
 
-std::string SnapshotPlan::removal() const {
-    return fmt::format("kubectl delete volumesnapshot {} -n {}", name(), instance().ns);
+Hint SnapshotPlan::removal() const {
+    return Hint::kubectl("delete volumesnapshot", name(), "-n", instance().ns);
 }
 
 SnapshotNote note_for(const SnapshotPlan& plan, const OnDisk& on_disk) {
@@ -144,7 +143,7 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
     TRY_ASSIGN(plan.seen, look_at_one(context, "snapshot create works on one at a time"));
     if (!context.in_kubernetes())
         return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
-                          "they are copies of Kubernetes volumes", "redisctl backup rdb", "NO_POD"});
+                          "they are copies of Kubernetes volumes", Hint("backup rdb"), "NO_POD"});
     TRY(choose_node(context, node, plan));
     TRY_ASSIGN(plan.disk, ask_disk(context, *plan.source.node));
     TRY(find_volume(context, plan));

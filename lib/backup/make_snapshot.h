@@ -34,7 +34,7 @@ struct SnapshotPlan {
     const topology::Picture& picture() const { return seen.pictures.front(); }
     const fleet::Instance& instance() const { return seen.found.inventory.instances.front(); }
     std::string name() const;     // of the snapshot
-    std::string removal() const;  // the line that removes it
+    Hint removal() const;         // the line that removes it
 };
 
 struct SnapshotMade {

@@ -55,7 +55,7 @@ class Writing {
         while (saving.under_way()) {
             if (deadline_.passed())
                 return fail(ErrorCode::timeout, fmt::format("{} is still writing its RDB", node_.name),
-                            "it did not finish in time, and continues in the background", "--wait 15m");
+                            "it did not finish in time, and continues in the background", Hint::again("--wait", "15m"));
             context_.messages().progress(fmt::format("{}: writing its RDB", printable(node_.name)));
             TRY(context_.loop().pause(Deadline::after(disk_looks_again)));
             look_at(snapshot_saving, saving, ask(requests_to_look(snapshot_saving, saving)));

@@ -12,7 +12,10 @@ namespace redisctl {
 namespace {
 
 constexpr const char* usual_directory = "/data";
-constexpr const char* without_a_volume = "a backup without a volume: redisctl backup rdb";
+
+std::string without_a_volume() {
+    return "a backup without a volume: " + Hint("backup rdb");
+}
 
 std::string_view without_slash(std::string_view path) {
     while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
@@ -42,7 +45,7 @@ Result<NodeVolume> volume_of(const fleet::Instance& instance, const fleet::Node&
     out.pod = pod_of(instance, node);
     if (out.pod == nullptr)
         return fail(Error{ErrorCode::refused, fmt::format("{} is not a pod", node.name),
-                          "VolumeSnapshots exist only for volumes of Kubernetes", without_a_volume, "NO_POD"});
+                          "VolumeSnapshots exist only for volumes of Kubernetes", without_a_volume(), "NO_POD"});
     out.container = container_of(*out.pod, node);
     const auto container = std::ranges::find(out.pod->containers, out.container, &kube::Container::name);
     if (container == out.pod->containers.end())
@@ -58,7 +61,7 @@ Result<NodeVolume> volume_of(const fleet::Instance& instance, const fleet::Node&
             Error{ErrorCode::refused, fmt::format("the data of {} is not on a volume", node.name),
                   fmt::format("no volume is mounted at {} in container {} ({}), so the data is lost when it ends",
                               out.directory, out.container, out.why),
-                  without_a_volume, "NO_VOLUME"});
+                  without_a_volume(), "NO_VOLUME"});
     out.mount_path = mount->path;
     out.sub_path = mount->sub_path;
     const auto volume = std::ranges::find(out.pod->volumes, mount->volume, &kube::Volume::name);
@@ -71,7 +74,7 @@ Result<NodeVolume> volume_of(const fleet::Instance& instance, const fleet::Node&
     return fail(Error{ErrorCode::refused, fmt::format("the volume of {} has no PersistentVolumeClaim", node.name),
                       fmt::format("the volume at {} is of type {}{}", out.mount_path, type,
                                   type == "emptyDir" ? ", which is deleted with the pod" : ""),
-                      without_a_volume, "NO_CLAIM"});
+                      without_a_volume(), "NO_CLAIM"});
 }
 
 }  // namespace redisctl

@@ -24,11 +24,11 @@ Result<ChosenClass> named(const std::vector<const SnapshotClass*>& all, const st
     if (found == all.end())
         return fail(ErrorCode::not_found, fmt::format("VolumeSnapshotClass {} does not exist", wanted),
                     all.empty() ? "the cluster has none" : "the classes are: " + names_of(all),
-                    "kubectl get volumesnapshotclass");
+                    Hint::kubectl("get volumesnapshotclass"));
     if (!driver.empty() && (*found)->driver != driver)
         return fail({ErrorCode::refused, fmt::format("VolumeSnapshotClass {} is for another driver", wanted),
                      fmt::format("it is for {}, but the volume uses {}", (*found)->driver, driver),
-                     "kubectl get volumesnapshotclass", "OTHER_DRIVER"});
+                     Hint::kubectl("get volumesnapshotclass"), "OTHER_DRIVER"});
     return ChosenClass{wanted, (*found)->deletion_policy, "as requested"};
 }
 
@@ -47,7 +47,8 @@ Result<ChosenClass> choose_class(const std::vector<SnapshotClass>& classes, cons
     if (fit.empty())
         return fail({ErrorCode::refused, fmt::format("no VolumeSnapshotClass is for the driver {}", driver),
                      all.empty() ? "the cluster has no VolumeSnapshotClass" : "the classes are: " + names_of(all),
-                     "an administrator creates one with the driver; without one use redisctl backup rdb", "NO_CLASS"});
+                     "an administrator creates one with the driver; without one use " + Hint("backup rdb"),
+                     "NO_CLASS"});
     if (defaults.size() == 1)
         return ChosenClass{defaults.front()->meta.name, defaults.front()->deletion_policy,
                            fmt::format("the default for {}", driver)};
@@ -57,7 +58,7 @@ Result<ChosenClass> choose_class(const std::vector<SnapshotClass>& classes, cons
     return fail(
         {ErrorCode::refused, fmt::format("{} VolumeSnapshotClasses are for the driver {}", fit.size(), driver),
          fmt::format("{}: {}", defaults.empty() ? "none is the default" : "several are the default", names_of(fit)),
-         fmt::format("--class {}", fit.front()->meta.name), "WHICH_CLASS"});
+         Hint::again("--class", fit.front()->meta.name), "WHICH_CLASS"});
 }
 
 }  // namespace redisctl

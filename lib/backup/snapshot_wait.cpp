@@ -89,8 +89,7 @@ class SnapshotWaiting {
     }
 
     std::string look_hint() const {
-        return fmt::format("kubectl describe volumesnapshot {} -n {}", wait_.snapshot.meta.name,
-                           wait_.snapshot.meta.ns);
+        return Hint::kubectl("describe volumesnapshot", wait_.snapshot.meta.name, "-n", wait_.snapshot.meta.ns);
     }
 
     static Error stopped(Error error) {

@@ -15,7 +15,7 @@ Result<bool> ask_yes_no(const std::string& question, const std::string& flag, co
 }
 
 Result<void> ask_for_name(const std::string& name, const std::string& given, const std::string& warning) {
-    const std::string flag = "--confirm " + shell_word(name);
+    const std::string flag = Hint::again("--confirm", name);
     std::string typed = given;
     if (typed.empty()) {
         TRY_ASSIGN(typed, output::ask_line(fmt::format("{}To confirm, type the name of the instance ({}): ", warning,
@@ -30,7 +30,7 @@ Result<void> ask_for_name(const std::string& name, const std::string& given, con
 
 Result<void> can_be_confirmed(const std::string& name, const std::string& given) {
     if (!given.empty()) return ask_for_name(name, given, {});
-    return output::can_ask("--confirm " + shell_word(name));
+    return output::can_ask(Hint::again("--confirm", name));
 }
 
 }  // namespace redisctl

@@ -24,7 +24,7 @@ Result<void> Console::ask(const std::string& instance, const changes::Consent& c
     if (!consent.warning.empty() || !flags.confirm.empty())
         return ask_for_name(instance, flags.confirm, unseen_plan + consent.warning);
     if (flags.yes || consent.is_implied) return {};
-    TRY_ASSIGN(const bool yes, ask_yes_no(unseen_plan + question, "--yes"));
+    TRY_ASSIGN(const bool yes, ask_yes_no(unseen_plan + question, Hint::again("--yes")));
     if (yes) return {};
     return fail(Error{ErrorCode::refused, "not confirmed", "nothing was changed", {}, "NOT_CONFIRMED"});
 }

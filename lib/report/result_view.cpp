@@ -67,12 +67,11 @@ std::string discarded_text(const Json& result, const std::string& reason) {
         all_saved = all_saved && (!file.empty() || (writes != one.end() && *writes == 0));
         if (file.empty()) continue;
         const std::string ns = text_at(result, "namespace");
-        const std::string target = ns.empty() ? "--host " + text_at(result, "to")
-                                              : fmt::format("-n {} --instance {}", ns, text_at(result, "instance"));
-        ways_back +=
-            file.ends_with(".rdb")
-                ? fmt::format("to write them again: redisctl restore rdb {} --merge {}\n", shell_word(file), target)
-                : fmt::format("to write them again: redisctl restore aof {} --replay {}\n", shell_word(file), target);
+        const Hint restore =
+            file.ends_with(".rdb") ? Hint("restore rdb", file, "--merge") : Hint("restore aof", file, "--replay");
+        ways_back += fmt::format("to write them again: {}\n",
+                                 ns.empty() ? restore.with("--host", text_at(result, "to"))
+                                            : restore.with("-n", ns, "--instance", text_at(result, "instance")));
     }
     return fmt::format("{}: {}\n{}", all_saved ? "discarded" : "DATA LOST", reason, ways_back);
 }

@@ -55,7 +55,7 @@ class Survey final : public redis::RdbVisitor {
 
 Error not_whole(const std::string& path, std::string cause, const std::string& way_out = {}) {
     return {ErrorCode::refused, fmt::format("{} cannot be restored", printable(path)), std::move(cause),
-            way_out.empty() ? "redisctl backup verify " + shell_word(path) : way_out, "NOT_WHOLE"};
+            way_out.empty() ? Hint("backup verify", path) : way_out, "NOT_WHOLE"};
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ int RestoreFile::payload_format() const {
 Result<RestoreFile> read_restore_file(const backup::Named& named) {
     if (named.manifest && !named.manifest->has_rdb())
         return fail(ErrorCode::not_found, fmt::format("the backup {} has no RDB", named.manifest->id),
-                    fmt::format("it has {}", named.manifest->contents()), "redisctl backup list");
+                    fmt::format("it has {}", named.manifest->contents()), Hint("backup list"));
     RestoreFile file;
     file.path = named.path;
     file.manifest = named.manifest;

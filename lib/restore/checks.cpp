@@ -64,7 +64,7 @@ class RestoreJudge {
                            fmt::format("{} after the RDB, up to {}, {} not restored",
                                        aof.commands == 1 ? "1 command" : fmt::format("{} commands", aof.commands),
                                        aof.time, aof.commands == 1 ? "is" : "are"),
-                           "the RDB only", fmt::format("redisctl restore aof {}", printable(file_.manifest->id))});
+                           "the RDB only", Hint("restore aof", printable(file_.manifest->id))});
     }
 
     void keys() {
@@ -152,15 +152,14 @@ class RestoreJudge {
             {"largest-value", fits ? Verdict::ok : Verdict::block, picture_.master,
              fmt::format("{}: {}", human_bytes(file_.largest), file_.largest_key),
              fmt::format("at most {} ({})", human_bytes(limit), name),
-             fits ? ""
-                  : fmt::format("redisctl config set {} {}", name, file_.largest + file_.largest / 4 + 2 * around)});
+             fits ? "" : Hint("config set", name, file_.largest + file_.largest / 4 + 2 * around).text()});
     }
 
     // The server that saved it says what the data took in its memory; without that the file's size is the least.
     void memory() {
         if (!target_.maxmemory || !target_.used_memory) {
             checks_.push_back(
-                {"memory", Verdict::unknown, picture_.master, "unknown", "enough for the data", "redisctl memory"});
+                {"memory", Verdict::unknown, picture_.master, "unknown", "enough for the data", Hint("memory")});
             checks_.back().overridable = true;
             return;
         }
@@ -222,7 +221,7 @@ class RestoreJudge {
         const bool none = target_.modules == size_t{0};
         checks_.push_back({"modules", none ? Verdict::block : Verdict::warn, picture_.master,
                            value + (none ? "; no module is loaded" : ""), "the same modules are loaded",
-                           "redisctl exec -- MODULE LIST"});
+                           Hint("exec", "--", "MODULE", "LIST")});
     }
 
     void flush() {
@@ -247,7 +246,8 @@ class RestoreJudge {
         checks_.push_back({"replicas", bad.empty() ? Verdict::ok : Verdict::warn, picture_.master,
                            bad.empty() ? fmt::format("{} linked", good)
                                        : fmt::format("{} linked, not: {}", good, fmt::join(bad, ", ")),
-                           "all linked, so that they receive the restored data", bad.empty() ? "" : "redisctl status"});
+                           "all linked, so that they receive the restored data",
+                           bad.empty() ? "" : Hint("status").text()});
     }
 
     void durability() {
@@ -257,7 +257,7 @@ class RestoreJudge {
                            *target_.aof    ? "AOF is on: restored data is appended to it"
                            : target_.saves ? "no AOF, but the server saves an RDB by itself"
                                            : "neither AOF nor save: nothing is written to disk",
-                           "AOF, or save", kept ? "" : "redisctl exec -- BGSAVE afterwards"});
+                           "AOF, or save", kept ? "" : "afterwards: " + Hint("exec", "--", "BGSAVE")});
     }
 
     const RestoreFile& file_;
@@ -280,7 +280,7 @@ Result<std::vector<Check>> restore_checks(const RestoreFile& file, const Restore
             std::find_if(checks.begin(), checks.end(), [&](const Check& one) { return one.name == name; });
         if (check == checks.end() || !check->overridable)
             return fail(ErrorCode::usage, fmt::format("--override: '{}' cannot be overridden", printable(name)),
-                        "only memory can be overridden", "--override memory");
+                        "only memory can be overridden", Hint::again("--override", "memory"));
         if (!changes::refuses(*check)) continue;
         check->verdict = Verdict::warn;
         check->overridden = true;

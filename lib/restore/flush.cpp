@@ -53,7 +53,7 @@ Result<void> find_nodes(FlushPlan& plan) {
     if (picture.master.empty())
         return fail(Error{ErrorCode::refused,
                           fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-                          "only the master can be flushed; its replicas follow", "redisctl master-info", "NO_MASTER"});
+                          "only the master can be flushed; its replicas follow", Hint("master-info"), "NO_MASTER"});
     for (const fleet::Node& node : plan.seen.found.inventory.instances.front().nodes) {
         const auto known = std::ranges::find(picture.nodes, node.name, &topology::NodePicture::name);
         const bool answered = known != picture.nodes.end() && known->view;
@@ -62,7 +62,7 @@ Result<void> find_nodes(FlushPlan& plan) {
     }
     if (plan.nodes.empty() || plan.nodes.front().node->name != picture.master)
         return fail(Error{ErrorCode::refused, fmt::format("{} is unreachable", picture.master),
-                          "it is the master, but not among the nodes that were found", "redisctl pods", "NO_MASTER"});
+                          "it is the master, but not among the nodes that were found", Hint("pods"), "NO_MASTER"});
     return {};
 }
 
@@ -78,7 +78,8 @@ Result<void> see_that_it_can(Context& context, const FlushPlan& plan) {
         ErrorCode::refused, fmt::format("{} does not know the command {}", plan.picture().master, plan.command.front()),
         "rename-command disabled or renamed it, as Bitnami's charts do (disableCommands)",
         "enable the command (Bitnami: --set 'master.disableCommands=null' --set 'replica.disableCommands=null') "
-        "and restart, or delete keys: redisctl keys 'PATTERN' -o name, redisctl exec -- UNLINK KEY…",
+        "and restart, or delete keys: " +
+            Hint("keys", "PREFIX*", "-o", "name") + ", " + Hint("exec", "--", "UNLINK", "KEY") + "…",
         "COMMAND_DISABLED"});
 }
 

@@ -112,7 +112,7 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
         if (stopped.sha256.empty() || !is_of(recorded, stopped, kube_context, picture, target)) continue;
         if (recorded.running)
             return fail(Error{ErrorCode::refused, fmt::format("another restore of {} is running", picture.name),
-                              fmt::format("operation {} is running", recorded.operation), "redisctl history",
+                              fmt::format("operation {} is running", recorded.operation), Hint("history"),
                               reasons::locked});
         if (stopped.sha256 != file.sha256) {
             if (!other) other = std::move(stopped);

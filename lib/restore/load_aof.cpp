@@ -101,8 +101,8 @@ class Loading {
 
     Error too_late() const {
         return {ErrorCode::refused, fmt::format("{} did not load the AOF in time", how_.program.full_name()),
-                fmt::format("it needed more than {} s", how_.load_wait.count() / 1000), "--load-wait DURATION",
-                "NOT_LOADED_IN_TIME"};
+                fmt::format("it needed more than {} s", how_.load_wait.count() / 1000),
+                Hint::again("--load-wait", "DURATION"), "NOT_LOADED_IN_TIME"};
     }
 
     Context& context_;

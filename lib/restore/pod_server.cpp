@@ -137,7 +137,7 @@ Result<void> TemporaryServer::wait_for_data(Deadline deadline) {
         if (state.exit_code || state.phase == "Failed" || state.phase == "Succeeded") return fail(ended(state));
         if (deadline.passed())
             return fail(Error{ErrorCode::timeout, "the temporary server did not load the data in time", last,
-                              "--load-wait 1h", "NOT_LOADED_IN_TIME"});
+                              Hint::again("--load-wait", "1h"), "NOT_LOADED_IN_TIME"});
         context_.messages().progress(fmt::format("{}: {}", wanted_.name, printable(last)));
         TRY(context_.loop().pause(Deadline::after(server_looks_again).earlier(deadline)));
     }
@@ -153,7 +153,7 @@ Error TemporaryServer::ended(const kube::TemporaryState& state) {
     std::string cause = state.why.empty() ? "its phase is " + state.phase : state.why;
     if (log && !trim(*log).empty()) cause += "; its last log lines: " + printable(trim(*log));
     return {ErrorCode::refused, "the temporary server did not load the data", std::move(cause),
-            "check that the server was healthy when the snapshot was made: redisctl snapshot list", "NOT_LOADED"};
+            "check that the server was healthy when the snapshot was made: " + Hint("snapshot list"), "NOT_LOADED"};
 }
 
 Error TemporaryServer::not_started(const kube::TemporaryState& state) {
@@ -206,8 +206,8 @@ void TemporaryServer::remove() {
     }
     if (!error) return;
     error->message = fmt::format("the temporary pod {} may still exist: {}", wanted_.name, error->message);
-    error->hint = fmt::format("kubectl delete pod,pvc,secret -n {} -l {}={}", wanted_.ns, kube::operation_label,
-                              wanted_.operation);
+    error->hint = Hint::kubectl("delete pod,pvc,secret", "-n", wanted_.ns, "-l",
+                                fmt::format("{}={}", kube::operation_label, wanted_.operation));
     context_.messages().error(*error);
 }
 

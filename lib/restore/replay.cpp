@@ -60,12 +60,12 @@ Result<void> same_master(Context& context, const ReplayTask& task) {
     if (view.run_id != task.run_id)
         return fail(Error{ErrorCode::conflict, fmt::format("{} was restarted during the restore", task.master->name),
                           "keys that it had received may be lost, or another node may be the master now",
-                          "redisctl master-info", "RESTARTED"});
+                          Hint("master-info"), "RESTARTED"});
     if (view.role != redis::Role::master)
         return fail(Error{ErrorCode::conflict,
                           fmt::format("{} is a {} now", task.master->name, redis::role_name(view.role)),
                           "another node became the master during the restore, and may not have all keys",
-                          "redisctl master-info", "ROLE_CHANGED"});
+                          Hint("master-info"), "ROLE_CHANGED"});
     return {};
 }
 

@@ -71,31 +71,26 @@ Result<std::vector<changes::Check>> Restore::checks() const {
 
 // They work from any directory.
 void Restore::set_lines() {
-    std::vector<std::string> words = options_.words;
-    const bool file_stays = words.empty();
-    if (file_stays) {
-        for (const std::string_view word : split(options_.command, ' ')) words.emplace_back(word);
-        words.push_back(absolute_path(job_.file->path));
-    }
+    const bool file_stays = options_.words.empty();
+    const Hint restore =
+        file_stays ? Hint(options_.command, absolute_path(job_.file->path)) : Hint(options_.command, options_.words);
     const bool empties = job_.mode == RestoreMode::replace_all;
-    job_.goes_on_by = line(words, file_stays ? "--resume" : empties ? "--replace-all" : "--merge");
-    job_.again = line(words, "--merge");
+    job_.goes_on_by = with_options(restore.with(file_stays ? "--resume" : empties ? "--replace-all" : "--merge"));
+    job_.again = with_options(restore.with("--merge"));
     job_.undone_by = [this](const std::string& path) {
-        return line({"restore", "rdb", absolute_path(path)}, "--replace-all");
+        return with_options(Hint("restore rdb", absolute_path(path), "--replace-all")).text();
     };
 }
 
-std::string Restore::line(std::vector<std::string> words, const std::string& mode) const {
+Hint Restore::with_options(Hint restore) const {
     const Globals& globals = context_.globals();
-    words.insert(words.begin(), "redisctl");
-    words.push_back(mode);
-    if (!options_.dir.empty()) words.insert(words.end(), {"--dir", absolute_path(options_.dir)});
-    for (const std::string& check : options_.overrides) words.insert(words.end(), {"--override", check});
-    if (options_.no_safety_backup) words.emplace_back("--no-safety-backup");
-    if (!options_.wait.empty()) words.insert(words.end(), {"--wait", options_.wait});
-    if (!globals.change.confirm.empty()) words.insert(words.end(), {"--confirm", globals.change.confirm});
-    words.insert(words.end(), globals.typed.begin(), globals.typed.end());
-    return shell_line(words);
+    if (!options_.dir.empty()) restore = restore.with("--dir", absolute_path(options_.dir));
+    for (const std::string& check : options_.overrides) restore = restore.with("--override", check);
+    if (options_.no_safety_backup) restore = restore.with("--no-safety-backup");
+    if (!options_.wait.empty()) restore = restore.with("--wait", options_.wait);
+    if (!globals.change.confirm.empty()) restore = restore.with("--confirm", globals.change.confirm);
+    // The typed flags include more than the target that a Hint adds, such as --timeout.
+    return restore.with(globals.typed);
 }
 
 // The master is asked for its state again; the journal knows what was intended, and how far it came.

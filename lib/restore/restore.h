@@ -21,8 +21,8 @@ struct RestoreOptions {
     // dir: for the safety backup; empty: the folder of the file, which a caller whose file is not to stay has to fill.
     std::string dir, wait;
     bool merge = false, replace_all = false, resume = false, no_safety_backup = false;
-    // Where the file is made anew each time, with its keys in another order: the words that make it once more, "snapshot
-    // restore NAME". What was stopped is begun again then, for it has no place to go on from. Empty: the file stays.
+    // Where the file is made anew each time, with its keys in another order: the arguments of `command` that make it
+    // once more. What was stopped is begun again then, for it has no place to go on from. Empty: the file stays.
     std::vector<std::string> words = {};
 };
 
@@ -70,7 +70,7 @@ class Restore {
 
   private:
     void set_lines();
-    std::string line(std::vector<std::string> words, const std::string& mode) const;
+    Hint with_options(Hint restore) const;
     std::string going_on_text() const;
     void describe(changes::OperationResult& operation);
 

@@ -31,7 +31,7 @@ constexpr Millis loaded_round{10'000}, loaded_in{600'000};
 RestoreOptions completed(const SnapshotRestoreOptions& options) {
     RestoreOptions restore = options.restore;
     restore.command = "snapshot restore";
-    restore.words = {"snapshot", "restore", options.snapshot};
+    restore.words = {options.snapshot};
     if (!options.storage_class.empty())
         restore.words.insert(restore.words.end(), {"--storage-class", options.storage_class});
     if (options.load_wait != loaded_in)
@@ -54,7 +54,7 @@ class SnapshotRestore {
         TRY_ASSIGN(seen_, look_at_one(context_, "snapshot restore works on one at a time"));
         if (!context_.in_kubernetes())
             return fail({ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
-                         "they are copies of Kubernetes volumes", "redisctl restore rdb", "NO_POD"});
+                         "they are copies of Kubernetes volumes", Hint("restore rdb"), "NO_POD"});
         TRY(find_snapshot());
         TRY(look_at_master());
         TRY(find_model());
@@ -83,7 +83,7 @@ class SnapshotRestore {
             Error error = kube::snapshot_api_error(std::move(read).error());
             if (error.code == ErrorCode::not_found) {
                 error.message = fmt::format("there is no VolumeSnapshot {} in namespace {}", name, instance().ns);
-                error.hint = "redisctl snapshot list";
+                error.hint = Hint("snapshot list");
             }
             return fail(std::move(error));
         }
@@ -93,7 +93,7 @@ class SnapshotRestore {
         if (snapshot_.ready) return {};
         return fail({ErrorCode::refused, fmt::format("VolumeSnapshot {} is not ready", name),
                      snapshot_.error.empty() ? "its driver has not finished it" : printable(snapshot_.error),
-                     "redisctl snapshot list", "NOT_READY"});
+                     Hint("snapshot list"), "NOT_READY"});
     }
 
     Result<void> look_at_master() {
@@ -120,7 +120,7 @@ class SnapshotRestore {
         const kube::Pod* pod = pod_of(instance(), *model);
         if (pod == nullptr)
             return fail({ErrorCode::refused, fmt::format("{} is not a pod", model->name),
-                         "the temporary server is created like an existing pod", "redisctl pods", "NO_POD"});
+                         "the temporary server is created like an existing pod", Hint("pods"), "NO_POD"});
         copy_.pod = pod->meta.name;
         copy_.container = container_of(*pod, *model);
         if (copy_.note.mount_path.empty() || copy_.note.directory.empty() || !copy_.note.aof) TRY(ask_model(*model));
@@ -171,7 +171,7 @@ class SnapshotRestore {
         if (kube::parse_quantity(copy_.size).value_or(0) > 0) return {};
         return fail({ErrorCode::refused, fmt::format("unknown volume size for {}", snapshot_.meta.name),
                      "the snapshot does not report it, and its PersistentVolumeClaim is gone",
-                     fmt::format("kubectl get volumesnapshot {} -n {} -o yaml", snapshot_.meta.name, instance().ns),
+                     Hint::kubectl("get volumesnapshot", snapshot_.meta.name, "-n", instance().ns, "-o", "yaml"),
                      "NO_SIZE"});
     }
 

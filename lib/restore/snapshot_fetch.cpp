@@ -79,7 +79,7 @@ class Fetching {
             return fail(Error{ErrorCode::refused, fmt::format("the copy of {} is empty", copy_.snapshot),
                               then ? fmt::format("there were {} keys when it was made", *then)
                                    : fmt::format("{} has no data", printable(copy_.note.directory)),
-                              "redisctl snapshot list", "EMPTY_COPY"});
+                              Hint("snapshot list"), "EMPTY_COPY"});
         if (then && static_cast<int64_t>(has) < *then)
             context_.messages().note(fmt::format(
                 "the copy has {} keys; there were {} when the snapshot was made, and keys expire", has, *then));

@@ -68,7 +68,7 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
         if (now.view.run_id != before.run_id || now.view.role != redis::Role::master) {
             compared.error = Error{ErrorCode::conflict, fmt::format("{} is not the master any more", master.name),
                                    "it was restarted, or another node was promoted, right after the restore",
-                                   "redisctl master-info", "ROLE_CHANGED"};
+                                   Hint("master-info"), "ROLE_CHANGED"};
             return compared;
         }
         if (!when_done) {
@@ -100,7 +100,7 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
                                         : fmt::format("{} has another number of keys than {}", name, master.name);
         compared.warnings.push_back(Error{ErrorCode::conflict, message,
                                           replica.keys ? fmt::format("it has {} keys", *replica.keys) : "",
-                                          "redisctl replica-lag; redisctl dbsize", "REPLICA_BEHIND"});
+                                          Hint("replica-lag") + "; " + Hint("dbsize"), "REPLICA_BEHIND"});
     }
     return compared;
 }

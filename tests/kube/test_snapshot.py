@@ -72,7 +72,7 @@ class Snapshot(unittest.TestCase):
         self.system()
         answer = self.ask("create", FIRST)
         self.assertRegex(answer.out, rf"snapshot of {FIRST}, master of default/{NAME} in context fake: as requested\n  volume    data-{FIRST} at /\S+, 2Gi; {DRIVER}\n")
-        self.assertRegex(answer.out, rf"  undo      kubectl delete volumesnapshot data-{FIRST}-\S+ -n default\n")
+        self.assertRegex(answer.out, rf"  undo      kubectl --kubeconfig \S+ delete volumesnapshot data-{FIRST}-\S+ -n default\n")
         self.assertRegex(answer.out, rf"data-{FIRST}-\S+ +{FIRST} +yes +1GiB +3 ")
         self.assertTrue((self.master.folder / "dump.rdb").exists())
 
@@ -200,7 +200,7 @@ class Snapshot(unittest.TestCase):
         """It stays, and is named with the way to remove it."""
         [item], [error] = document["items"], document["errors"]
         self.assertEqual((item["outcome"], error["code"]), ("incomplete", reason))
-        self.assertEqual(item["remove"], f"kubectl delete volumesnapshot {self.cluster.made()[0]['metadata']['name']} -n default")
+        self.assertRegex(item["remove"], rf"^kubectl --kubeconfig \S+ delete volumesnapshot {self.cluster.made()[0]['metadata']['name']} -n default$")
         return error
 
     def test_the_driver_says_no(self):

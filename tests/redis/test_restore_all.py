@@ -124,7 +124,7 @@ class RestoreAll(Asking):
         self.replica.freeze()
         refused = self.restore("--confirm", self.master.address, "--timeout", "1s", code=6)
         self.assertIn(f"{self.replica.address} does not answer", refused.err)
-        self.assertRegex(refused.err, f"redisctl restore rdb {self.backup} --dir {self.folder} .* restores only the data")
+        self.assertRegex(refused.err, f"to restore only the data: redisctl restore rdb {self.backup} --dir {self.folder} ")
         self.assertEqual(self.master.command("DBSIZE"), 0)
 
     def test_into_a_system_of_other_names(self):
