@@ -41,6 +41,20 @@ Option backup_folder_option(std::string& dir) {
             &dir,    {},       "file"};
 }
 
+Option backup_source_option(std::string& role) {
+    constexpr const char* help =
+        "Source: a replica or the master (default: the freshest replica, or the master if no replica is usable)";
+    return {"--from", "ROLE", help, &role, {"replica", "master"}};
+}
+
+Option decrypt_option(std::string& passphrase_file) {
+    return {"--passphrase-file", "FILE", "File with the passphrase to decrypt with", &passphrase_file, {}, "file"};
+}
+
+Option override_option(std::vector<std::string>& checks) {
+    return {"--override", "CHECK", "Ignore this failed check (repeatable; not every check can be ignored)", &checks};
+}
+
 std::vector<Option> other_system_options(fleet::OtherSystem& system) {
     return {{"--to-host", "HOST:PORT", "A server of the new system (repeatable)", &system.hosts},
             {"--to-namespace", "NAMESPACE", "Namespace of the new system in Kubernetes (default: that of the old one)",

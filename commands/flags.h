@@ -33,11 +33,23 @@ Result<void> read_duration(const std::string& text, Duration& value) {
     return {};
 }
 
+// `end` becomes that long from now; it stays as it is where the flag was not given. Errors: usage.
+template <class End>  // Deadline, or an optional of it
+Result<void> read_deadline(const std::string& text, End& end) {
+    if (text.empty()) return {};
+    TRY_ASSIGN(const Millis duration, parse_duration(text));
+    end = Deadline::after(duration);
+    return {};
+}
+
 // "NODE…", for commands that show all of them when none is named. The names outlive parsing.
 Positional nodes_to_show(std::vector<std::string>& names);
 
 // --dir, of whatever makes backups.
 Option backup_folder_option(std::string& dir);
+Option backup_source_option(std::string& role);            // --from
+Option decrypt_option(std::string& passphrase_file);       // --passphrase-file
+Option override_option(std::vector<std::string>& checks);  // --override
 
 // Those that name the new system of a migration, which must outlive them.
 std::vector<Option> other_system_options(fleet::OtherSystem& system);

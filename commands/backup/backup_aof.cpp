@@ -92,11 +92,7 @@ void bind_backup_aof(Spec& spec) {
         {"--for", "DURATION",
          "Keep recording writes for this long, or until Ctrl-C (default: until caught up with the master)",
          &options->lasting},
-        {"--from",
-         "ROLE",
-         "Source: a replica or the master (default: the freshest replica, or the master if no replica is usable)",
-         &options->from,
-         {"replica", "master"}},
+        backup_source_option(options->from),
         {"--retain", "N", "Then keep the newest N AOFs of the instance in the folder, and delete older ones",
          &options->retain},
         {"--idle-timeout", "DURATION", "Give up if no data arrives for this long (default: 60s)", &options->idle}};

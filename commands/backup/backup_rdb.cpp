@@ -184,11 +184,7 @@ void bind_backup_rdb(Spec& spec) {
     auto options = std::make_shared<BackupRdbOptions>();
     spec.options = {
         backup_folder_option(options->dir),
-        {"--from",
-         "ROLE",
-         "Source: a replica or the master (default: the freshest replica, or the master if no replica is usable)",
-         &options->from,
-         {"replica", "master"}},
+        backup_source_option(options->from),
         {"--retain", "N", "Then keep the newest N backups of the instance in the folder, and delete older ones",
          &options->retain},
         {"--idle-timeout", "DURATION", "Give up if no data arrives for this long (default: 60s)", &options->idle},

@@ -3,13 +3,13 @@
 #include "backup/reapply.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "commands/flags.h"
 #include "session/command.h"
 #include "session/context.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -79,12 +79,7 @@ Result<ExitCode> run(Context& context, const BackupShowOptions& options) {
 void bind_backup_show(Spec& spec) {
     auto options = std::make_shared<BackupShowOptions>();
     spec.options = {{"--dir", "FOLDER", "Folder with the backup (default: current folder)", &options->dir, {}, "file"},
-                    {"--passphrase-file",
-                     "FILE",
-                     "File with the passphrase to decrypt with",
-                     &options->passphrase_file,
-                     {},
-                     "file"},
+                    decrypt_option(options->passphrase_file),
                     {"--into", "NAMESPACE", "Change the objects to another namespace, including host names in them",
                      &options->into}};
     spec.positionals = {{"BACKUP", "ID or manifest of a backup", &options->backup, true, false, "file"},

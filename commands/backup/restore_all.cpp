@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "commands/backup/restore_config.h"
 #include "commands/backup/restore_flags.h"
+#include "commands/flags.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
@@ -193,12 +194,7 @@ void bind_restore_all(Spec& spec) {
         options->restore,
         "Folder with the backup, and for the safety backup (default: current folder, and the backup's folder)");
     spec.options.push_back(resume_option(options->restore));
-    spec.options.push_back({"--passphrase-file",
-                            "FILE",
-                            "File with the passphrase to decrypt with",
-                            &options->passphrase_file,
-                            {},
-                            "file"});
+    spec.options.push_back(decrypt_option(options->passphrase_file));
     spec.options.push_back({"--rewrite", "",
                             "Also write the settings to the servers' configuration files (CONFIG REWRITE)",
                             &options->rewrite});

@@ -4,6 +4,7 @@
 #include "backup/find.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/flags.h"
 #include "config/change.h"
 #include "config/owner.h"
 #include "config/parameters.h"
@@ -256,12 +257,7 @@ void bind_restore_config(Spec& spec) {
     auto options = std::make_shared<RestoreConfigOptions>();
     spec.options = {
         {"--dir", "FOLDER", "Folder with the backup (default: current folder)", &options->dir, {}, "file"},
-        {"--passphrase-file",
-         "FILE",
-         "File with the passphrase to decrypt with",
-         &options->passphrase_file,
-         {},
-         "file"},
+        decrypt_option(options->passphrase_file),
         {"--rewrite", "", "Also write them to the servers' configuration files (CONFIG REWRITE)", &options->rewrite}};
     spec.positionals = {
         {"BACKUP", "ID or manifest of a backup", &options->backup, true, false, "file"},

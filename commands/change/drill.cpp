@@ -186,8 +186,7 @@ void bind_fault(Spec& spec) {
                      "One more client: through HAProxy, or a Service's address (repeatable)", &flags->clients},
                     {"--baseline", "DURATION", "Time before the fault (default: 10s)", &flags->baseline},
                     {"--settle", "DURATION", "Time to watch after the fault has ended (default: 15s)", &flags->settle},
-                    {"--override", "CHECK", "Ignore this failed check (repeatable; not every check can be ignored)",
-                     &flags->options.overrides}};
+                    override_option(flags->options.overrides)};
     if (fault != drill::Fault::switchover)
         spec.options.push_back({"--hold", "DURATION",
                                 "How long the fault lasts (default: as long as the Sentinels need, and 15s more)",

@@ -1,3 +1,4 @@
+#include "commands/flags.h"
 #include "heal/sync_labels.h"
 #include "report/console.h"
 #include "session/command.h"
@@ -16,8 +17,7 @@ struct LabelSyncFlags {
 
 void bind_label_sync(Spec& spec) {
     auto flags = std::make_shared<LabelSyncFlags>();
-    spec.options = {{"--override", "CHECK", "Ignore this failed check (repeatable; not every check can be ignored)",
-                     &flags->overrides}};
+    spec.options = {override_option(flags->overrides)};
     spec.examples = {"redisctl label sync --dry-run", "redisctl label sync --instance redis --yes"};
     spec.run = [flags](Context& context) {
         Console console(context);

@@ -26,9 +26,7 @@ struct MigrateFlags {
 };
 
 void add_override(MigrateFlags& flags, Spec& spec) {
-    spec.options.push_back({"--override", "CHECK",
-                            "Ignore this failed check (repeatable; not every check can be ignored)",
-                            &flags.options.of_switch.overrides});
+    spec.options.push_back(override_option(flags.options.of_switch.overrides));
 }
 
 nlohmann::ordered_json side_json(const migrate::SideState& side) {

@@ -19,11 +19,9 @@ struct SentinelChangeFlags {
 };
 
 std::vector<Option> options_of(SentinelChangeFlags& flags) {
-    std::vector<Option> options{
+    return {
         {"--wait", "DURATION", "Timeout until a changed Sentinel knows all nodes again (default: 60s)", &flags.wait},
-        {"--override", "CHECK", "Ignore this failed check (repeatable; not every check can be ignored)",
-         &flags.options.overrides}};
-    return options;
+        override_option(flags.options.overrides)};
 }
 
 template <class Change>

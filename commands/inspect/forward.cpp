@@ -74,10 +74,7 @@ class Forwarding {
         Millis interval = kInterval;
         TRY(read_duration(options_.interval, interval));
         Deadline end = Deadline::never();
-        if (!options_.duration.empty()) {
-            TRY_ASSIGN(const Millis duration, parse_duration(options_.duration));
-            end = Deadline::after(duration);
-        }
+        TRY(read_deadline(options_.duration, end));
         const std::vector<std::string>& nodes = context_.globals().nodes;
         if (nodes.size() > 1)
             return fail(ErrorCode::usage, "more than one --node given", "a port forwards to one node at a time");

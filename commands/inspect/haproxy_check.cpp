@@ -12,7 +12,6 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
 #include <memory>
 
 namespace redisctl {
@@ -101,9 +100,7 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
 
     output::Document document("HaproxyCheck", context.kube_context());
     const std::string instance = upstream ? upstream->full_name() : std::string();
-    for (const topology::Picture& picture : seen.pictures)
-        for (const topology::NodePicture& node : picture.nodes)
-            if (node.error) document.add_error({picture.full_name(), node.name, *node.error});
+    for (const topology::Picture& picture : seen.pictures) add_node_errors(document, picture);
     document.add_item(item_of(file, upstream ? &*upstream : nullptr, verdict));
     document.add_table(table_of(file, verdict));
     for (const clients::HaproxyJudged& judged : verdict.backends) document.add_name(judged.backend->name);

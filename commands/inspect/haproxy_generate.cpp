@@ -107,8 +107,7 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
                     "only Sentinels were found", Hint("pods"));
 
     output::Document document("HaproxyConfig", context.kube_context());
-    for (const topology::NodePicture& node : picture.nodes)
-        if (node.error) document.add_error({picture.full_name(), node.name, *node.error});
+    add_node_errors(document, picture);
     clients::HaproxyFile file = clients::generate_haproxy(upstream, wish);
     document.add_item(item_of(upstream, wish, file.text));
     for (Finding& finding : file.findings) document.add_finding(std::move(finding));

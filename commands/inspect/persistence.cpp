@@ -6,7 +6,6 @@
 #include "session/info_fields.h"
 #include "session/node_names.h"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <memory>

@@ -197,10 +197,7 @@ class Stats {
         if (!options_.duration.empty() && !options_.watch)
             return fail(ErrorCode::usage, "--duration works only with --watch",
                         "without --watch, stats measures only once", Hint::again("--watch"));
-        if (!options_.duration.empty()) {
-            TRY_ASSIGN(const Millis duration, parse_duration(options_.duration));
-            end_ = Deadline::after(duration);
-        }
+        TRY(read_deadline(options_.duration, end_));
         if (options_.over.empty()) return {};
         TRY_ASSIGN(over_, parse_duration(options_.over));
         if (over_.count() > 0) return {};

@@ -10,7 +10,6 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
 #include <memory>
 
 namespace redisctl {
@@ -86,8 +85,7 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
     const bool several = seen.pictures.size() > 1;
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         const topology::Picture& picture = seen.pictures[i];
-        for (const topology::NodePicture& node : picture.nodes)
-            if (node.error) document.add_error({picture.full_name(), node.name, *node.error});
+        add_node_errors(document, picture);
         for (const topology::SentinelPicture& sentinel : picture.sentinels)
             if (sentinel.error) document.add_error({picture.full_name(), sentinel.name, *sentinel.error});
         const clients::Upstream upstream =

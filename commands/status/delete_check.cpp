@@ -145,8 +145,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     document.add_item(std::move(item));
     add_findings(document, deletion, backups, clients, what);
     document.add_table(table_of(deletion));
-    TRY(context.output().print(document));
-    return judged(count_answers(seen), document.findings(), context.globals());
+    return print_judged(context, document, seen);
 }
 
 void bind_delete_check(Spec& spec) {

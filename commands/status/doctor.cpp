@@ -8,11 +8,9 @@
 #include "topology/finding_codes.h"
 #include "topology/findings.h"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <map>
 
 namespace redisctl {
 
@@ -86,8 +84,7 @@ Result<ExitCode> run_doctor(Context& context) {
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     output::Document document = begin_document("Doctor", context, seen);
     for (size_t i = 0; i < instances.size(); i++) add_item(document, seen.pictures[i], instances[i].services_known);
-    TRY(context.output().print(document));
-    return judged(count_answers(seen), document.findings(), context.globals());
+    return print_judged(context, document, seen);
 }
 
 void bind_doctor(Spec& spec) {

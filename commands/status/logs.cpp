@@ -9,7 +9,6 @@
 #include "session/node_names.h"
 #include "session/operators.h"
 
-#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>

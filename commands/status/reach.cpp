@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "changes/runner/read_only.h"
 #include "client_config/upstream_from_instance.h"
+#include "commands/flags.h"
 #include "commands/status/reach_job.h"
 #include "report/answer.h"
 #include "session/command.h"
@@ -12,7 +13,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
 #include <memory>
 
 namespace redisctl {
@@ -90,9 +90,7 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
             return fail(ErrorCode::usage, fmt::format("--label: invalid label '{}'", printable(label)), {},
                         Hint::again("--label", "app=shop"));
     Millis wait = reach_wait;
-    if (!options.wait.empty()) {
-        TRY_ASSIGN(wait, parse_duration(options.wait));
-    }
+    TRY(read_duration(options.wait, wait));
     context.begin_operation("reach");
     TRY_ASSIGN(const Look seen, look_at_one(context, "reach is about one"));
     const topology::Picture& picture = seen.pictures.front();
@@ -128,8 +126,7 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
     }
     document.add_item(std::move(item));
     document.add_table(std::move(table));
-    TRY(context.output().print(document));
-    return judged(count_answers(seen), document.findings(), context.globals());
+    return print_judged(context, document, seen);
 }
 
 void bind_reach(Spec& spec) {

@@ -131,8 +131,7 @@ Result<ExitCode> run_services(Context& context) {
         document.add_item(std::move(item));
         document.add_table(std::move(table));
     }
-    TRY(context.output().print(document));
-    return judged(count_answers(seen), document.findings(), context.globals());
+    return print_judged(context, document, seen);
 }
 
 void bind_services(Spec& spec) {

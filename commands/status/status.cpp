@@ -39,8 +39,7 @@ Result<ExitCode> run_status(Context& context, bool draw) {
         TRY_ASSIGN(const Places places, places_of(context, seen.found));
         document.set_text(mermaid(seen.pictures, places));
     }
-    TRY(context.output().print(document));
-    return judged(count_answers(seen), document.findings(), context.globals());
+    return print_judged(context, document, seen);
 }
 
 void bind_status(Spec& spec) {

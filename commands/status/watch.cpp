@@ -47,10 +47,7 @@ class LiveView {
 
     Result<ExitCode> run() {
         TRY(read_duration(options_.interval, interval_));
-        if (!options_.duration.empty()) {
-            TRY_ASSIGN(const Millis duration, parse_duration(options_.duration));
-            end_ = Deadline::after(duration);
-        }
+        TRY(read_deadline(options_.duration, end_));
         context_.begin_operation("watch");
         // The first one has to find its way, and what is wrong with it is wrong for good.
         look_again();

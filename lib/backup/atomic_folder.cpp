@@ -4,7 +4,6 @@
 #include "base/fd.h"
 #include "base/text.h"
 
-#include <fmt/core.h>
 #include <sys/stat.h>
 
 #include <cerrno>

@@ -1,16 +1,22 @@
 #include "report/answer.h"
 
+#include "output/output.h"
+
 #include <fmt/core.h>
 
 #include <algorithm>
 
 namespace redisctl {
 
+void add_node_errors(output::Document& document, const topology::Picture& picture) {
+    for (const topology::NodePicture& node : picture.nodes)
+        if (node.error) document.add_error({picture.full_name(), node.name, *node.error});
+}
+
 output::Document begin_document(std::string_view kind, const Context& context, const Look& look) {
     output::Document document(kind, context.kube_context());
     for (const topology::Picture& picture : look.pictures) {
-        for (const topology::NodePicture& node : picture.nodes)
-            if (node.error) document.add_error({picture.full_name(), node.name, *node.error});
+        add_node_errors(document, picture);
         for (const topology::SentinelPicture& sentinel : picture.sentinels)
             if (sentinel.error) document.add_error({picture.full_name(), sentinel.name, *sentinel.error});
         for (const Finding& finding : picture.findings) document.add_finding(finding);
@@ -57,6 +63,11 @@ ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, 
     const bool bad = std::any_of(findings.begin(), findings.end(),
                                  [&](const Finding& finding) { return finding.severity >= limit; });
     return bad ? ExitCode::bad_answer : shown(answered);
+}
+
+Result<ExitCode> print_judged(Context& context, output::Document& document, const Look& look) {
+    TRY(context.output().print(document));
+    return judged(count_answers(look), document.findings(), context.globals());
 }
 
 }  // namespace redisctl

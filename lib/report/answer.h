@@ -16,6 +16,9 @@ namespace redisctl {
 // unknown.
 output::Document begin_document(std::string_view kind, const Context& context, const Look& look);
 
+// The errors of the Redis nodes that did not answer; not those of Sentinels.
+void add_node_errors(output::Document& document, const topology::Picture& picture);
+
 // How many of the nodes (Sentinels included) answered, for the exit code.
 struct Answered {
     size_t yes = 0, no = 0;
@@ -31,5 +34,7 @@ Answered count_answers(const Look& look);
 ExitCode shown(const Answered& answered);
 // For commands that judge: 1 on a critical finding (on a warning too with --fail-on warning), else as shown().
 ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, const Globals& globals);
+// Prints the document, and judges it and the answers of `look`.
+Result<ExitCode> print_judged(Context& context, output::Document& document, const Look& look);
 
 }  // namespace redisctl

@@ -9,8 +9,6 @@
 
 #include <fmt/core.h>
 
-#include <optional>
-
 namespace redisctl {
 
 namespace {

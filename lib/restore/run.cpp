@@ -15,7 +15,6 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
 namespace redisctl {
