@@ -106,15 +106,19 @@ const Option* find_option(const std::vector<Option>& options, std::string_view n
     return found == options.end() ? nullptr : &*found;
 }
 
-std::string render_kubectl(const Hint& hint, const Globals& globals) {
+std::string render_kubernetes_tool(const Hint& hint, const Globals& globals) {
     std::vector<TargetFlag> flags = target_flags(globals);
     std::erase_if(flags, [](const TargetFlag& flag) {
         return flag.name != "--context" && flag.name != "--kubeconfig" && !flag.name.starts_with("--as");
     });
+    const bool helm = hint.kind() == Hint::Kind::helm;
+    for (TargetFlag& flag : flags)
+        if (helm && flag.name != "--kubeconfig")
+            flag.name = flag.name == "--as" ? "--kube-as-user" : "--kube-" + flag.name.substr(2);
     Hint::Words words = missing_flags(flags, hint.arguments());
     for (const std::string_view word : split(hint.command(), ' ')) words.emplace_back(word);
     words.insert(words.end(), hint.arguments().begin(), hint.arguments().end());
-    return "kubectl " + shell_line(words);
+    return (helm ? "helm " : "kubectl ") + shell_line(words);
 }
 
 std::string render_redisctl(const Hint& hint, const Globals& globals, std::string_view program) {
@@ -153,9 +157,9 @@ std::string render_again(const Hint& hint, const Command& running, const Globals
 }  // namespace
 
 std::string render_hint(const Hint& hint, const Command& running, const Globals& globals, std::string_view program) {
-    if (hint.kind() == Hint::Kind::kubectl) return render_kubectl(hint, globals);
+    if (hint.kind() == Hint::Kind::redisctl) return render_redisctl(hint, globals, program);
     if (hint.kind() == Hint::Kind::again) return render_again(hint, running, globals, program);
-    return render_redisctl(hint, globals, program);
+    return render_kubernetes_tool(hint, globals);
 }
 
 }  // namespace redisctl::cli

@@ -13,7 +13,10 @@ std::function<std::string(const Hint&)> hint_renderer;
 std::string Hint::text() const {
     if (hint_renderer) return hint_renderer(*this);
     if (kind_ == Kind::again) return shell_line(arguments_);
-    const std::string start = (kind_ == Kind::kubectl ? "kubectl " : "redisctl ") + command_;
+    const std::string start = (kind_ == Kind::kubectl ? "kubectl "
+                               : kind_ == Kind::helm  ? "helm "
+                                                      : "redisctl ") +
+                              command_;
     return arguments_.empty() ? start : start + ' ' + shell_line(arguments_);
 }
 

@@ -16,7 +16,7 @@ namespace redisctl {
 
 class Hint {
   public:
-    enum class Kind : uint8_t { redisctl, kubectl, again };
+    enum class Kind : uint8_t { redisctl, kubectl, helm, again };
     using Words = std::vector<std::string>;
 
     // Hint("config set", name, value, "--node", node). An argument is a string, an integer or a list of strings, and is
@@ -29,6 +29,10 @@ class Hint {
     template <typename... Arguments>
     static Hint kubectl(std::string_view command, const Arguments&... arguments) {
         return Hint(command, arguments...).as(Kind::kubectl);
+    }
+    template <typename... Arguments>
+    static Hint helm(std::string_view command, const Arguments&... arguments) {
+        return Hint(command, arguments...).as(Kind::helm);
     }
     // The running command as it was typed, with one more flag: Hint::again("--confirm", instance).
     static Hint again(std::string_view flag) { return Hint({}, flag).as(Kind::again); }

@@ -229,9 +229,13 @@ Result<void> know(const Facts& facts, const std::string& name, std::string_view 
         if (!node.k8s_node.empty()) machines.insert("k8s-node/" + node.k8s_node);
     if (flag == "--avoid" && machines.count(name) > 0) return {};
     const auto near = nearest(name, names);
+    // --avoid can be repeated, so the typed line with one more would keep the wrong name.
+    const std::string hint = !near               ? ""
+                             : flag == "--avoid" ? fmt::format("use --avoid {} instead", *near)
+                                                 : Hint::again(flag, *near).text();
     return fail(ErrorCode::not_found,
                 fmt::format("{} {}: {} has no such node", flag, printable(name), facts.instance.full_name()),
-                fmt::format("its nodes are {}", fmt::join(names, ", ")), near ? Hint::again(flag, *near).text() : "");
+                fmt::format("its nodes are {}", fmt::join(names, ", ")), hint);
 }
 
 // In an emergency replica-priority 0 can be overridden: is there one that nothing else hinders?

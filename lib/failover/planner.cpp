@@ -37,6 +37,7 @@ class Planner : SwitchSteps {
         ready_to_follow();
         probe_before();
         try_hello();
+        known_as_replica();
         route_services();
         await_endpoints(options_.settle.count());
         last_look().already = {HandsOver{cast_.old.name, true}};

@@ -41,7 +41,7 @@ Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::
                         known ? fmt::format("check {} cannot be overridden", name)
                               : fmt::format("there is no check '{}'", printable(name)),
                         fmt::format("--override accepts {}", fmt::join(names, ", ")),
-                        near && !known ? Hint::again("--override", *near).text() : std::string());
+                        near && !known ? fmt::format("use --override {} instead", *near) : std::string());
         }
         for (Check& check : checks) {
             if (check.name != name || !refuses(check)) continue;

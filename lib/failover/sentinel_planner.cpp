@@ -12,8 +12,6 @@ namespace {
 
 constexpr const char* priority_setting = "replica-priority";
 constexpr int64_t usual_priority = 100;
-// A Sentinel asks nodes for INFO every ten seconds (redis src/sentinel.c SENTINEL_INFO_PERIOD).
-constexpr int64_t seen_within_ms = 15'000;
 
 class SentinelPlanner : SwitchSteps {
   public:
@@ -169,24 +167,6 @@ class SentinelPlanner : SwitchSteps {
         all.already = {RoleIs{cast_.target.name, "master"}};
         all.patience_ms = seen_within_ms;
         all.essential = false;
-    }
-
-    // One that has heard nothing but "master" of a replica for eight seconds makes it a replica again (redis
-    // src/sentinel.c sentinelRefreshInstanceInfo). Between two of its questions the target was demoted, and would be
-    // promoted.
-    void known_as_replica() {
-        if (watch_.mistaken.empty()) return;
-        const std::string& target = cast_.target.name;
-        Step& known =
-            add_step(plan_, "known-as-replica",
-                     fmt::format("Wait until all Sentinels know that {} is a replica: it was a master a moment "
-                                 "ago, and they could demote it again.",
-                                 target),
-                     "", Wait{});
-        known.after = {SentinelsSeeReplica{watch_.mistaken, watch_.master, target}};
-        known.already = {RoleIs{target, "master"}};
-        known.patience_ms = seen_within_ms;
-        known.essential = plan_.mode == Mode::planned;
     }
 
     void promote_by_sentinel() {

@@ -145,6 +145,23 @@ Condition SwitchSteps::nearly_caught_up() const {
     return OffsetGapAtMost{cast_.old.name, cast_.target.name, last_gap};
 }
 
+// A Sentinel demotes a replica that has reported itself as a master for eight seconds (redis src/sentinel.c
+// sentinelRefreshInstanceInfo). If it missed that the target was a replica in between, it demotes it right after the
+// promotion.
+void SwitchSteps::known_as_replica() {
+    if (!cast_.watch || cast_.watch->mistaken.empty()) return;
+    const std::string& target = cast_.target.name;
+    Step& known = add_step(plan_, "known-as-replica",
+                           fmt::format("Wait until all Sentinels know that {} is a replica: it was a master a moment "
+                                       "ago, and they could demote it again.",
+                                       target),
+                           "", Wait{});
+    known.after = {SentinelsSeeReplica{cast_.watch->mistaken, cast_.watch->master, target}};
+    known.already = {RoleIs{target, "master"}};
+    known.patience_ms = seen_within_ms;
+    known.essential = plan_.mode == Mode::planned;
+}
+
 Step& SwitchSteps::last_look() {
     Step& step = add_step(plan_, "verify",
                           cast_.watch ? "Check that roles, processes, links and Sentinels are still as planned."

@@ -13,6 +13,9 @@
 
 namespace redisctl::failover {
 
+// A Sentinel asks nodes for INFO every ten seconds (redis src/sentinel.c SENTINEL_INFO_PERIOD).
+inline constexpr int64_t seen_within_ms = 15'000;
+
 class SwitchSteps {
   protected:
     // `input` outlives it. The plan knows who is who, and has no steps yet.
@@ -53,6 +56,8 @@ class SwitchSteps {
     std::vector<Words> with_rewrite(const SwitchNode& node, std::vector<Words> commands) const;
     // Sentinels take a longer pause for the master's failure: their PING waits behind their held PUBLISH.
     Millis longest_pause() const;
+
+    void known_as_replica();
 
     // The point of no return: FAILOVER, or the word of ours.
     Step& hand_over();

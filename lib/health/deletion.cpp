@@ -41,16 +41,16 @@ std::string mark_instance(const fleet::Instance& instance, Belongings& all) {
                                       : owner.kind == "RedisFailover" && owner.meta.name == failover;
         if (owner.goes && release.empty()) release = kube::release_that_deletes(owner.meta);
     }
-    if (!failover.empty()) return fmt::format("kubectl delete redisfailover {} -n {}", failover, instance.ns);
+    if (!failover.empty()) return Hint::kubectl("delete redisfailover", failover, "-n", instance.ns);
     if (!release.empty()) {
         for (Belongings::Owner& owner : all.owners)
             owner.goes = owner.goes || kube::release_that_deletes(owner.meta) == release;
-        return fmt::format("helm uninstall {} -n {}", release, instance.ns);
+        return Hint::helm("uninstall", release, "-n", instance.ns);
     }
     std::vector<std::string> names;
     names.reserve(workloads.size());
     for (const auto& [kind, name] : workloads) names.push_back(fmt::format("{}/{}", kind, name));
-    return fmt::format("kubectl delete {} -n {}", fmt::join(names, " "), instance.ns);
+    return Hint::kubectl("delete", names, "-n", instance.ns);
 }
 
 // The volumes of these pods, and any others that go.
@@ -136,8 +136,8 @@ Result<Deletion> foresee_deletion(Context& context, const Look& seen, Deleted wh
         }
     } else {
         for (const fleet::Instance& instance : instances) deletion.systems.push_back(instance.full_name());
-        deletion.command =
-            what == Deleted::name_space ? "kubectl delete namespace " + ns : mark_instance(instances.front(), all);
+        deletion.command = what == Deleted::name_space ? Hint::kubectl("delete namespace", ns).text()
+                                                       : mark_instance(instances.front(), all);
         if (deletion.command.starts_with("helm "))
             for (const Belongings::Owner& owner : all.owners)
                 if (owner.goes && release.empty()) release = kube::release_that_deletes(owner.meta);

@@ -43,7 +43,8 @@ std::string line_that_sets_a_password(const topology::Findings& out, const Facts
     const fleet::Instance& instance = facts.instance;
     const std::string_view values = facts.picture.traits().password_values;
     if (!instance.ns.empty() && !values.empty())
-        return fmt::format("helm upgrade {} CHART -n {} --reuse-values {}", instance.name, instance.ns, values);
+        return fmt::format("{} {}", Hint::helm("upgrade", instance.name, "CHART", "-n", instance.ns, "--reuse-values"),
+                           values);
     if (!instance.ns.empty() && facts.picture.traits().has_operator())
         return out.kubectl("patch redisfailover", instance.name, "--type", "merge", "-p",
                            R"({"spec":{"auth":{"secretPath":"SECRET"}}})");

@@ -122,6 +122,10 @@ class Mistaken(BySentinel):
             self.assertNotIn("convert-to-slave", sentinel.log())
         self.assert_nothing_lost(writer, self.nodes[1])
 
+    def test_also_in_the_default_sequence(self):
+        self.assertEqual(self.switched("--engine", "sentinel-ahead", "--yes").result["engine"], "sentinel-ahead")
+        self.assert_sentinels_name(self.nodes[1])
+
     def test_also_when_the_master_is_dead(self):
         self.down_after = 30_000
         for sentinel in self.sentinels:

@@ -69,7 +69,8 @@ TEST_CASE("--dir goes to the commands that have it") {
     CHECK(rendered(Hint("status"), globals) == "redisctl status");
 }
 
-TEST_CASE("kubectl gets the context, and not twice") {
+TEST_CASE("kubectl and helm get the context, and not twice") {
+    CHECK(rendered(Hint::helm("uninstall", "cart"), staging()) == "helm --kube-context staging uninstall cart");
     CHECK(rendered(Hint::kubectl("logs", "-n", "shop", "cart-0"), staging()) ==
           "kubectl --context staging logs -n shop cart-0");
     CHECK(rendered(Hint::kubectl("get pods", "--context", "other"), staging()) == "kubectl get pods --context other");

@@ -522,5 +522,5 @@ TEST_CASE("What cannot be overridden is not, and says what can") {
     CHECK(refused("target-link").message == "check target-link cannot be overridden");
     CHECK(refused("target-link").hint.empty());
     CHECK(refused("latencey").message == "there is no check 'latencey'");
-    CHECK(refused("latencey").hint == "--override latency");
+    CHECK(refused("latencey").hint == "use --override latency instead");
 }
