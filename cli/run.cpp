@@ -11,6 +11,7 @@
 #include "cli/hints.h"
 #include "cli/make_words.h"
 #include "cli/parser.h"
+#include "migrate/joined_instance.h"
 #include "output/document.h"
 #include "output/messages.h"
 #include "output/output.h"
@@ -102,6 +103,7 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     // The tools wait for nothing, so Ctrl-C may end them as it ends any program.
     if (command.uses == Uses::target) interrupt::install();
     Context context(command.name, std::move(globals), output, environment);
+    context.join_systems = migrate::join_instances;
     if (command.group == Group::change) context.track_changes();
     // An operation that is taken up again knows its target only when its journal is read.
     const Hint::Renderer renderer(

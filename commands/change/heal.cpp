@@ -29,14 +29,14 @@ Result<ExitCode> run(Context& context, const HealFlags& flags) {
         TRY_ASSIGN(request.options.limits.bytes, parse_bytes(flags.max_saved));
     }
     TRY(read_duration(flags.read_timeout, request.options.limits.time));
-    TRY(read_duration(flags.wait, request.options.patience));
+    TRY(read_duration(flags.wait, request.options.timeout));
     output::Output& output = context.output();
     Console console(context);
     TRY_ASSIGN(const heal::Healed healed, heal::heal(context, request, console));
     if (healed.change) return console.ended(healed.change);
     const output::Format format = output.settings().format;
     if (!output::is_document(format) && format != output::Format::name)
-        TRY(output.write(fmt::format("nothing was changed\n  hint: {}\n", healed.way_on)));
+        TRY(output.write(fmt::format("nothing was changed\n  hint: {}\n", healed.next_command)));
     return ExitCode::bad_answer;
 }
 

@@ -39,7 +39,7 @@ Json recorded_json(const Recorded& recorded) {
         {"outcome", recorded.ended ? text_or_null(recorded.outcome) : Json(nullptr)},
         {"lastStep", text_or_null(recorded.last_step)},
         {"place", recorded.place ? Json{{"done", recorded.place->done}, {"of", recorded.place->of}} : Json(nullptr)},
-        {"goesOnBy", changes::is_left(recorded) ? text_or_null(recorded.goes_on_by) : Json(nullptr)},
+        {"goesOnBy", changes::is_left(recorded) ? text_or_null(recorded.continue_command) : Json(nullptr)},
         {"running", recorded.running},
         {"journal", recorded.path}};
 }
@@ -88,12 +88,12 @@ Result<Recorded> recorded_one(const Context& context, const std::vector<std::str
 
 // What its end says of writes, and what went wrong.
 std::string outcome_text(const Recorded& recorded, const Json& result) {
-    std::string text = recorded.ended                ? fmt::format("{}: {}\n", recorded.ended_at, recorded.outcome)
-                       : recorded.running            ? "still running\n"
-                       : recorded.goes_on_by.empty() ? "unfinished: " + Hint("resume", recorded.operation) + "\n"
-                                                     : "unfinished: " + recorded.goes_on_by + "\n";
+    std::string text = recorded.ended     ? fmt::format("{}: {}\n", recorded.ended_at, recorded.outcome)
+                       : recorded.running ? "still running\n"
+                       : recorded.continue_command.empty() ? "unfinished: " + Hint("resume", recorded.operation) + "\n"
+                                                           : "unfinished: " + recorded.continue_command + "\n";
     text += cost_text(result);
-    if (!recorded.goes_on_by.empty())
+    if (!recorded.continue_command.empty())
         for (const Json& sentence : result.value("achieved", Json::array()))
             if (sentence.is_string()) text += printable(sentence.get<std::string>()) + '\n';
     for (const Json& error : result.value("errors", Json::array()))

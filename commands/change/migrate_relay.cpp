@@ -37,7 +37,7 @@ class Relaying {
         }
         // It takes no lock: the steps of the migration run beside it.
         TRY(console.agree(facts.picture.name, {.is_implied = true}));
-        TRY(console.may_go_on(task.why));
+        TRY(console.may_continue(task.why));
         TRY_ASSIGN(const auto doors, migrate::Doors::open(context_, facts, sides_));
         std::vector<bool> told(doors->states().size());
         while (!context_.output().closed()) {

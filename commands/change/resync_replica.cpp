@@ -22,7 +22,7 @@ Result<ExitCode> run(Context& context, const ResyncReplicaFlags& flags) {
     heal::ResyncOptions options;
     options.node = flags.node.front();
     options.full = flags.full;
-    TRY(read_duration(flags.wait, options.patience));
+    TRY(read_duration(flags.wait, options.timeout));
     Console console(context);
     return console.ended(heal::resync_replica(context, std::move(options), console));
 }

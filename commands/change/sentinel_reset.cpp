@@ -27,7 +27,7 @@ std::vector<Option> options_of(SentinelChangeFlags& flags) {
 template <class Change>
 Result<ExitCode> run(Context& context, const SentinelChangeFlags& flags, const Change& change) {
     sentinels::SentinelChangeOptions options = flags.options;
-    TRY(read_duration(flags.wait, options.patience));
+    TRY(read_duration(flags.wait, options.timeout));
     Console console(context);
     return console.ended(change(context, options, console));
 }

@@ -125,7 +125,7 @@ Result<ExitCode> verify(Context& context, const UpgradeOptions& options) {
         if (found != before.end()) return gates_since(picture, found->second, now, fewer);
         return std::vector<changes::Check>{{"before", changes::Verdict::block, "", "unknown",
                                             fmt::format("{} in {}", picture.full_name(), options.before),
-                                            Hint("upgrade check", "--json") + " > before.json"}};
+                                            save_state_hint()}};
     });
 }
 

@@ -54,7 +54,7 @@ class Shell {
         TRY(check_running(question));
         Console console(context_);
         TRY(console.agree(instance_.substr(instance_.find('/') + 1), {.is_implied = true}));
-        TRY(console.may_go_on(kubectl_exec(question)));
+        TRY(console.may_continue(kubectl_exec(question)));
         context_.output().detail(kubectl_exec(question));
         Result<int> ended = ShellSession(context_.loop(), *context_.client(), context_.output(), question).run();
         if (ended) return static_cast<ExitCode>(*ended);

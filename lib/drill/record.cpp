@@ -26,7 +26,7 @@ using kube::texts_at;
 constexpr int64_t report_version = 2;
 
 std::string folder_of(const Environment& environment) {
-    return (std::filesystem::path(changes::journal_folder(environment)).parent_path() / "drills").string();
+    return (std::filesystem::path(changes::journal_directory(environment)).parent_path() / "drills").string();
 }
 
 std::optional<int64_t> number_at(const nlohmann::json& json, const char* name) {

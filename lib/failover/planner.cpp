@@ -94,8 +94,9 @@ class Planner : SwitchSteps {
     void try_hello() {
         if (!cast_.watch) return;
         const SentinelWatch& watch = *cast_.watch;
-        TellSentinels current{watch.words, watch.master, cast_.old.name, watch.epoch, true, 2'000, cast_.old.addresses};
-        for (TellSentinels::Word& word : current.words) {
+        NotifySentinels current{watch.words, watch.master, cast_.old.name,     watch.epoch,
+                                true,        2'000,        cast_.old.addresses};
+        for (NotifySentinels::Hello& word : current.words) {
             word.host = word.by_id.empty() ? "" : word.from_host;
             word.port = word.from_port;
             current.addresses.push_back(fmt::format("{}:{}", word.from_host, word.from_port));
@@ -108,9 +109,9 @@ class Planner : SwitchSteps {
 
     void name_to_sentinels() {
         if (!cast_.watch) return;
-        const TellSentinels all = sentinel_notice(*cast_.watch, cast_.target);
-        for (const TellSentinels::Word& word : all.words) {
-            TellSentinels one = all;
+        const NotifySentinels all = sentinel_notice(*cast_.watch, cast_.target);
+        for (const NotifySentinels::Hello& word : all.words) {
+            NotifySentinels one = all;
             one.words = {word};
             one.all = true;
             add_step(plan_, "name-to-" + word.sentinel,

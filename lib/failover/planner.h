@@ -27,7 +27,7 @@ struct SentinelWatch {
     // The others get replica-priority 0 meanwhile: a Sentinel chooses by itself, and the next one may choose again.
     bool keep_others_out = true;
     // For an engine that promotes without them: what each is told then, in whose name, and in which epoch they are.
-    std::vector<TellSentinels::Word> words;
+    std::vector<NotifySentinels::Hello> words;
     int64_t epoch = 0;
     int64_t down_after_ms = 0;  // the shortest
 };
@@ -60,7 +60,7 @@ struct SwitchInput {
 };
 
 // The hellos that make each Sentinel name the node as the master.
-TellSentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& master);
+NotifySentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& master);
 
 Plan plan_failover_command(const SwitchInput& input, const SwitchOptions& options);
 Plan plan_fenced(const SwitchInput& input, const SwitchOptions& options);

@@ -16,7 +16,7 @@ constexpr const char* good_replicas = "min-replicas-to-write";
 }  // namespace
 
 void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::NodeView& view,
-                           const redis::NodeView& versus, SaveUnshared save) {
+                           const redis::NodeView& versus, SaveDivergentWrites save) {
     const std::string& node = replica.name;
     if (const redis::Divergence parted = redis::compare(view, versus); parted.only_first) save.shared = parted.shared;
     std::vector<Words> alone{{"MULTI"}};

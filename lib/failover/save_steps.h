@@ -12,7 +12,7 @@ namespace redisctl::failover {
 
 // Two steps, which are undone until the plan's point of no return: "detach-NODE" and "save-NODE".
 void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::NodeView& view,
-                           const redis::NodeView& versus, SaveUnshared save);
+                           const redis::NodeView& versus, SaveDivergentWrites save);
 
 // REPLICAOF for one that went through these steps: with it the node gets its settings back.
 std::vector<Words> follow_after_saving(const SwitchNode& replica, const Words& follow);

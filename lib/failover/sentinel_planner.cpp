@@ -77,7 +77,7 @@ class SentinelPlanner : SwitchSteps {
             if (!label.services.empty()) move_label(label);
         delete_old_pod();
         promote_by_sentinel();
-        tell_sentinels();
+        notify_sentinels();
         route_selectors(false);
         move_labels();
         lower_minimum();
@@ -107,7 +107,7 @@ class SentinelPlanner : SwitchSteps {
 
     // A run that goes on where another was killed finds the Sentinel at it, or the replica promoted, and then does not
     // come here.
-    void verify() { last_look().already = {SentinelAtIt{watch_.leader, watch_.master}}; }
+    void verify() { last_look().already = {SentinelInFailover{watch_.leader, watch_.master}}; }
 
     // Whom a Sentinel promotes is its own choice: it is left only one.
     std::vector<Borrowed> borrowed() const {
@@ -150,7 +150,7 @@ class SentinelPlanner : SwitchSteps {
         for (const Borrowed& one : changed)
             seen.after.push_back(SentinelSees{watch_.leader, watch_.master, one.node->name, std::stoll(one.now)});
         seen.already = {RoleIs{cast_.target.name, "master"}};
-        seen.patience_ms = seen_within_ms;
+        seen.timeout_ms = seen_within_ms;
         preferred_by_all(changed);
     }
 
@@ -165,7 +165,7 @@ class SentinelPlanner : SwitchSteps {
                 if (sentinel != watch_.leader)
                     all.after.push_back(SentinelSees{sentinel, watch_.master, one.node->name, std::stoll(one.now)});
         all.already = {RoleIs{cast_.target.name, "master"}};
-        all.patience_ms = seen_within_ms;
+        all.timeout_ms = seen_within_ms;
         all.essential = false;
     }
 
@@ -198,7 +198,7 @@ class SentinelPlanner : SwitchSteps {
             step.undone = {RoleIs{cast_.old.name, "master"}, HandsOver{cast_.old.name, false}};
         }
         step.commits = true;
-        step.patience_ms = 5'000;
+        step.timeout_ms = 5'000;
     }
 
     void give_back_priorities() {

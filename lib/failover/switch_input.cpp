@@ -100,7 +100,7 @@ SwitchNode switch_node_for(const Facts& facts, size_t index) {
     player.min_replicas_lag = setting_text(known, "min-replicas-max-lag");
     player.priority = known.view->priority.value_or(player.priority);
     player.has_config_file = !known.view->config_file.empty();
-    player.ends_as_replica = known.view->save_failed && setting_text(known, ignore_disk_errors) == "no";
+    player.exits_as_replica = known.view->save_failed && setting_text(known, ignore_disk_errors) == "no";
     return player;
 }
 
@@ -146,7 +146,7 @@ std::optional<SentinelWatch> watch_of(const Facts& facts, size_t target) {
         watch.epoch = std::max(watch.epoch, said.config_epoch.value_or(0));
         const int64_t down_after = said.down_after_ms.value_or(0);
         if (watch.sentinels.empty() || down_after < watch.down_after_ms) watch.down_after_ms = down_after;
-        TellSentinels::Word word;
+        NotifySentinels::Hello word;
         word.sentinel = sentinel.name;
         word.from_host = said.host;
         word.from_port = said.port.value_or(0);

@@ -30,10 +30,10 @@ constexpr int64_t three_hellos_ms = 6'000;
 
 }  // namespace
 
-TellSentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& master) {
-    TellSentinels tell{watch.words, watch.master, master.name, watch.epoch + 1};
+NotifySentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& master) {
+    NotifySentinels tell{watch.words, watch.master, master.name, watch.epoch + 1};
     tell.addresses = master.addresses;
-    for (TellSentinels::Word& word : tell.words)
+    for (NotifySentinels::Hello& word : tell.words)
         if (word.host.empty()) word.host = master.host, word.port = master.port;
     return tell;
 }
@@ -100,10 +100,10 @@ void SwitchSteps::probe_before() {
 void SwitchSteps::ready_to_follow() {
     const std::string& old = cast_.old.name;
     if (cast_.old.lacks_tls_to_follow)
-        add_yes(plan_, "replicate-over-tls", fmt::format("Let {} replicate over TLS, as its replicas do.", old), old,
-                replicate_over_tls);
-    if (!cast_.old.ends_as_replica) return;
-    Step& step = add_yes(
+        add_enable_setting(plan_, "replicate-over-tls",
+                           fmt::format("Let {} replicate over TLS, as its replicas do.", old), old, replicate_over_tls);
+    if (!cast_.old.exits_as_replica) return;
+    Step& step = add_enable_setting(
         plan_, "outlive-disk",
         fmt::format("Keep {} running as a replica: it cannot write to its disk, and a replica would stop for that.",
                     old),
@@ -158,7 +158,7 @@ void SwitchSteps::known_as_replica() {
                            "", Wait{});
     known.after = {SentinelsSeeReplica{cast_.watch->mistaken, cast_.watch->master, target}};
     known.already = {RoleIs{target, "master"}};
-    known.patience_ms = seen_within_ms;
+    known.timeout_ms = seen_within_ms;
     known.essential = plan_.mode == Mode::planned;
 }
 
@@ -225,7 +225,7 @@ void SwitchSteps::delete_old_pod() {
         .already = {PodGone{old.pod, old.uid}};
     Step& gone = add_step(plan_, "old-pod-gone", "Wait until the old master's pod is gone.", old.name, Wait{});
     gone.after = {PodGone{old.pod, old.uid}};
-    gone.patience_ms = 60'000;
+    gone.timeout_ms = 60'000;
 }
 
 void SwitchSteps::detach_replicas() {
@@ -269,9 +269,9 @@ void SwitchSteps::lower_minimum() {
                     cast_.target.name, cast_.target.min_replicas, left));
 }
 
-void SwitchSteps::tell_sentinels() {
+void SwitchSteps::notify_sentinels() {
     if (!cast_.watch) return;
-    TellSentinels tell = sentinel_notice(*cast_.watch, cast_.target);
+    NotifySentinels tell = sentinel_notice(*cast_.watch, cast_.target);
     // Where they refuse the hello, the Sentinel that promoted has to finish its failover first.
     if (sentinel_failover_of(plan_) != nullptr) tell.timeout_ms *= 3;
     add_step(plan_, "tell-sentinels",
@@ -293,7 +293,7 @@ Send SwitchSteps::repoint_before_close() const {
 }
 
 void SwitchSteps::redirect_clients() {
-    tell_sentinels();
+    notify_sentinels();
     const bool routed = sentinel_failover_of(plan_) == nullptr;
     if (!routed) route_selectors(false);
     for (const MovedLabel& label : cast_.labels) {
@@ -325,13 +325,13 @@ void SwitchSteps::redirect_clients() {
 void SwitchSteps::confirm_redirection() {
     const bool planned = plan_.mode == Mode::planned;
     if (cast_.watch) {
-        TellSentinels tell = sentinel_notice(*cast_.watch, cast_.target);
+        NotifySentinels tell = sentinel_notice(*cast_.watch, cast_.target);
         tell.stable_ms = cast_.has_operator ? operator_pass_ms : late_clients_ms;
         Step& agree = add_step(plan_, "sentinels-agree",
                                "Check that all Sentinels keep naming the new master, and correct those that do not.",
                                "", std::move(tell));
         if (planned) agree.after = {sentinels_name(cast_.target.name, true)};
-        agree.patience_ms = three_hellos_ms;
+        agree.timeout_ms = three_hellos_ms;
         agree.essential = false;
     }
     if (!planned) return;
@@ -365,7 +365,7 @@ void SwitchSteps::await_others() {
     if (cast_.others.empty()) return;
     Step& step = add_step(plan_, "replicas-linked", "Wait until the other replicas are in sync.", "", Wait{});
     for (const SwitchNode& other : cast_.others) step.after.push_back(Follows{other.name, cast_.target.name});
-    step.patience_ms = 30'000;
+    step.timeout_ms = 30'000;
 }
 
 // Behind all that concerns the others: an old master that does not come back must not keep them from the new one.
@@ -374,10 +374,10 @@ void SwitchSteps::await_old() {
     Step& step = add_step(plan_, "old-follows", fmt::format("Wait until {} follows the new master.", cast_.old.name),
                           cast_.old.name, Wait{});
     step.after = {Follows{cast_.old.name, cast_.target.name}};
-    step.patience_ms = 10'000;
+    step.timeout_ms = 10'000;
     if (plan_.mode == Mode::planned) return;
     step.essential = false;  // it copies everything, for as long as that takes
-    step.patience_ms = 30'000;
+    step.timeout_ms = 30'000;
 }
 
 void SwitchSteps::probe_after() {
@@ -523,19 +523,19 @@ Step& SwitchSteps::hand_over() {
     over.pause_ms = longest_pause().count();
     over.drain_ms = cast_.watch || cast_.proxy_interval_ms > 0 ? drain_ms : 0;
     if (cast_.proxy_interval_ms > 0) over.proxy_ms = std::min(proxy_notices_ms, over.pause_ms / 2);
-    over.behind = repoint_before_close();
+    over.after_promotion = repoint_before_close();
     if (cast_.watch) {
-        const TellSentinels tell = sentinel_notice(*cast_.watch, target);
+        const NotifySentinels tell = sentinel_notice(*cast_.watch, target);
         // The channel on the new master also reaches Sentinels that redisctl cannot. Each ignores its own hellos, so
         // two senders are needed.
         Send::To channel{target.name, {}};
         std::set<std::string> senders{""};
-        for (const TellSentinels::Word& word : tell.words) {
-            over.behind.to.push_back({word.sentinel, hello_commands(tell, word)});
+        for (const NotifySentinels::Hello& word : tell.words) {
+            over.after_promotion.to.push_back({word.sentinel, hello_commands(tell, word)});
             if (channel.commands.size() < 2 && senders.insert(word.by_id).second)
-                channel.commands.push_back(over.behind.to.back().commands.front());
+                channel.commands.push_back(over.after_promotion.to.back().commands.front());
         }
-        if (!channel.commands.empty()) over.behind.to.push_back(std::move(channel));
+        if (!channel.commands.empty()) over.after_promotion.to.push_back(std::move(channel));
     }
     const std::string why = fmt::format(
         "Pause writes on {} until {} has every byte, switch their roles, {}and close the clients; after {} ms the "
@@ -548,7 +548,7 @@ Step& SwitchSteps::hand_over() {
                  send_to(old.name, {{"CLIENT", "UNPAUSE"}})};
     step.undone = {RoleIs{old.name, "master"}, HandsOver{old.name, false}};
     step.opens_window = step.commits = true;
-    step.patience_ms = options_.timeout.count() + 2'000;
+    step.timeout_ms = options_.timeout.count() + 2'000;
     return step;
 }
 

@@ -74,7 +74,7 @@ class SwitchSteps {
 
     // Behind the switch.
     Condition sentinels_name(const std::string& node, bool all) const;
-    void tell_sentinels();
+    void notify_sentinels();
     void move_labels();
     void move_label(const MovedLabel& label, const std::string& id_suffix = {});
     // The closing steps of every planned switch: Sentinels and labels first, and only then the clients are closed.

@@ -369,8 +369,9 @@ class Switch {
                                                           : failover::plan_sentinel(input, options_));
             others.back().context = context_.kube_context();
         }
-        changes::add_other_choices(plan, std::move(others), options_.promote,
-                                   fmt::format("{}/{}", changes::journal_folder(context_.environment()), change_.id()));
+        changes::add_other_choices(
+            plan, std::move(others), options_.promote,
+            fmt::format("{}/{}", changes::journal_directory(context_.environment()), change_.id()));
     }
 
     Plan plan_for(const Facts& facts) const {

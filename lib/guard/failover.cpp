@@ -82,16 +82,16 @@ GuardFailover::GuardFailover(Context& context, Millis after, std::string ns, std
     : context_(context), after_(after), ns_(std::move(ns)), instance_(std::move(instance)), observer_(observer) {}
 
 // Searches the local journals, then the Lease, where a guard in another pod may have left the change.
-std::optional<changes::Noted> GuardFailover::find_unfinished() {
+std::optional<changes::LockNote> GuardFailover::find_unfinished() {
     const auto ours = [&](const Plan& plan) {
         return (plan.command == own_command || plan.command == "heal") && plan.ns == ns_ && plan.instance == instance_;
     };
     for (changes::Recorded& journal : changes::read_open_journals(context_.environment()))
         if (!journal.running && !journal.unreadable && ours(journal.plan))
-            return changes::Noted{journal.operation, std::move(journal.plan)};
+            return changes::LockNote{journal.operation, std::move(journal.plan)};
     const auto lease = changes::LeaseLock::peek(*context_.client(), ns_, instance_, Deadline::after(api_timeout));
     if (!lease || !*lease) return std::nullopt;
-    Result<std::optional<changes::Noted>> noted = changes::read_essence((*lease)->essence);
+    Result<std::optional<changes::LockNote>> noted = changes::read_lock_note((*lease)->note);
     if (!noted || !*noted || !ours((*noted)->plan)) return std::nullopt;
     return std::move(*noted);
 }
@@ -136,7 +136,7 @@ GuardFailover::Change GuardFailover::change_of(const Result<changes::Ended>& end
 
 std::optional<GuardFailover::Change> GuardFailover::end_unfinished() {
     if (!may_be_unfinished_ || !retry_at_.passed()) return std::nullopt;
-    const std::optional<changes::Noted> unfinished = find_unfinished();
+    const std::optional<changes::LockNote> unfinished = find_unfinished();
     may_be_unfinished_ = unfinished.has_value();
     if (!unfinished) return std::nullopt;
     const Result<changes::Continue> direction = resume_direction(unfinished->plan);

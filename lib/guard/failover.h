@@ -48,7 +48,7 @@ class GuardFailover {
     std::optional<Change> heal_to(const std::string& keep);
 
   private:
-    std::optional<changes::Noted> find_unfinished();
+    std::optional<changes::LockNote> find_unfinished();
     Result<changes::Continue> resume_direction(const changes::Plan& plan);
     Change change_of(const Result<changes::Ended>& ended);
 

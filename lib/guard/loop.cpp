@@ -227,7 +227,7 @@ class GuardLoop {
     }
 
     Judgement act(const fleet::Instance& instance) {
-        const interrupt::Patience patience(2);  // the first Ctrl-C lets a running attachment finish
+        const interrupt::Patience timeout(2);  // the first Ctrl-C lets a running attachment finish
         Judgement judgement = guard_.judge(ask_own_writes(context_.fleet(), instance, guard_.suspects()));
         if (judgement.attach.empty()) return judgement;
         // Take the lock, so as not to interfere with a running switch.

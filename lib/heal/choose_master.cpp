@@ -108,7 +108,7 @@ class MasterChooser {
             });
             lost.push_back(read != input_.divergent_writes.end()
                                ? *read
-                               : unshared_by_offsets(name, node, redis::compare(*other.view, kept)));
+                               : divergent_writes_by_offsets(name, node, redis::compare(*other.view, kept)));
         }
         return lost;
     }

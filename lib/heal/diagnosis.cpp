@@ -113,7 +113,7 @@ class Diagnoser {
                   facts_.picture.traits().roles_by == topology::RolesBy::chance ? topology::way_to_one_master(system)
                                                                                 : Hint("status").text());
         for (const Recorded& recorded : input_.journals)
-            if (!recorded.ended && recorded.goes_on_by.empty()) {
+            if (!recorded.ended && recorded.continue_command.empty()) {
                 std::string where = fmt::format("{} stopped at {}", recorded.operation,
                                                 recorded.last_step.empty() ? "the first step" : recorded.last_step);
                 add_problem("an operation is not finished: {}", where);
@@ -241,7 +241,7 @@ class Diagnoser {
         if (linked || listed || survivor == nullptr || redis::keys_by_database(facts_.nodes[i].info).empty()) return;
         const redis::Divergence divergence = redis::compare(view, *survivor);
         if (divergence.only_first != 0)
-            result_.lost_writes.push_back(unshared_by_offsets(name, result_.survivor, divergence));
+            result_.lost_writes.push_back(divergent_writes_by_offsets(name, result_.survivor, divergence));
     }
 
     void check_replicas() {

@@ -29,7 +29,7 @@ class Heal {
     Heal(Context& context, const HealRequest& request, ChangeObserver& observer)
         : context_(context), request_(request), change_(context, "heal", observer), options_(request.options) {
         options_.operation = change_.id();
-        options_.directory = journal_folder(context.environment());
+        options_.directory = journal_directory(context.environment());
     }
 
     Result<Healed> run() {
@@ -73,7 +73,8 @@ class Heal {
         for (const std::string& one : masters)
             for (const std::string& other : masters) {
                 if (one == other) continue;
-                TRY_ASSIGN(input.divergent_writes.emplace_back(), read_unshared(client, one, other, options_.limits));
+                TRY_ASSIGN(input.divergent_writes.emplace_back(),
+                           read_divergent_writes(client, one, other, options_.limits));
             }
         const SystemId system = system_of(facts.instance, facts.picture);
         // Recent switches name the previous values of temporary settings.

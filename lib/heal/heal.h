@@ -18,7 +18,7 @@ struct HealRequest {
 
 struct Healed {
     changes::Ended change;  // nullopt: a dry run found problems
-    std::string way_on;     // after such a dry run: the command that applies the plan, or what to do first
+    std::string next_command;  // after such a dry run: the command that applies the plan, or what to do first
 };
 
 // Errors: not_found, for an unknown node; those of the observation, the survey and the output.

@@ -71,8 +71,9 @@ class HealPlanner {
 
     void enable_tls_replication() {
         for (const std::string& name : followers_without_tls(facts_, diagnosis_))
-            add_yes(plan_, "replicate-over-tls-" + name,
-                    fmt::format("Let {} replicate over TLS, as the other nodes do.", name), name, replicate_over_tls);
+            add_enable_setting(plan_, "replicate-over-tls-" + name,
+                               fmt::format("Let {} replicate over TLS, as the other nodes do.", name), name,
+                               replicate_over_tls);
     }
 
     // Route the Services to the survivor first, so that clients have moved before the losers are fenced.
@@ -163,7 +164,7 @@ class HealPlanner {
         }
     }
 
-    SaveUnshared save_action(const std::string& node) const {
+    SaveDivergentWrites save_action(const std::string& node) const {
         const auto known = std::ranges::find(plan_.unshared, node, &DivergentWrites::node);
         return {
             node,
@@ -311,7 +312,7 @@ class HealPlanner {
         Step& step = add_step(plan_, "replicas-linked",
                               fmt::format("Wait until the replicas are in sync with {}.", plan_.to), "", Wait{});
         step.after = std::move(linked);
-        step.patience_ms = options_.patience.count();
+        step.timeout_ms = options_.timeout.count();
     }
 
     void probe() {

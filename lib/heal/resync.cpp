@@ -73,7 +73,7 @@ class ReplicaState {
         const bool copied = linked() || (node_.view->link_up == true && facts_.instance.stranger_over(options_.node));
         if (redis::keys_by_database(node_.info).empty() || (copied && !divergence.only_first))
             divergence.only_first = 0;
-        return unshared_by_offsets(options_.node, facts_.master, divergence);
+        return divergent_writes_by_offsets(options_.node, facts_.master, divergence);
     }
 
     const Facts& facts() const { return facts_; }
@@ -206,8 +206,8 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
     DivergentWrites own = state.own_writes();
     const bool saves = own.bytes != 0;
     if (saves) {
-        SaveUnshared save{options.node, facts.master,
-                          fmt::format("{}/{}-lost-{}.resp", options.directory, options.operation, options.node)};
+        SaveDivergentWrites save{options.node, facts.master,
+                                 fmt::format("{}/{}-lost-{}.resp", options.directory, options.operation, options.node)};
         save.must = true;
         save.all = !own.bytes;
         add_saving_of_replica(plan, replica, *state.node().view, *state.master().view, std::move(save));
@@ -252,7 +252,7 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
         add_step(plan, "linked", fmt::format("Wait until {} is in sync with {}.", options.node, facts.master),
                  options.node, Wait{});
     linked.after = {Follows{options.node, facts.master}};
-    linked.patience_ms = options.patience.count();
+    linked.timeout_ms = options.timeout.count();
     if (moves && topology::traits_of(plan.system).config_stays && replica.has_config_file)
         add_step(plan, "persist", "Save the role in the configuration file, so that a restart keeps it.", options.node,
                  send_to(options.node, {{"CONFIG", "REWRITE"}}))
@@ -263,7 +263,7 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
 Result<Ended> resync_replica(Context& context, ResyncOptions options, ChangeObserver& observer) {
     Change change(context, "resync-replica", observer);
     options.operation = change.id();
-    options.directory = journal_folder(context.environment());
+    options.directory = journal_directory(context.environment());
     TRY_ASSIGN(OneInstance one, one_instance(context));
     TRY(survey(context, one, access_for({})));
     Facts& facts = one.facts;

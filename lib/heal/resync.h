@@ -15,7 +15,7 @@ namespace redisctl::heal {
 struct ResyncOptions {
     std::string node, operation;
     bool full = false;           // force a full resync, even if a partial one is possible
-    Millis patience{600'000};    // timeout until the link is up
+    Millis timeout{600'000};     // timeout until the link is up
     std::string directory = {};  // for the replica's divergent writes
 };
 

@@ -129,7 +129,7 @@ Result<Deletion> foresee_deletion(Context& context, const Look& seen, Deleted wh
     Deletion deletion;
     std::string release;
     if (what == Deleted::crd) {
-        deletion.command = fmt::format("kubectl delete crd {}", of_crd);
+        deletion.command = Hint::kubectl("delete crd", of_crd);
         for (Belongings::Owner& owner : all.owners) {
             owner.goes = owner.kind == "RedisFailover";
             if (owner.goes) deletion.systems.push_back(owner.meta.ns + "/" + owner.meta.name);

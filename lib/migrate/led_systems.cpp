@@ -99,11 +99,11 @@ void OperatorSteps::await_sentinels(Plan& plan, const std::vector<Monitor>& sent
         step.after.emplace_back(SentinelWatches{one.node, one.master, master.host, master.port});
         plan.sentinels.push_back(one.node);
     }
-    step.patience_ms = operator_reads_in_ms;
+    step.timeout_ms = operator_reads_in_ms;
     step.essential = false;
 }
 
-LeadOperator OperatorSteps::bootstrap(const net::HostPort& outside, bool sentinels) const {
+SetBootstrapNode OperatorSteps::bootstrap(const net::HostPort& outside, bool sentinels) const {
     return {ns_, failover_, outside.host, outside.port, sentinels, side_.front()};
 }
 
@@ -111,7 +111,7 @@ LeadOperator OperatorSteps::bootstrap(const net::HostPort& outside, bool sentine
 void OperatorSteps::await(Plan& plan, Condition sign) const {
     Step& step = add_step(plan, id("operator-knows"), "Wait until the operator has read that.", "", Wait{});
     step.after = {std::move(sign)};
-    step.patience_ms = operator_reads_in_ms;
+    step.timeout_ms = operator_reads_in_ms;
     step.essential = false;
 }
 

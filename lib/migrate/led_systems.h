@@ -49,7 +49,7 @@ class OperatorSteps {
 
   private:
     void hold_off(changes::Plan& plan, const std::vector<std::string>& nodes) const;
-    changes::LeadOperator bootstrap(const net::HostPort& outside, bool sentinels = false) const;
+    changes::SetBootstrapNode bootstrap(const net::HostPort& outside, bool sentinels = false) const;
     void await(changes::Plan& plan, changes::Condition sign) const;
     std::string id(const char* verb) const { return verb + ("-" + side_.front()); }
 

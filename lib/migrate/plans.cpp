@@ -155,16 +155,16 @@ Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& opti
     if (options.copied_through) {
         plan.addresses[source].push_back(net::to_string(address));
         plan.notes.push_back("redisctl passes the copy on, and has to run until it is complete");
-        add_step(plan, "copied", fmt::format("Wait until {} has all data.", target), target, AwaitCopy{target});
+        add_step(plan, "copied", fmt::format("Wait until {} has all data.", target), target, AwaitFullSync{target});
         Step& direct = add_step(plan, "follow", fmt::format("Let {} follow {} itself from there on.", target, source),
                                 target, send_to(target, {replicaof(own.host, own.port)}));
         direct.after = {Follows{target, source}};
-        direct.patience_ms = reached_in_ms;
+        direct.timeout_ms = reached_in_ms;
     }
     Step& reached =
         add_step(plan, "reached", fmt::format("Wait until {} is connected to {}.", target, source), target, Wait{});
     reached.after = {ListedBy{target, source}};
-    reached.patience_ms = reached_in_ms;
+    reached.timeout_ms = reached_in_ms;
     led.let_in(plan);
     add_persist(plan, facts, side_of(facts, target));
     // The first step is undone last: no file keeps what was borrowed.

@@ -122,7 +122,7 @@ void add_forgetting(changes::Plan& plan, const std::vector<Monitor>& watchers, c
         step.after.emplace_back(changes::SentinelKnows{one.node, one.master, {}, {}});
         plan.sentinels.push_back(one.node);
     }
-    step.patience_ms = 10'000;
+    step.timeout_ms = 10'000;
     step.essential = false;
 }
 

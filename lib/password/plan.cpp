@@ -119,7 +119,7 @@ class PlanBuilder {
                               std::move(set));
         step.after = std::move(connected);
         step.undo = {std::move(undo)};
-        step.patience_ms = reconnect_ms;
+        step.timeout_ms = reconnect_ms;
     }
 
     // Adds the new password to the Sentinels themselves, then makes them use it with each other.
@@ -283,7 +283,10 @@ void add_notes(Plan& plan, const PasswordFacts& state, const PasswordAt& new_pas
     if (std::ranges::any_of(state.nodes, [](const NodePasswords& node) { return node.count.value_or(1) == 0; }))
         plan.notes.emplace_back("clients without a password are refused at their next connect");
     else
-        plan.notes.emplace_back("the old password is accepted until " + Hint("password rotate", "--finish"));
+        plan.notes.emplace_back(
+            "the old password is accepted until " +
+            Hint("password rotate", "--finish",
+                 new_password.file.empty() ? Hint::Words() : Hint::Words{"--password-file", new_password.file}));
 }
 
 }  // namespace

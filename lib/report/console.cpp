@@ -33,7 +33,7 @@ Result<void> Console::agree(const std::string& instance, const changes::Consent&
     return ask(instance, consent, "", "Continue?");
 }
 
-Result<void> Console::may_go_on(const std::string& step) {
+Result<void> Console::may_continue(const std::string& step) {
     if (!flags.step) return {};
     // The lock renews itself only while the loop runs.
     const auto run_loop = [this] { (void)context_.loop().pause(Deadline::after(Millis(20))); };

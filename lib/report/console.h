@@ -23,7 +23,7 @@ class Console : public changes::ChangeObserver {
     bool is_dry_run() const override { return flags.dry_run; }
     Result<void> planned(const changes::ShownPlan& plan) override;
     Result<void> agree(const std::string& instance, const changes::Consent& consent) override;
-    Result<void> may_go_on(const std::string& step) override;
+    Result<void> may_continue(const std::string& step) override;
     void step(const std::string& operation, int seq, const changes::StepReport& report,
               const std::string& what) override;
     void progress(const std::string& text) override { output_.progress(text); }

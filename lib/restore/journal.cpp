@@ -106,7 +106,8 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
     const auto is_wanted = [](const changes::JournalSummary& one) { return changes::restores_keys(one.command); };
     for (const changes::Recorded& recorded : changes::read_journals(environment, changes::all_journals, is_wanted)) {
         // One that was refused has changed nothing.
-        if (recorded.unreadable || recorded.goes_on_by.empty() || (recorded.ended && recorded.outcome == "refused"))
+        if (recorded.unreadable || recorded.continue_command.empty() ||
+            (recorded.ended && recorded.outcome == "refused"))
             continue;
         TRY_ASSIGN(StoppedRestore stopped, read_stopped(recorded));
         if (stopped.sha256.empty() || !is_of(recorded, stopped, kube_context, picture, target)) continue;

@@ -74,7 +74,7 @@ void Restore::set_lines() {
     const Hint restore =
         file_stays ? Hint(options_.command, absolute_path(job_.file->path)) : Hint(options_.command, options_.words);
     const bool empties = job_.mode == RestoreMode::replace_all;
-    job_.goes_on_by = with_options(restore.with(file_stays ? "--resume" : empties ? "--replace-all" : "--merge"));
+    job_.continue_command = with_options(restore.with(file_stays ? "--resume" : empties ? "--replace-all" : "--merge"));
     job_.again = with_options(restore.with("--merge"));
     job_.undone_by = [this](const std::string& path) {
         return with_options(Hint("restore rdb", absolute_path(path), "--replace-all")).text();
@@ -148,7 +148,7 @@ changes::Proposal Restore::proposal() {
                                                                         : "The keys will be written to it. ";
     return {.what = "the restore",
             .consent = {warning},
-            .continue_with = job_.goes_on_by,
+            .continue_with = job_.continue_command,
             .describe = [this](changes::OperationResult& operation) { describe(operation); }};
 }
 
@@ -167,8 +167,8 @@ void Restore::describe(changes::OperationResult& operation) {
         // Keys that are missing although all were sent do not come by continuing.
         const bool all_sent =
             result_.replayed.place == places_in(*job_.file) && failed->reason == reasons::keys_missing;
-        failed->hint += (failed->hint.empty() ? "" : "\n") + (all_sent ? job_.again : job_.goes_on_by);
-        if (!all_sent) result_.goes_on_by = job_.goes_on_by;
+        failed->hint += (failed->hint.empty() ? "" : "\n") + (all_sent ? job_.again : job_.continue_command);
+        if (!all_sent) result_.continue_command = job_.continue_command;
     }
     describe_restore(result_, operation);
 }

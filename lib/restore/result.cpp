@@ -56,7 +56,7 @@ Json proof_json(const RestoreResult& result) {
     json["safetyBackup"] = text_or_null(result.safety_backup);
     json["resumed"] = nullptr;
     if (result.resumed) json["resumed"] = {{"at", result.resumed->behind}, {"sameMaster", result.resumed->same_master}};
-    json["goesOnBy"] = text_or_null(result.goes_on_by);
+    json["goesOnBy"] = text_or_null(result.continue_command);
     return json;
 }
 
@@ -86,7 +86,7 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
     }
     for (const std::string& refusal : replayed.refusals) say("refused: " + refusal);
     if (!result.safety_backup.empty()) say("previous data: " + printable(result.safety_backup));
-    if (!result.goes_on_by.empty()) say("to continue: " + printable(result.goes_on_by));
+    if (!result.continue_command.empty()) say("to continue: " + printable(result.continue_command));
     return sentences;
 }
 

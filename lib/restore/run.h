@@ -16,7 +16,7 @@ namespace redisctl {
 
 struct RestoreJob {
     // Lines to paste: what continues it when it is stopped, and what sends the whole file again.
-    std::string goes_on_by, again;
+    std::string continue_command, again;
     std::function<std::string(const std::string& path)> undone_by;  // the same, for the safety backup at this path
     std::optional<StoppedRestore> stopped;                          // the one that this one continues
     std::optional<GoingOn> going_on;                                // nullopt: it begins at its first step

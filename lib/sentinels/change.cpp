@@ -126,7 +126,7 @@ std::optional<std::vector<std::string>> renamed_commands(Context& context, const
 
 Result<changes::Ended> reset_sentinels(Context& context, const SentinelChangeOptions& options,
                                        changes::ChangeObserver& observer) {
-    const ResetOptions request{options.sentinels, options.overrides, options.patience};
+    const ResetOptions request{options.sentinels, options.overrides, options.timeout};
     SentinelChange change(context, options, observer, "sentinel reset");
     TRY_ASSIGN(GroupFacts facts, change.observe());
     for (topology::CouncilMember& member : facts.council.members)
@@ -146,7 +146,7 @@ Result<changes::Ended> sync_sentinels(Context& context, const SentinelChangeOpti
     const Agreement agreement =
         agreement_of(facts, options.sentinels.empty() ? std::string() : options.sentinels.back());
     if (in_sync(facts, agreement)) return change.nothing_to_do();
-    const SyncOptions request{options.overrides, options.patience, renamed_commands(context, facts, change.instance())};
+    const SyncOptions request{options.overrides, options.timeout, renamed_commands(context, facts, change.instance())};
     TRY_ASSIGN(std::vector<Check> checks, sync_checks(facts, agreement, request));
     return change.run(plan_sync(facts, agreement, request), std::move(checks));
 }

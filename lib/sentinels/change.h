@@ -16,7 +16,7 @@ namespace redisctl::sentinels {
 struct SentinelChangeOptions {
     std::vector<std::string> sentinels;  // reset: only these; sync: the last one decides where there is no majority
     std::vector<std::string> overrides;
-    Millis patience{60'000};  // until a changed Sentinel knows all nodes again
+    Millis timeout{60'000};  // until a changed Sentinel knows all nodes again
     // reset: identifies hosts whose pods are gone for good; nullptr: a silent host counts as gone after a while.
     std::function<bool(const std::string& host)> is_gone = nullptr;
     changes::TaskRun* parent = nullptr;  // a larger change that this one is a step of

@@ -67,7 +67,7 @@ std::vector<Condition> stable_conditions(const GroupFacts& facts) {
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
         const SentinelPicture& sentinel = facts.picture.sentinels[i];
         if (sentinel.master && facts.council.members[i].on_master)
-            calm.push_back(SentinelCalm{sentinel.name, sentinel.master->name});
+            calm.push_back(SentinelIdle{sentinel.name, sentinel.master->name});
     }
     return calm;
 }
@@ -119,7 +119,7 @@ Step& add_settings_step(Plan& plan, const SentinelPicture& sentinel, const Senti
     };
     Step& set = add_step(plan, "set-" + name, fmt::format("Set {}{}: {}.", name, to, text_of(settings)), name,
                          Send{{{name, {words_of(settings)}}}});
-    set.before = {SentinelCalm{name, master.name},
+    set.before = {SentinelIdle{name, master.name},
                   SentinelWatches{name, master.name, master.host, master.port.value_or(0)}};
     set.after = set.already = {SentinelSettings{name, master.name, settings}};
     if (!before.empty()) {
@@ -136,7 +136,7 @@ Step& add_discovery_step(Plan& plan, const SentinelKnows& knows, Millis timeout)
                                       knows.node, knows.replicas.size(), knows.sentinels.size()),
                           knows.node, Wait{timeout.count()});
     step.after = {knows};
-    step.patience_ms = timeout.count();
+    step.timeout_ms = timeout.count();
     return step;
 }
 

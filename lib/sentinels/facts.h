@@ -36,7 +36,7 @@ Check sentinel_check(std::string name, std::string node, bool good, std::string 
 // Checks that no Sentinel is in TILT mode or in a failover, and that the master answers as a master.
 void check_stable(const GroupFacts& facts, std::vector<Check>& out);
 
-// A SentinelCalm condition for each Sentinel that answers and watches the instance's master.
+// A SentinelIdle condition for each Sentinel that answers and watches the instance's master.
 std::vector<Condition> stable_conditions(const GroupFacts& facts);
 
 // The live nodes that this Sentinel must know: the master's replicas, and the other Sentinels that watch the master.

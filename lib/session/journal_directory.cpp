@@ -58,7 +58,7 @@ std::vector<JournalFile> list_journal_files(const Environment& environment) {
     const auto index = read_journal_index(environment);
     std::vector<JournalFile> files;
     std::error_code failed;
-    for (const auto& entry : fs::directory_iterator(journal_folder(environment), failed)) {
+    for (const auto& entry : fs::directory_iterator(journal_directory(environment), failed)) {
         if (entry.path().extension() != ".jsonl") continue;
         JournalFile file{entry.path(), entry.file_size(failed), entry.last_write_time(failed), {}};
         if (const auto found = index.find(file.path.stem().string());
@@ -72,11 +72,6 @@ std::vector<JournalFile> list_journal_files(const Environment& environment) {
 
 JournalSummary summary_of(const Recorded& recorded) {
     return {recorded.plan.command, !recorded.plan.to.empty()};
-}
-
-// Not is_left(): a change updates the index while it still holds its own journal open.
-bool is_unfinished(const Recorded& recorded) {
-    return !recorded.ended || (!recorded.goes_on_by.empty() && recorded.outcome == "incomplete");
 }
 
 void sort_newest_first(std::vector<Recorded>& journals) {

@@ -47,7 +47,8 @@ Finding partial_restore_finding(const changes::Recorded& one, const topology::Pi
             fmt::format("{} {} was interrupted{}: the instance has only a part of the backup", one.plan.command,
                         one.operation,
                         one.place ? fmt::format(" after {} of {} keys", one.place->done, one.place->of) : ""),
-            fmt::format("{}\nto keep the data as it is: {}", one.goes_on_by, Hint("abort", one.operation, "--forget"))};
+            fmt::format("{}\nto keep the data as it is: {}", one.continue_command,
+                        Hint("abort", one.operation, "--forget"))};
 }
 
 }  // namespace
@@ -61,7 +62,7 @@ void add_left_changes(Context& context, Look& seen) {
         std::vector<Finding> findings;
         for (const changes::Recorded& one : left) {
             if (!changes::concerns(one, system)) continue;
-            if (!one.running && !one.goes_on_by.empty()) {
+            if (!one.running && !one.continue_command.empty()) {
                 if (!is_partial_restore(one) || was_restored_since(context, one, system)) continue;
                 picture.findings.insert(picture.findings.begin(), partial_restore_finding(one, picture));
                 topology::judge(picture);

@@ -62,7 +62,7 @@ Result<std::string> save_record(const Environment& environment, const UpgradeRec
     json["upgrade"] = {{"operation", record.operation}, {"statefulSets", std::move(sets)}};
     const std::string text = json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
     TRY_ASSIGN(backup::AtomicFile file,
-               backup::AtomicFile::create(changes::journal_folder(environment),
+               backup::AtomicFile::create(changes::journal_directory(environment),
                                           fmt::format("{}{}.json", file_prefix, record.operation)));
     TRY(file.write(text));
     TRY(file.sync());
@@ -75,7 +75,7 @@ std::optional<UpgradeRecord> find_record(const Environment& environment, const s
                                          const std::string& operation) {
     std::optional<UpgradeRecord> newest;
     std::error_code none;
-    for (const auto& entry : std::filesystem::directory_iterator(changes::journal_folder(environment), none)) {
+    for (const auto& entry : std::filesystem::directory_iterator(changes::journal_directory(environment), none)) {
         if (!entry.path().filename().string().starts_with(file_prefix)) continue;
         std::optional<UpgradeRecord> one = read_record(entry.path().string());
         if (!one || one->context != context || one->ns != ns || one->instance != instance) continue;

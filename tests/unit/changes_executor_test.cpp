@@ -80,7 +80,7 @@ class Watcher final : public Observer {
         if (report.status != StepStatus::started)
             events.push_back(fmt::format("{} {}", step.id, status_name(report.status)));
     }
-    bool may_go_on(const Step& step) override { return step.id != stop_before; }
+    bool may_continue(const Step& step) override { return step.id != stop_before; }
 };
 
 Step move(const std::string& service) {
@@ -91,7 +91,7 @@ Step move(const std::string& service) {
     step.after = step.already = {SelectorIs{service, {{"to", "new"}}}};
     step.undo = {PatchSelector{service, Selector{{"to", "new"}}, Selector{{"to", "old"}}}};
     step.undone = step.before;
-    step.patience_ms = 1;
+    step.timeout_ms = 1;
     return step;
 }
 
@@ -182,7 +182,7 @@ TEST_CASE("A setting that is reverted during a wait is set again") {
     seen.id = "preferred";
     seen.action = Wait{};
     seen.after = {SelectorIs{"seen", {{"to", "new"}}}};
-    seen.patience_ms = 3'000;
+    seen.timeout_ms = 3'000;
     bench.plan.steps = {set, seen};
     Journal journal = bench.journal();
     const Report report = execute(client, journal, bench.watcher, bench.plan, {});
@@ -206,7 +206,7 @@ TEST_CASE("A wait that times out reports the unmet condition, because its last p
         SettingIs{"redis-2", "replica-priority", "0"}};
     Step& wait = add_step(bench.plan, "preferred", "", "", Wait{});
     wait.after = {SettingIs{"redis-2", "replica-priority", "7"}};
-    wait.patience_ms = 5;
+    wait.timeout_ms = 5;
     Journal journal = bench.journal();
     const Report report = execute(client, journal, bench.watcher, bench.plan, {});
     REQUIRE(report.errors.size() == 1);
@@ -261,7 +261,7 @@ TEST_CASE("Replicas that were detached for the deletion of their master's pod ar
     detach.id = "detach";
     detach.action = Send{{{"redis-1", {{"REPLICAOF", "127.0.0.1", "1"}}}}};
     detach.after = {FollowsAddress{"redis-1", redis::parking_host, redis::parking_port}};
-    detach.patience_ms = 1;
+    detach.timeout_ms = 1;
     gone.id = "delete";
     gone.action = DeletePod{"redis-0", "uid-0"};
     it.plan.steps.insert(it.plan.steps.begin() + 1, {detach, gone});

@@ -65,8 +65,8 @@ class FakeSentinels final : public StubInstanceClient {
     }
 };
 
-TellSentinels to_port(int64_t port, int64_t epoch, bool all = false) {
-    TellSentinels notification{{}, "mymaster", "new", epoch, all, 1'000};
+NotifySentinels to_port(int64_t port, int64_t epoch, bool all = false) {
+    NotifySentinels notification{{}, "mymaster", "new", epoch, all, 1'000};
     for (const char* sentinel : {"s1", "s2", "s3"})
         notification.words.push_back({sentinel, "10.0.1.9", 26379, "id", "10.0.0.1", 6379, "10.0.0.1", port});
     return notification;
@@ -76,7 +76,7 @@ TellSentinels to_port(int64_t port, int64_t epoch, bool all = false) {
 
 TEST_CASE("All Sentinels are notified in one round trip") {
     FakeSentinels group;
-    CHECK(tell_sentinels(group, to_port(6380, 8)));
+    CHECK(notify_sentinels(group, to_port(6380, 8)));
     CHECK(group.hellos == std::vector<std::string>(3, "10.0.1.9,26379,id,8,mymaster,10.0.0.1,6380,8"));
     CHECK(group.pauses == 0);
     CHECK(group.members["s3"].port == "6380");
@@ -84,7 +84,7 @@ TEST_CASE("All Sentinels are notified in one round trip") {
 
 TEST_CASE("A hello in the current epoch changes nothing") {
     FakeSentinels group;
-    CHECK(tell_sentinels(group, to_port(6379, 7, true)));
+    CHECK(notify_sentinels(group, to_port(6379, 7, true)));
     CHECK(group.members["s1"].port == "6379");
     CHECK(group.members["s1"].epoch == 7);
 }
@@ -92,7 +92,7 @@ TEST_CASE("A hello in the current epoch changes nothing") {
 TEST_CASE("The epoch is raised if the Sentinels' has grown since planning") {
     FakeSentinels group;
     for (auto& [name, member] : group.members) member.epoch = 9;
-    CHECK(tell_sentinels(group, to_port(6380, 8)));
+    CHECK(notify_sentinels(group, to_port(6380, 8)));
     CHECK(group.members["s2"].epoch == 10);
     CHECK(group.members["s2"].port == "6380");
 }
@@ -100,11 +100,11 @@ TEST_CASE("The epoch is raised if the Sentinels' has grown since planning") {
 TEST_CASE("A majority of the Sentinels is enough, and a minority is not") {
     FakeSentinels group;
     group.members["s1"].unreachable = true;
-    CHECK(tell_sentinels(group, to_port(6380, 8)));
+    CHECK(notify_sentinels(group, to_port(6380, 8)));
     CHECK(group.pauses == 0);
     group.members["s2"].unreachable = true;
     group.pauses = 0;
-    const auto result = tell_sentinels(group, to_port(6380, 8));
+    const auto result = notify_sentinels(group, to_port(6380, 8));
     REQUIRE_FALSE(result);
     CHECK(result.error().code == ErrorCode::interrupted);
 }
@@ -112,7 +112,7 @@ TEST_CASE("A majority of the Sentinels is enough, and a minority is not") {
 TEST_CASE("Before a change, every Sentinel must accept the hello") {
     FakeSentinels group;
     group.members["s2"].answer = "NOPERM this user has no permissions to run the 'publish' command";
-    const auto result = tell_sentinels(group, to_port(6379, 7, true));
+    const auto result = notify_sentinels(group, to_port(6379, 7, true));
     REQUIRE_FALSE(result);
     CHECK(result.error().message.starts_with("s2: "));
     CHECK(result.error().code == ErrorCode::forbidden);
@@ -121,7 +121,7 @@ TEST_CASE("Before a change, every Sentinel must accept the hello") {
 TEST_CASE("A Sentinel that names a third node is not overruled") {
     FakeSentinels group;
     group.members["s3"] = {"6381", 12, "", false};
-    const auto result = tell_sentinels(group, to_port(6380, 8));
+    const auto result = notify_sentinels(group, to_port(6380, 8));
     REQUIRE_FALSE(result);
     CHECK(result.error().code == ErrorCode::conflict);
     CHECK(result.error().message == "s3 names a different master");

@@ -19,7 +19,7 @@ struct TaskFixture final : changes::ChangeObserver, changes::Lock {
         return is_lost ? fail(changes::lock_lost("shop", "")) : Result<void>{};
     }
     void note(const std::string&) override {}
-    Result<void> may_go_on(const std::string& step) override {
+    Result<void> may_continue(const std::string& step) override {
         return !declined.empty() && step.starts_with(declined) ? fail(ErrorCode::refused, "declined") : Result<void>{};
     }
 

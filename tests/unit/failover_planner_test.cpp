@@ -79,7 +79,7 @@ Lines undo_lines(const Plan& plan, const std::string& id) {
 
 TEST_CASE("An old master is given what it needs to follow, first of all, and loses it when all is undone") {
     SwitchInput input = three();
-    input.old.lacks_tls_to_follow = input.old.ends_as_replica = true;
+    input.old.lacks_tls_to_follow = input.old.exits_as_replica = true;
     for (const Plan& plan : {plan_failover_command(input, {}), plan_fenced(input, {})}) {
         CHECK(ids(plan).starts_with("replicate-over-tls~ outlive-disk~ probe "));
         CHECK(lines(plan, "replicate-over-tls") == Lines{"redis-0> CONFIG SET tls-replication yes"});

@@ -68,7 +68,7 @@ failover::Facts in_kubernetes(std::vector<Placed> nodes) {
 }
 
 std::string sides_in_kubernetes(std::vector<Placed> nodes) {
-    const auto found = migrate::sides_of(in_kubernetes(std::move(nodes)), {{}, {}, "--to-instance valkey"});
+    const auto found = migrate::sides_of(in_kubernetes(std::move(nodes)), {{}, {}, {"--to-instance", "valkey"}});
     if (!found) return found.error().reason;
     return found->source + " " + found->target + " " + std::string(stage_name(found->stage));
 }

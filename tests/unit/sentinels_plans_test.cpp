@@ -305,7 +305,7 @@ TEST_CASE("a Sentinel's answer is compared with a plan's conditions") {
     answer.memory.sentinels = {{"10.0.1.1", 26379, "s1", "sentinel", 100, {}}};
     const SentinelKnows knows{"s0", "mymaster", {{"10.0.0.1:6379", ""}}, {{"10.0.1.99:26379", "s1"}}, true};
     CHECK(what_differs(knows, answer) == "");
-    CHECK(what_differs(SentinelCalm{"s0", "mymaster"}, answer) == "");
+    CHECK(what_differs(SentinelIdle{"s0", "mymaster"}, answer) == "");
     CHECK(what_differs(SentinelForgot{"s0", "mymaster", {"10.0.0.7:6379"}}, answer) == "");
     CHECK(what_differs(SentinelForgot{"s0", "mymaster", {"10.0.1.1:26379"}}, answer) == "s0 remembers 10.0.1.1:26379");
     CHECK(what_differs(SentinelWatches{"s0", "mymaster", "10.0.0.9", 6379}, answer) == "");
@@ -320,9 +320,9 @@ TEST_CASE("a Sentinel's answer is compared with a plan's conditions") {
     answer.memory.replicas.clear();
     CHECK(what_differs(knows, answer) == "s0 has no connection to the replica 10.0.0.1:6379 yet");
     answer.master->flags = "master,failover_in_progress";
-    CHECK(what_differs(SentinelCalm{"s0", "mymaster"}, answer) == "s0 is running a failover of mymaster");
+    CHECK(what_differs(SentinelIdle{"s0", "mymaster"}, answer) == "s0 is running a failover of mymaster");
     answer.view.tilt = true;
-    CHECK(what_differs(SentinelCalm{"s0", "mymaster"}, answer) == "s0 is in TILT mode");
+    CHECK(what_differs(SentinelIdle{"s0", "mymaster"}, answer) == "s0 is in TILT mode");
     answer.master.reset();
     CHECK(what_differs(knows, answer) == "s0 does not watch mymaster");
     CHECK(what_differs(SentinelWatches{"s0", "mymaster", "", 0}, answer) == "");

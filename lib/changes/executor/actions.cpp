@@ -89,10 +89,10 @@ class Performer {
     }
 
     Result<void> operator()(const SentinelsAgree& agree) {
-        TellSentinels notification{
-            {}, agree.master, agree.node, 0, false, SentinelsAgree::tries * agree.patience_ms, agree.addresses};
+        NotifySentinels notification{
+            {}, agree.master, agree.node, 0, false, SentinelsAgree::tries * agree.timeout_ms, agree.addresses};
         for (const std::string& sentinel : agree.sentinels) notification.words.emplace_back().sentinel = sentinel;
-        return tell_sentinels(client_, std::move(notification));
+        return notify_sentinels(client_, std::move(notification));
     }
 
     Result<void> operator()(const CloseClients& close) {
@@ -100,7 +100,7 @@ class Performer {
         return close_connections(client_, close.node, &redis::ConnectedClient::is_application);
     }
 
-    Result<void> operator()(const TellSentinels& notification) { return tell_sentinels(client_, notification); }
+    Result<void> operator()(const NotifySentinels& notification) { return notify_sentinels(client_, notification); }
 
     Result<void> operator()(const TakeBack& back) { return take_back(client_, back); }
 
@@ -160,7 +160,7 @@ class Performer {
     requires requires(const T& action) { merge_patch_of(action); }
     Result<void> operator()(const T& action) { return client_.merge_patch(merge_patch_of(action)); }
 
-    Result<void> operator()(const AwaitCopy& copy) {
+    Result<void> operator()(const AwaitFullSync& copy) {
         const std::vector<std::string> nodes{copy.node};
         Deadline silent_until = Deadline::after(Millis(copy.silent_ms)),
                  busy_until = Deadline::after(resync_busy_timeout);
@@ -264,8 +264,8 @@ class Performer {
 
     Result<void> operator()(const DeletePod& pod) { return client_.delete_pod(pod.pod, pod.uid); }
 
-    Result<void> operator()(const SaveUnshared& save) {
-        Result<DivergentWrites> unshared = save_unshared(client_, save);
+    Result<void> operator()(const SaveDivergentWrites& save) {
+        Result<DivergentWrites> unshared = save_divergent_writes(client_, save);
         if (unshared) {
             readings_.saved.push_back(std::move(*unshared));
             return {};

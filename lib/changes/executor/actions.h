@@ -43,7 +43,7 @@ Result<void> hand_over(InstanceClient& client, const HandOver& over, Readings& r
 Result<void> sentinel_failover(InstanceClient& client, const SentinelFailover& failover, Readings& readings);
 
 // Errors: forbidden, server (a Sentinel refuses the hello, with `all`), conflict (one names a third node), timeout.
-Result<void> tell_sentinels(InstanceClient& client, TellSentinels notification);
+Result<void> notify_sentinels(InstanceClient& client, NotifySentinels notification);
 
 // Errors: conflict (the replica was promoted nevertheless), UNCERTAIN.
 Result<void> take_back(InstanceClient& client, const TakeBack& back);

@@ -46,8 +46,8 @@ bool may_write_soon(const ConnectedClient& one) {
 // False if most Sentinels have not accepted the hello.
 bool announce_promotion(InstanceClient& client, const HandOver& over) {
     std::vector<Ask> asks;
-    asks.reserve(over.behind.to.size());
-    for (const Send::To& to : over.behind.to) asks.push_back({to.node, to.commands});
+    asks.reserve(over.after_promotion.to.size());
+    for (const Send::To& to : over.after_promotion.to) asks.push_back({to.node, to.commands});
     if (asks.empty()) return true;
     const std::vector<Answer> answers = client.ask(asks, Deadline::after(hello_timeout));
     size_t sentinels = 0, accepted = 0;

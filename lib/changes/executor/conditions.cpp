@@ -233,7 +233,7 @@ class ConditionEvaluator {
         });
     }
 
-    Holds operator()(const SentinelAtIt& c) const {
+    Holds operator()(const SentinelInFailover& c) const {
         const Answer answer = client_.ask_one({c.node, {{"SENTINEL", "MASTER", c.master}}}, deadline_);
         if (!answer) return unknown(answer.error());
         const auto master = redis::parse_sentinel_master(answer->front());

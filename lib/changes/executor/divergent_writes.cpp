@@ -131,8 +131,8 @@ Result<void> write_file(const std::string& path, std::string_view text) {
 
 }  // namespace
 
-DivergentWrites unshared_by_offsets(const std::string& node, const std::string& versus,
-                                    const redis::Divergence& divergence) {
+DivergentWrites divergent_writes_by_offsets(const std::string& node, const std::string& versus,
+                                            const redis::Divergence& divergence) {
     DivergentWrites divergent;
     divergent.node = node;
     divergent.versus = versus;
@@ -150,13 +150,13 @@ bool may_hold_writes(const DivergentWrites& divergent) {
     return divergent.writes.value_or(divergent.bytes.value_or(1)) > 0;
 }
 
-Result<DivergentWrites> read_unshared(InstanceClient& client, const std::string& node, const std::string& versus,
-                                      const ReadLimits& limits) {
+Result<DivergentWrites> read_divergent_writes(InstanceClient& client, const std::string& node,
+                                              const std::string& versus, const ReadLimits& limits) {
     TRY_ASSIGN(BacklogWrites result, read_backlog_writes(client, node, versus, limits));
     return std::move(result.divergent);
 }
 
-Result<DivergentWrites> save_unshared(InstanceClient& client, const SaveUnshared& save) {
+Result<DivergentWrites> save_divergent_writes(InstanceClient& client, const SaveDivergentWrites& save) {
     TRY_ASSIGN(BacklogWrites result,
                read_backlog_writes(client, save.node, save.versus,
                                    {static_cast<size_t>(save.max_bytes), Millis(save.timeout_ms)}, save.shared));

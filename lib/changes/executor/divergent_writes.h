@@ -14,8 +14,8 @@ namespace redisctl::changes {
 
 // An estimate from the offsets alone; `node` is the first node of `divergence`. Zero bytes mean no writes. Otherwise
 // the number of writes is unknown, and `reason` says why.
-DivergentWrites unshared_by_offsets(const std::string& node, const std::string& versus,
-                                    const redis::Divergence& divergence);
+DivergentWrites divergent_writes_by_offsets(const std::string& node, const std::string& versus,
+                                            const redis::Divergence& divergence);
 
 // True also if the amount is unknown.
 bool may_hold_writes(const DivergentWrites& divergent);
@@ -27,12 +27,12 @@ struct ReadLimits {
 
 // Compares the two nodes, and reads the commands if the backlog still has them. Changes nothing. Errors: those of the
 // connections; interrupted.
-Result<DivergentWrites> read_unshared(InstanceClient& client, const std::string& node, const std::string& versus,
-                                      const ReadLimits& limits);
+Result<DivergentWrites> read_divergent_writes(InstanceClient& client, const std::string& node,
+                                              const std::string& versus, const ReadLimits& limits);
 
 // Also saves the commands to save.file (0600, synced). If they cannot all be read, saves the whole dataset as an RDB
 // beside it. Errors: also refused, if the file cannot be written; those of InstanceClient::save_all.
-Result<DivergentWrites> save_unshared(InstanceClient& client, const SaveUnshared& save);
+Result<DivergentWrites> save_divergent_writes(InstanceClient& client, const SaveDivergentWrites& save);
 
 // Whether the whole dataset was saved, and not only the commands.
 bool saved_all(const DivergentWrites& divergent);

@@ -204,7 +204,7 @@ class PlanExecution {
     }
 
     std::optional<Error> asked_to_stop(const Step& step) {
-        if (interrupt::count() == 0 && observer_.may_go_on(step)) return std::nullopt;
+        if (interrupt::count() == 0 && observer_.may_continue(step)) return std::nullopt;
         return Error{ErrorCode::interrupted, fmt::format("stopped before {}", step.id), {}, {}, {}};
     }
 
@@ -271,7 +271,7 @@ class PlanExecution {
     // replica-priority at each reconciliation. After one revert the settings are polled much faster, so that they are
     // almost always in place when a Sentinel reads them.
     Holds wait_for(const Step& step) {
-        const Millis timeout(step.patience_ms);
+        const Millis timeout(step.timeout_ms);
         const Step* settings_step = settings_step_before(step);
         Deadline end = Deadline::after(timeout);
         for (Millis interval = recheck_interval; settings_step != nullptr && !end.passed();) {
@@ -426,7 +426,7 @@ class PlanExecution {
     bool undo(const Step& step) {
         const interrupt::Patience signals_to_stop(3);
         const TimePoint began = SteadyClock::now();
-        const Deadline deadline = Deadline::after(Millis(std::max<int64_t>(step.patience_ms, 10'000)));
+        const Deadline deadline = Deadline::after(Millis(std::max<int64_t>(step.timeout_ms, 10'000)));
         (void)journal_.intend(step.id, true);
         Holds holds;
         Result<void> undone;

@@ -48,7 +48,7 @@ class Observer {
     virtual ~Observer() = default;
     virtual void on(const Step& step, const StepReport& report) = 0;
     // --step: before each step; false stops there, as Ctrl-C does.
-    virtual bool may_go_on(const Step& step) = 0;
+    virtual bool may_continue(const Step& step) = 0;
 };
 
 // `begun`: the steps of a killed run to resume; empty for a new run. Completed steps are skipped, and so are all steps

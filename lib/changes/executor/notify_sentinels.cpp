@@ -17,7 +17,7 @@ constexpr Millis hello_retry_interval{100};
 
 class SentinelNotifier {
   public:
-    SentinelNotifier(InstanceClient& client, TellSentinels notification)
+    SentinelNotifier(InstanceClient& client, NotifySentinels notification)
         : client_(client), notification_(std::move(notification)) {}
 
     Result<void> run() {
@@ -42,7 +42,7 @@ class SentinelNotifier {
     // Sends a hello to each Sentinel that does not agree yet, and asks each for its master in the same round trip.
     Result<void> notify() {
         std::vector<Ask> asks;
-        for (const TellSentinels::Word& word : notification_.words) {
+        for (const NotifySentinels::Hello& word : notification_.words) {
             Ask& ask = asks.emplace_back(Ask{word.sentinel, {}});
             if (!agreeing_.contains(word.sentinel) && !refusing_.contains(word.sentinel))
                 ask.requests = hello_commands(notification_, word);
@@ -56,7 +56,7 @@ class SentinelNotifier {
         return {};
     }
 
-    Result<void> take(const TellSentinels::Word& word, const Answer& answer) {
+    Result<void> take(const NotifySentinels::Hello& word, const Answer& answer) {
         if (!answer) {
             silent_++;
             objections_.push_back(fmt::format("{}: {}", word.sentinel, answer.error().message));
@@ -94,7 +94,7 @@ class SentinelNotifier {
     }
 
     InstanceClient& client_;
-    TellSentinels notification_;
+    NotifySentinels notification_;
     std::set<std::string> agreeing_, refusing_;  // refusing: an ACL or rename-command denies the hello
     size_t silent_ = 0;
     std::vector<std::string> objections_;
@@ -102,7 +102,7 @@ class SentinelNotifier {
 
 }  // namespace
 
-Result<void> tell_sentinels(InstanceClient& client, TellSentinels notification) {
+Result<void> notify_sentinels(InstanceClient& client, NotifySentinels notification) {
     return SentinelNotifier(client, std::move(notification)).run();
 }
 

@@ -48,7 +48,7 @@ Result<SentinelAnswer> read_sentinel(const Answer& answer, const std::string& ma
     return state;
 }
 
-std::string what_differs(const SentinelCalm& condition, const SentinelAnswer& state) {
+std::string what_differs(const SentinelIdle& condition, const SentinelAnswer& state) {
     if (state.view.tilt == true) return condition.node + " is in TILT mode";
     if (state.master && has_flag(state.master->flags, "failover_in_progress"))
         return fmt::format("{} is running a failover of {}", condition.node, condition.master);

@@ -22,7 +22,7 @@ Ask sentinel_question(const std::string& node, const std::string& master);
 Result<SentinelAnswer> read_sentinel(const Answer& answer, const std::string& master);
 
 // The actual state, such as "s1 is in TILT mode"; empty if the condition holds.
-std::string what_differs(const SentinelCalm& condition, const SentinelAnswer& state);
+std::string what_differs(const SentinelIdle& condition, const SentinelAnswer& state);
 std::string what_differs(const SentinelKnows& condition, const SentinelAnswer& state);
 std::string what_differs(const SentinelForgot& condition, const SentinelAnswer& state);
 std::string what_differs(const SentinelWatches& condition, const SentinelAnswer& state);

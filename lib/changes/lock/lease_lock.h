@@ -20,7 +20,7 @@ namespace redisctl::changes {
 struct LockHolder {
     std::string holder;          // "user@host/pid/operation"; empty: it is free
     std::string since, renewed;  // RFC 3339, by the holder's clock
-    std::string essence;         // the text of note(); it outlives the holder of an unfinished change
+    std::string note;            // the text of note(); it outlives the holder of an unfinished change
 };
 
 class LeaseLock final : public Lock, private net::Task {

@@ -63,17 +63,17 @@ std::string new_operation() {
     return fmt::format("{:08x}{:04x}", random(), random() & 0xffffu);
 }
 
-std::string journal_folder(const Environment& environment) {
+std::string journal_directory(const Environment& environment) {
     return state_directory(environment) + "/ops";
 }
 
 std::string journal_path(const Environment& environment, const std::string& operation) {
-    return fmt::format("{}/{}.jsonl", journal_folder(environment), operation);
+    return fmt::format("{}/{}.jsonl", journal_directory(environment), operation);
 }
 
 Result<Journal> Journal::create(const Environment& environment, const std::string& operation, const Plan& plan,
-                                const std::string& goes_on_by) {
-    const std::string directory = journal_folder(environment);
+                                const std::string& continue_command) {
+    const std::string directory = journal_directory(environment);
     const std::string path = journal_path(environment, operation);
     std::error_code failed;
     std::filesystem::create_directories(directory, failed);
@@ -84,7 +84,7 @@ Result<Journal> Journal::create(const Environment& environment, const std::strin
     Journal journal(std::move(file), path, operation);
     const std::string holder = holder_identity(environment, operation);
     Json first{{"record", "plan"}, {"operation", operation}, {"holder", holder}, {"plan", to_json(plan)}};
-    if (!goes_on_by.empty()) first["goesOnBy"] = goes_on_by;
+    if (!continue_command.empty()) first["goesOnBy"] = continue_command;
     if (const Result<void> written = journal.append(std::move(first), true); !written) {
         ::unlink(path.c_str());
         return fail(written.error());
@@ -106,7 +106,7 @@ Result<Journal> Journal::reopen(const Environment& environment, const std::strin
     }
     // An incomplete operation that its own command continues may be reopened after its end record.
     if (const Result<Recorded> now = read_journal(path);
-        now && now->ended && (now->goes_on_by.empty() || now->outcome != "incomplete")) {
+        now && now->ended && (now->continue_command.empty() || now->outcome != "incomplete")) {
         Error finished = is_finished(*now);
         finished.reason = ended_meanwhile;
         return fail(std::move(finished));
@@ -196,7 +196,7 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
         if (record.contains("holder")) recorded.holders.insert(text_at(record, "holder"));
         if (kind == "plan" && record.contains("plan")) {
             recorded.started = text_at(record, "at");
-            recorded.goes_on_by = text_at(record, "goesOnBy");
+            recorded.continue_command = text_at(record, "goesOnBy");
             Result<Plan> plan = plan_from_json(record["plan"]);
             if (plan) {
                 recorded.plan = std::move(*plan);
@@ -220,7 +220,7 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
             recorded.ended_at = text_at(record, "at");
             if (!record.contains("result")) continue;
             recorded.outcome = text_at(record["result"], "outcome");
-            if (record["result"].contains("forgotten")) recorded.goes_on_by.clear();
+            if (record["result"].contains("forgotten")) recorded.continue_command.clear();
             // A Sentinel may have promoted a different replica than planned.
             if (const std::string to = text_at(record["result"], "to"); !to.empty()) recorded.plan.to = to;
         } else if (kind == "resumed") {
@@ -242,14 +242,17 @@ Result<Recorded> read_journal(const std::string& path) {
 }
 
 bool is_left(const Recorded& recorded) {
-    if (recorded.running) return false;
-    return !recorded.ended || (!recorded.goes_on_by.empty() && recorded.outcome == "incomplete");
+    return !recorded.running && is_unfinished(recorded);
+}
+
+bool is_unfinished(const Recorded& recorded) {
+    return !recorded.ended || (!recorded.continue_command.empty() && recorded.outcome == "incomplete");
 }
 
 bool has_ended_harmlessly(const Environment& environment, const std::string& holder) {
     const Result<Recorded> recorded = read_damaged_journal(journal_path(environment, operation_of_holder(holder)));
     return recorded && recorded->holders.contains(holder) && !recorded->running &&
-           (recorded->ended || !recorded->goes_on_by.empty());
+           (recorded->ended || !recorded->continue_command.empty());
 }
 
 bool restores_keys(std::string_view command) {

@@ -24,10 +24,10 @@ constexpr std::string_view ended_meanwhile = "ENDED";
 
 class Journal {
   public:
-    // Writes the plan as the first record. `goes_on_by`: see Recorded. Errors: refused, if it cannot be written; no
-    // change runs without a journal.
+    // Writes the plan as the first record. `continue_command`: see Recorded. Errors: refused, if it cannot be written;
+    // no change runs without a journal.
     static Result<Journal> create(const Environment& environment, const std::string& operation, const Plan& plan,
-                                  const std::string& goes_on_by = {});
+                                  const std::string& continue_command = {});
     // Appends to an existing journal. Errors: refused, if it cannot be written, if its writer is still running (reason
     // LOCKED), or if that writer has finished the operation (ended_meanwhile).
     static Result<Journal> reopen(const Environment& environment, const std::string& path,
@@ -71,7 +71,7 @@ struct Recorded {
     std::string ended_at;
     // The command line that continues it; empty: `resume`. Such an operation has no temporary settings, so it does not
     // block other changes.
-    std::string goes_on_by;
+    std::string continue_command;
     std::string undone_by;          // the command line that restores the replaced data; may be empty
     bool names_saved_data = false;  // a safety backup, or writes that a demoted master had
     struct Place {
@@ -80,7 +80,9 @@ struct Recorded {
     std::optional<Place> place;  // progress of the last step, if it reports any
 };
 
-// Unfinished and not running: it was killed, or it ended incomplete and its own command can continue it.
+// It has not ended, or it ended incomplete and its own command can continue it.
+bool is_unfinished(const Recorded& recorded);
+// Unfinished, and not running.
 bool is_left(const Recorded& recorded);
 
 // The holder of a lock was a process of this machine, and its journal shows that it has left no temporary setting.
@@ -92,7 +94,7 @@ bool restores_keys(std::string_view command);
 // A random id of 12 hexadecimal digits.
 std::string new_operation();
 
-std::string journal_folder(const Environment& environment);
+std::string journal_directory(const Environment& environment);
 std::string journal_path(const Environment& environment, const std::string& operation);
 // Skips half-written lines (full disk, crash). Errors: not_found.
 Result<std::vector<nlohmann::ordered_json>> read_records(const std::string& path);

@@ -103,11 +103,11 @@ struct SentinelsSeeReplica {
     std::string master, node;
 };
 // The Sentinel is running a failover of the master.
-struct SentinelAtIt {
+struct SentinelInFailover {
     std::string node, master;  // master: its name in Sentinel
 };
 // The Sentinel is not in TILT mode, and is not running a failover of the master.
-struct SentinelCalm {
+struct SentinelIdle {
     std::string node, master;  // master: its name in Sentinel
 };
 // The Sentinel is connected to all these nodes, matched by address or id ("": unknown). `quorum`: CKQUORUM succeeds.
@@ -151,7 +151,7 @@ struct OnePassword {
 using Condition =
     std::variant<RoleIs, SameProcess, Follows, FollowsAddress, ListedBy, SettingIs, WritesRefused, HandsOver,
                  OffsetGapAtMost, SelectorIs, EndpointsAre, LabelIs, AnnotationIs, PodGone, SentinelsName, SentinelSees,
-                 SentinelsSeeReplica, SentinelAtIt, SentinelCalm, SentinelKnows, SentinelForgot, SentinelWatches,
+                 SentinelsSeeReplica, SentinelInFailover, SentinelIdle, SentinelKnows, SentinelForgot, SentinelWatches,
                  SentinelSettings, PasswordKept, SamePassword, LogsIn, OnePassword>;
 
 // --- Actions. ---
@@ -171,7 +171,7 @@ struct HandOver {
     std::string from, to, host;  // host, port: the replica as the master lists it
     int64_t port = 0, timeout_ms = 3'000;
     std::string probe_key;  // written on the new master as soon as it takes writes; empty: none
-    Send behind = {};       // sent right after the promotion: hellos for the Sentinels, REPLICAOF for old replicas
+    Send after_promotion = {};  // sent right after the promotion: hellos for the Sentinels, REPLICAOF for old replicas
     int64_t pause_ms = 0;   // 0: FAILOVER alone, and later steps close the clients
     int64_t drain_ms = 0;   // longest wait, before FAILOVER, until the pause holds every active client
     int64_t proxy_ms = 0;   // longest wait, after FAILOVER, until a proxy has closed its sessions to the old master
@@ -204,19 +204,20 @@ struct SentinelFailover {
     // operator may revert them at any time, and the Sentinel polls once more before it chooses.
     Send keep = {};
 };
-// Waits until most of these Sentinels name the node. Only in journals of released versions; TellSentinels replaces it.
+// Waits until most of these Sentinels name the node. Only in journals of released versions; NotifySentinels replaces
+// it.
 struct SentinelsAgree {
-    static constexpr int64_t tries = 4;  // times `patience_ms`
+    static constexpr int64_t tries = 4;  // times `timeout_ms`
     std::vector<std::string> sentinels;
     std::string master, node;
     std::vector<std::string> addresses;  // of the node
-    int64_t patience_ms = 5'000;
+    int64_t timeout_ms = 5'000;
 };
 // Sends each Sentinel the hello that a peer would send after a failover (redis src/sentinel.c sentinelPublishCommand,
 // sentinelProcessHelloMessage), until it names the node. A Sentinel accepts a higher epoch than its own, keeps all its
 // settings, and publishes +switch-master. A hello in its own epoch changes nothing.
-struct TellSentinels {
-    struct Word {
+struct NotifySentinels {
+    struct Hello {
         std::string sentinel;
         std::string by_host;  // by_…: the sender, a peer as this Sentinel lists it; empty: it knows no peer
         int64_t by_port = 0;
@@ -226,7 +227,7 @@ struct TellSentinels {
         std::string host;  // the node as this Sentinel lists it; empty: it is only asked, and gets no hello
         int64_t port = 0;
     };
-    std::vector<Word> words;
+    std::vector<Hello> words;
     std::string master, node;  // master: its name in Sentinel
     int64_t epoch = 0;
     bool all = false;  // each must accept it; otherwise a majority is enough, which informs the rest
@@ -277,13 +278,13 @@ struct Wait {
     int64_t timeout_ms = 5'000;
 };
 // Waits until a replica has finished its full resync. Fails after `silent_ms` without a transfer in progress.
-struct AwaitCopy {
+struct AwaitFullSync {
     std::string node;
     int64_t silent_ms = 10'000;
 };
 // Sets spec.bootstrapNode of a RedisFailover, so that the Spotahome operator makes all its nodes follow an external
 // master. An empty host removes the field, and the operator elects a master again. Runs as a MergePatch.
-struct LeadOperator {
+struct SetBootstrapNode {
     std::string ns, failover, host;
     int64_t port = 0;
     bool sentinels = false;  // the Sentinels monitor the external master too
@@ -296,7 +297,7 @@ struct DeletePod {
 // Saves the writes that `node` has and `versus` lacks, from the backlog (PSYNC) to a file for redis-cli --pipe. If the
 // backlog is incomplete, or with `all`, saves the whole dataset as an RDB in that file's directory. `must`: a failure
 // stops the plan.
-struct SaveUnshared {
+struct SaveDivergentWrites {
     std::string node, versus, file;
     int64_t max_bytes = 64 << 20, timeout_ms = 60'000;
     bool must = false, all = false;
@@ -343,10 +344,10 @@ struct CopyKeys {
     std::string secret;
     std::map<std::string, std::string> to_from;
 };
-using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, TellSentinels, Promote,
+using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, NotifySentinels, Promote,
                             CatchUp, PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe,
-                            DeletePod, SaveUnshared, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys, AwaitCopy,
-                            LeadOperator, CopyUsers, CloseClients>;
+                            DeletePod, SaveDivergentWrites, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys,
+                            AwaitFullSync, SetBootstrapNode, CopyUsers, CloseClients>;
 
 // A JSON merge patch (RFC 7386) of any Kubernetes object. Actions for a particular operator are translated to this by
 // an overload of merge_patch_of, so that the executor needs no knowledge of operators.
@@ -355,7 +356,7 @@ struct MergePatch {
     std::string json;
     std::string node;  // a node in the object's cluster; if it is unknown, the target's cluster is used
 };
-MergePatch merge_patch_of(const LeadOperator& lead);
+MergePatch merge_patch_of(const SetBootstrapNode& lead);
 
 // False for actions that only wait or read. They need no journal entry and no lock.
 bool is_changing(const Action& action);
@@ -370,7 +371,7 @@ struct Step {
     std::vector<Condition> undone;  // hold again after the undo
     // If these hold, the step is skipped: it is unnecessary, or was done earlier.
     std::vector<Condition> already;
-    int64_t patience_ms = 5'000;  // timeout for `after`
+    int64_t timeout_ms = 5'000;   // timeout for `after`
     bool opens_window = false;    // from here on writers wait or are refused
     bool commits = false;         // the point of no return: later failures never cause an undo
     std::string achieved;         // a sentence that is true once it is done: "s1 forgot 10.0.0.7:26379"; may be empty
@@ -450,7 +451,7 @@ Words probe_words(const std::string& key);
 std::vector<Words> monitor_words(const Monitor& monitor);
 
 // The commands that notify one Sentinel.
-std::vector<Words> hello_commands(const TellSentinels& notification, const TellSentinels::Word& word);
+std::vector<Words> hello_commands(const NotifySentinels& notification, const NotifySentinels::Hello& word);
 
 // The point of no return; nullptr: the plan has none.
 const Step* commit_step(const Plan& plan);

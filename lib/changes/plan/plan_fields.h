@@ -31,8 +31,8 @@ REDISCTL_NAMED(PodGone, "podGone")
 REDISCTL_NAMED(SentinelsName, "sentinelsName")
 REDISCTL_NAMED(SentinelSees, "sentinelSees")
 REDISCTL_NAMED(SentinelsSeeReplica, "sentinelsSeeReplica")
-REDISCTL_NAMED(SentinelAtIt, "sentinelAtIt")
-REDISCTL_NAMED(SentinelCalm, "sentinelCalm")
+REDISCTL_NAMED(SentinelInFailover, "sentinelAtIt")
+REDISCTL_NAMED(SentinelIdle, "sentinelCalm")
 REDISCTL_NAMED(SentinelKnows, "sentinelKnows")
 REDISCTL_NAMED(SentinelForgot, "sentinelForgot")
 REDISCTL_NAMED(SentinelWatches, "sentinelWatches")
@@ -42,7 +42,7 @@ REDISCTL_NAMED(HandOver, "handOver")
 REDISCTL_NAMED(TakeBack, "takeBack")
 REDISCTL_NAMED(SentinelFailover, "sentinelFailover")
 REDISCTL_NAMED(SentinelsAgree, "sentinelsAgree")
-REDISCTL_NAMED(TellSentinels, "tellSentinels")
+REDISCTL_NAMED(NotifySentinels, "tellSentinels")
 REDISCTL_NAMED(Promote, "promote")
 REDISCTL_NAMED(CatchUp, "catchUp")
 REDISCTL_NAMED(PatchSelector, "patchSelector")
@@ -53,7 +53,7 @@ REDISCTL_NAMED(WriteProbe, "writeProbe")
 REDISCTL_NAMED(ServiceProbe, "serviceProbe")
 REDISCTL_NAMED(Wait, "wait")
 REDISCTL_NAMED(DeletePod, "deletePod")
-REDISCTL_NAMED(SaveUnshared, "saveUnshared")
+REDISCTL_NAMED(SaveDivergentWrites, "saveUnshared")
 REDISCTL_NAMED(Monitor, "monitor")
 REDISCTL_NAMED(LogInAs, "logInAs")
 REDISCTL_NAMED(PasswordKept, "passwordKept")
@@ -63,8 +63,8 @@ REDISCTL_NAMED(OnePassword, "onePassword")
 REDISCTL_NAMED(KeepPassword, "keepPassword")
 REDISCTL_NAMED(SendPassword, "sendPassword")
 REDISCTL_NAMED(CopyKeys, "copyKeys")
-REDISCTL_NAMED(AwaitCopy, "awaitCopy")
-REDISCTL_NAMED(LeadOperator, "leadOperator")
+REDISCTL_NAMED(AwaitFullSync, "awaitCopy")
+REDISCTL_NAMED(SetBootstrapNode, "leadOperator")
 REDISCTL_NAMED(CopyUsers, "copyUsers")
 REDISCTL_NAMED(CloseClients, "closeClients")
 #undef REDISCTL_NAMED
@@ -127,12 +127,12 @@ void fields(auto& f, SentinelFailover& x) {
 }
 void fields(auto& f, SentinelsAgree& x) {
     f("sentinels", x.sentinels), f("master", x.master), f("node", x.node), f("addresses", x.addresses),
-        f("patienceMs", x.patience_ms);
+        f("patienceMs", x.timeout_ms);
 }
-void fields(auto& f, SentinelAtIt& x) {
+void fields(auto& f, SentinelInFailover& x) {
     f("node", x.node), f("master", x.master);
 }
-void fields(auto& f, SentinelCalm& x) {
+void fields(auto& f, SentinelIdle& x) {
     f("node", x.node), f("master", x.master);
 }
 void fields(auto& f, SentinelKnows& x) {
@@ -148,11 +148,11 @@ void fields(auto& f, SentinelWatches& x) {
 void fields(auto& f, SentinelSettings& x) {
     f("node", x.node), f("master", x.master), f("settings", x.settings);
 }
-void fields(auto& f, TellSentinels::Word& x) {
+void fields(auto& f, NotifySentinels::Hello& x) {
     f("sentinel", x.sentinel), f("byHost", x.by_host), f("byPort", x.by_port), f("byId", x.by_id),
         f("fromHost", x.from_host), f("fromPort", x.from_port), f("host", x.host), f("port", x.port);
 }
-void fields(auto& f, TellSentinels& x) {
+void fields(auto& f, NotifySentinels& x) {
     f("words", x.words), f("master", x.master), f("node", x.node), f("epoch", x.epoch), f("all", x.all),
         f("timeoutMs", x.timeout_ms), f("addresses", x.addresses), f("stableMs", x.stable_ms);
 }
@@ -164,7 +164,7 @@ void fields(auto& f, Send& x) {
 }
 void fields(auto& f, HandOver& x) {
     f("from", x.from), f("to", x.to), f("host", x.host), f("port", x.port), f("timeoutMs", x.timeout_ms),
-        f("probeKey", x.probe_key), f("behind", x.behind), f("pauseMs", x.pause_ms), f("drainMs", x.drain_ms),
+        f("probeKey", x.probe_key), f("behind", x.after_promotion), f("pauseMs", x.pause_ms), f("drainMs", x.drain_ms),
         f("proxyMs", x.proxy_ms);
 }
 void fields(auto& f, CloseClients& x) {
@@ -203,7 +203,7 @@ void fields(auto& f, Wait& x) {
 void fields(auto& f, DeletePod& x) {
     f("pod", x.pod), f("uid", x.uid);
 }
-void fields(auto& f, SaveUnshared& x) {
+void fields(auto& f, SaveDivergentWrites& x) {
     f("node", x.node), f("versus", x.versus), f("file", x.file), f("maxBytes", x.max_bytes),
         f("timeoutMs", x.timeout_ms), f("must", x.must), f("all", x.all), f("shared", x.shared);
 }
@@ -238,10 +238,10 @@ void fields(auto& f, SendPassword& x) {
 void fields(auto& f, CopyKeys& x) {
     f("secret", x.secret), f("toFrom", x.to_from);
 }
-void fields(auto& f, AwaitCopy& x) {
+void fields(auto& f, AwaitFullSync& x) {
     f("node", x.node), f("silentMs", x.silent_ms);
 }
-void fields(auto& f, LeadOperator& x) {
+void fields(auto& f, SetBootstrapNode& x) {
     f("namespace", x.ns), f("failover", x.failover), f("host", x.host), f("port", x.port), f("sentinels", x.sentinels),
         f("node", x.node);
 }
@@ -266,7 +266,7 @@ void fields(auto& f, Baseline& x) {
 void fields(auto& f, Step& x) {
     f("id", x.id), f("why", x.why), f("node", x.node), f("before", x.before), f("action", x.action),
         f("after", x.after), f("undo", x.undo), f("undone", x.undone), f("already", x.already),
-        f("patienceMs", x.patience_ms), f("opensWindow", x.opens_window), f("pointOfNoReturn", x.commits),
+        f("patienceMs", x.timeout_ms), f("opensWindow", x.opens_window), f("pointOfNoReturn", x.commits),
         f("achieved", x.achieved), f("essential", x.essential);
 }
 void fields(auto& f, fleet::OtherSystem& x) {

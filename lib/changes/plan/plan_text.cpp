@@ -60,7 +60,7 @@ std::vector<std::string> lines_of_hand_over(const HandOver& over) {
                                              std::to_string(over.timeout_ms)}));
     lines.push_back(command_line(over.to, {"REPLCONF", "GETACK", "*"}));
     if (!over.probe_key.empty()) lines.push_back(probe_line(over.to, over.probe_key));
-    for (std::string& line : lines_of(over.behind)) lines.push_back(std::move(line));
+    for (std::string& line : lines_of(over.after_promotion)) lines.push_back(std::move(line));
     if (over.proxy_ms > 0)
         lines.push_back(fmt::format("wait at most {} ms until the proxy has left {}", over.proxy_ms, over.from));
     if (over.pause_ms > 0)
@@ -109,7 +109,7 @@ Words probe_words(const std::string& key) {
     return {"SET", key, "1", "EX", "600"};
 }
 
-std::vector<Words> hello_commands(const TellSentinels& notification, const TellSentinels::Word& word) {
+std::vector<Words> hello_commands(const NotifySentinels& notification, const NotifySentinels::Hello& word) {
     if (word.host.empty()) return {};
     // A Sentinel adds an unknown sender to its peers. RESET removes the placeholder, and keeps master and settings.
     const bool alone = word.by_id.empty();
@@ -127,7 +127,7 @@ const Step* commit_step(const Plan& plan) {
     return step == plan.steps.end() ? nullptr : &*step;
 }
 
-MergePatch merge_patch_of(const LeadOperator& lead) {
+MergePatch merge_patch_of(const SetBootstrapNode& lead) {
     nlohmann::ordered_json patch;
     nlohmann::ordered_json& bootstrap = patch["spec"]["bootstrapNode"];  // null removes the field
     if (!lead.host.empty())
@@ -137,8 +137,8 @@ MergePatch merge_patch_of(const LeadOperator& lead) {
 
 bool is_changing(const Action& action) {
     return !std::holds_alternative<Wait>(action) && !std::holds_alternative<CatchUp>(action) &&
-           !std::holds_alternative<AwaitEndpoints>(action) && !std::holds_alternative<SaveUnshared>(action) &&
-           !std::holds_alternative<AwaitCopy>(action);
+           !std::holds_alternative<AwaitEndpoints>(action) && !std::holds_alternative<SaveDivergentWrites>(action) &&
+           !std::holds_alternative<AwaitFullSync>(action);
 }
 
 std::vector<std::string> lines_of(const Action& action) {
@@ -205,9 +205,9 @@ std::vector<std::string> lines_of(const Action& action) {
             [](const SentinelsAgree& agree) {
                 return Lines{fmt::format("wait until most Sentinels name {}", agree.node)};
             },
-            [](const TellSentinels& notification) {
+            [](const NotifySentinels& notification) {
                 Lines lines;
-                for (const TellSentinels::Word& word : notification.words)
+                for (const NotifySentinels::Hello& word : notification.words)
                     for (const Words& words : hello_commands(notification, word))
                         lines.push_back(command_line(word.sentinel, words));
                 return lines;
@@ -216,7 +216,7 @@ std::vector<std::string> lines_of(const Action& action) {
             [](const DeletePod& pod) {
                 return Lines{fmt::format("kubectl delete pod {} --grace-period=1 (uid {})", pod.pod, pod.uid)};
             },
-            [](const SaveUnshared& save) {
+            [](const SaveDivergentWrites& save) {
                 if (save.all)
                     return Lines{fmt::format("{}> PSYNC: save all its data as an RDB in {}", save.node,
                                              save.file.substr(0, save.file.rfind('/')))};
@@ -255,11 +255,13 @@ std::vector<std::string> lines_of(const Action& action) {
                         lines.push_back(command_line(node, {"ACL", "SETUSER", user}) + " …: its rules on " + copy.from);
                 return lines;
             },
-            [](const LeadOperator& lead) {
+            [](const SetBootstrapNode& lead) {
                 return Lines{fmt::format("kubectl patch redisfailover {} -n {} --type=merge -p '{}'", lead.failover,
                                          lead.ns, merge_patch_of(lead).json)};
             },
-            [](const AwaitCopy& copy) { return Lines{fmt::format("wait until {} has copied everything", copy.node)}; },
+            [](const AwaitFullSync& copy) {
+                return Lines{fmt::format("wait until {} has copied everything", copy.node)};
+            },
         },
         action);
 }
@@ -267,11 +269,11 @@ std::vector<std::string> lines_of(const Action& action) {
 std::optional<Millis> longest_wait(const Step& step) {
     const Action& action = step.action;
     if (std::holds_alternative<HandOver>(action) || (std::holds_alternative<Wait>(action) && !step.after.empty()))
-        return Millis(step.patience_ms);
+        return Millis(step.timeout_ms);
     if (const auto* catch_up = std::get_if<CatchUp>(&action)) return Millis(catch_up->timeout_ms);
-    if (const auto* wait = std::get_if<AwaitEndpoints>(&action)) return Millis(step.patience_ms + wait->settle_ms);
+    if (const auto* wait = std::get_if<AwaitEndpoints>(&action)) return Millis(step.timeout_ms + wait->settle_ms);
     if (const auto* agree = std::get_if<SentinelsAgree>(&action))
-        return Millis(SentinelsAgree::tries * agree->patience_ms);
+        return Millis(SentinelsAgree::tries * agree->timeout_ms);
     return std::nullopt;
 }
 
@@ -318,8 +320,8 @@ std::string sentence_of(const Condition& condition) {
                 return fmt::format("the Sentinels {} know {} as a replica", fmt::join(c.sentinels, ", "), c.node);
             },
             [](const PodGone& c) { return fmt::format("pod {} is gone (uid {})", c.pod, c.uid); },
-            [](const SentinelAtIt& c) { return fmt::format("{} is running a failover of {}", c.node, c.master); },
-            [](const SentinelCalm& c) { return fmt::format("{}: no TILT, no failover of {}", c.node, c.master); },
+            [](const SentinelInFailover& c) { return fmt::format("{} is running a failover of {}", c.node, c.master); },
+            [](const SentinelIdle& c) { return fmt::format("{}: no TILT, no failover of {}", c.node, c.master); },
             [](const SentinelKnows& c) {
                 std::string text = fmt::format("{} is connected to ", c.node);
                 if (!c.replicas.empty()) text += fmt::format("the replicas {}", list_of(c.replicas));

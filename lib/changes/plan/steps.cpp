@@ -73,7 +73,7 @@ Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Ac
     return plan.steps.emplace_back(std::move(step));
 }
 
-Step& add_yes(Plan& plan, std::string id, std::string why, const std::string& node, const char* setting) {
+Step& add_enable_setting(Plan& plan, std::string id, std::string why, const std::string& node, const char* setting) {
     Step& step = add_step(plan, std::move(id), std::move(why), node, send_to(node, {config_set(setting, "yes")}));
     step.already = step.after = {SettingIs{node, setting, "yes"}};
     step.undo = {send_to(node, {config_set(setting, "no")})};
@@ -88,7 +88,7 @@ Step& add_route(Plan& plan, const MovedService& service, const std::string& targ
     step.already = step.after = {SelectorIs{service.name, service.to}};
     step.before = step.undone = {SelectorIs{service.name, service.from}};
     step.undo = {PatchSelector{service.name, service.to, service.from}};
-    step.patience_ms = api_step_timeout_ms;
+    step.timeout_ms = api_step_timeout_ms;
     return step;
 }
 
@@ -110,7 +110,7 @@ void add_endpoints(Plan& plan, const std::string& service, const std::string& po
         add_step(plan, "endpoints-" + service, fmt::format("Wait until Service {} routes to the new master.", service),
                  "", AwaitEndpoints{service, pod, settle_ms});
     step.after = {EndpointsAre{service, pod}};
-    step.patience_ms = api_step_timeout_ms;
+    step.timeout_ms = api_step_timeout_ms;
 }
 
 }  // namespace redisctl::changes

@@ -27,7 +27,7 @@ struct SwitchNode {
     bool has_config_file = false;
     // The node cannot write to its disk, so as a replica it would exit at the next write (redis src/server.c
     // processCommand, since 7.0).
-    bool ends_as_replica = false;
+    bool exits_as_replica = false;
     bool lacks_tls_to_follow = false;  // it would replicate in plain text from a TLS-only master
 };
 
@@ -68,7 +68,7 @@ Send send_to(const std::string& node, std::vector<Words> commands);
 Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Action action);
 
 // Changes a setting from no to yes; the undo reverts it.
-Step& add_yes(Plan& plan, std::string id, std::string why, const std::string& node, const char* setting);
+Step& add_enable_setting(Plan& plan, std::string id, std::string why, const std::string& node, const char* setting);
 
 // Patches the Service's selector so that it routes to `target`; the undo reverts it.
 Step& add_route(Plan& plan, const MovedService& service, const std::string& target);

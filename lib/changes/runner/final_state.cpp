@@ -22,8 +22,8 @@ std::vector<Condition> routes_to(const Plan& plan, const std::string& master) {
     std::map<std::string, std::vector<std::string>> sentinels;  // by the master's name in Sentinel
     std::map<std::string, std::map<std::string, std::string>> selectors;
     for (const Step& step : plan.steps) {
-        if (const auto* notice = std::get_if<TellSentinels>(&step.action))
-            for (const TellSentinels::Word& word : notice->words)
+        if (const auto* notice = std::get_if<NotifySentinels>(&step.action))
+            for (const NotifySentinels::Hello& word : notice->words)
                 if (std::ranges::count(sentinels[notice->master], word.sentinel) == 0)
                     sentinels[notice->master].push_back(word.sentinel);
         // A Service that is patched twice ends with the last selector, and returns to the first.
@@ -41,7 +41,7 @@ std::vector<Condition> routes_to(const Plan& plan, const std::string& master) {
 
 // Steps after the promotion that restore a temporary setting, or notify the Sentinels.
 bool is_urgent(const Step& step) {
-    return std::holds_alternative<TellSentinels>(step.action) ||
+    return std::holds_alternative<NotifySentinels>(step.action) ||
            std::ranges::any_of(step.after, [](const Condition& condition) {
                const auto* setting = std::get_if<SettingIs>(&condition);
                return setting != nullptr && std::ranges::count(temporary_setting_names(), setting->name) > 0;

@@ -108,12 +108,12 @@ std::string lock_note_for(const Plan& plan, const std::string& operation) {
     return nlohmann::ordered_json{{"operation", operation}, {"plan", std::move(whole)}}.dump();
 }
 
-Result<std::optional<Noted>> read_essence(const std::string& essence) {
-    const auto note = nlohmann::ordered_json::parse(essence, nullptr, false);
+Result<std::optional<LockNote>> read_lock_note(const std::string& text) {
+    const auto note = nlohmann::ordered_json::parse(text, nullptr, false);
     if (!note.is_object() || !note.contains("plan") || !note.contains("operation") || !note["operation"].is_string())
         return std::nullopt;
     TRY_ASSIGN(Plan plan, plan_from_json(note["plan"]));
-    return Noted{note["operation"], std::move(plan)};
+    return LockNote{note["operation"], std::move(plan)};
 }
 
 }  // namespace redisctl::changes

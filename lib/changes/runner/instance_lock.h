@@ -29,11 +29,11 @@ Takeover takeover_for(Context& context, std::set<std::string> holders, std::stri
 // The operation and its plan as stored on the lock, so that another machine can resume it.
 std::string lock_note_for(const Plan& plan, const std::string& operation);
 
-struct Noted {
+struct LockNote {
     std::string operation;
     Plan plan;
 };
 // Parses the text of lock_note_for(); nullopt if there is none. Errors: protocol, if this version cannot read the plan.
-Result<std::optional<Noted>> read_essence(const std::string& essence);
+Result<std::optional<LockNote>> read_lock_note(const std::string& note);
 
 }  // namespace redisctl::changes

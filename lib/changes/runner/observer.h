@@ -30,7 +30,7 @@ class ChangeObserver {
     // Errors: refused; interrupted.
     virtual Result<void> agree(const std::string& /*instance*/, const Consent&) { return {}; }
     // Before each step. Errors: refused (NOT_CONFIRMED); interrupted.
-    virtual Result<void> may_go_on(const std::string& /*step*/) { return {}; }
+    virtual Result<void> may_continue(const std::string& /*step*/) { return {}; }
 
     // `what` describes a step that has just started.
     virtual void step(const std::string& /*operation*/, int /*seq*/, const StepReport&, const std::string& /*what*/) {}

@@ -35,7 +35,7 @@ Step old_master_save_step(const Plan& other, const std::string& file_prefix) {
     step.id = "save-" + other.from;
     step.why = fmt::format("Save the writes that only {} has to a file; {} does not have them.", other.from, other.to);
     step.node = other.from;
-    step.action = SaveUnshared{other.from, other.to, fmt::format("{}-lost-{}.resp", file_prefix, other.from)};
+    step.action = SaveDivergentWrites{other.from, other.to, fmt::format("{}-lost-{}.resp", file_prefix, other.from)};
     step.already = {Follows{other.from, other.to, false}};
     step.essential = false;
     return step;

@@ -38,10 +38,10 @@ class StepReporter final : public Observer {
         if (step.commits && report.status == StepStatus::done && after_commit) after_commit();
     }
 
-    bool may_go_on(const Step& step) override {
+    bool may_continue(const Step& step) override {
         std::string what = fmt::format("{}: {}", step.id, step.why);
         for (const std::string& line : lines_of(step.action)) what += "\n  " + line;
-        return observer_.may_go_on(what).has_value();
+        return observer_.may_continue(what).has_value();
     }
 
     std::function<void()> after_commit;

@@ -48,7 +48,7 @@ Error needs_own_command(const Recorded& recorded, Continue how) {
     Error error{ErrorCode::refused,
                 fmt::format("redisctl {} does not work for {}, a {} of {}", command_for(how), recorded.operation,
                             recorded.plan.command, recorded.plan.instance),
-                "the command itself continues it", recorded.goes_on_by, "OWN_COMMAND"};
+                "the command itself continues it", recorded.continue_command, "OWN_COMMAND"};
     if (how == Continue::forward) return error;
     if (recorded.undone_by.empty()) return std::move(error).with_cause("the previous data was not saved");
     error.cause = "the previous data was saved, and another command restores it";
@@ -77,7 +77,7 @@ Result<std::optional<Recorded>> recorded_here(const Context& context, const std:
         Result<Recorded> named = read_damaged_journal(journal_path(context.environment(), wanted));
         if (!named || wanted.find('/') != std::string::npos) return std::optional<Recorded>();
         if (named->unreadable && !named->ended) return fail(*named->unreadable);
-        if (!named->goes_on_by.empty() && is_left(*named)) return fail(needs_own_command(*named, how));
+        if (!named->continue_command.empty() && is_left(*named)) return fail(needs_own_command(*named, how));
         // Its watchdog may have ended the operation before the user did.
         const bool by_another = named->holders.size() > 1;
         if (named->ended && !by_another) return fail(is_finished(*named));
@@ -87,7 +87,7 @@ Result<std::optional<Recorded>> recorded_here(const Context& context, const std:
         return !matches_target(context.globals(), one.plan) && !(one.unreadable && one.plan.instance.empty());
     };
     std::vector<Recorded> all = read_open_journals(context.environment());
-    std::erase_if(all, [&](const Recorded& one) { return is_of_other_target(one) || !one.goes_on_by.empty(); });
+    std::erase_if(all, [&](const Recorded& one) { return is_of_other_target(one) || !one.continue_command.empty(); });
     if (all.empty()) {
         const std::vector<Recorded> recent = read_journals(context.environment(), journals_searched_by_resume);
         const auto last = std::ranges::find_if_not(recent, is_of_other_target);
@@ -106,7 +106,7 @@ Result<std::optional<Recorded>> recorded_here(const Context& context, const std:
 Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& instance, const std::string& wanted) {
     TRY_ASSIGN(const auto holder,
                LeaseLock::peek(*context.client(), instance.ns, instance.name, Deadline::after(Millis(10'000))));
-    TRY_ASSIGN(std::optional<Noted> noted, read_essence(holder ? holder->essence : ""));
+    TRY_ASSIGN(std::optional<LockNote> noted, read_lock_note(holder ? holder->note : ""));
     if (!noted)
         return fail(ErrorCode::not_found, fmt::format("no unfinished operation of {} found", instance.full_name()),
                     "neither this machine nor the Lease has one", Hint("status"));
@@ -182,7 +182,7 @@ bool fenced_by_us(InstanceClient& client, const Recorded& recorded) {
 // Lists the unfinished operations outside the target.
 std::string unfinished_elsewhere(const Context& context) {
     std::vector<Recorded> all = read_open_journals(context.environment());
-    std::erase_if(all, [](const Recorded& one) { return !one.goes_on_by.empty(); });
+    std::erase_if(all, [](const Recorded& one) { return !one.continue_command.empty(); });
     return all.empty() ? "" : "unfinished in other systems: " + list_operations(all);
 }
 

@@ -41,7 +41,7 @@ Result<void> TaskRun::may_start(const Task& task) {
     if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted before this step: " + task.id);
     std::string what = fmt::format("{}: {}", task.id, task.why);
     for (const std::string& line : task.lines) what += "\n  " + line;
-    return observer_.may_go_on(what);
+    return observer_.may_continue(what);
 }
 
 Result<void> TaskRun::run_one(const Task& task) {

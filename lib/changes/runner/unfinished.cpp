@@ -29,7 +29,7 @@ Result<void> none_unfinished(const Environment& environment, const Plan& plan, c
                                   other.instance),
                 fmt::format("{}: {}", recorded.path, recorded.unreadable->cause), recorded.unreadable->hint,
                 "UNFINISHED"});
-        if (!recorded.goes_on_by.empty()) continue;
+        if (!recorded.continue_command.empty()) continue;
         return fail(Error{ErrorCode::refused,
                           fmt::format("operation {} of {} is not finished", recorded.operation, plan.instance),
                           fmt::format("{}{} stopped at {}, on {}", other.command,

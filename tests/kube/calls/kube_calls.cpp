@@ -144,7 +144,7 @@ Result<void> peek(kube::Client& client, const Arguments& is, Deadline deadline) 
     if (!holder)
         fmt::print("none\n");
     else
-        fmt::print("holder \"{}\" essence \"{}\"\n", holder->holder, holder->essence);
+        fmt::print("holder \"{}\" essence \"{}\"\n", holder->holder, holder->note);
     return {};
 }
 
