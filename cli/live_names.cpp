@@ -8,7 +8,6 @@
 #include "output/output.h"
 #include "report/answer.h"
 #include "session/context.h"
-#include "session/kube_flags.h"
 #include "session/look.h"
 
 #include <fmt/format.h>

@@ -4,7 +4,6 @@
 #include "base/shell_words.h"
 #include "output/output.h"
 #include "session/choice.h"
-#include "session/kube_flags.h"
 
 #include <fmt/core.h>
 

@@ -9,6 +9,7 @@
 #include "fleet/fleet.h"
 #include "fleet/other_system.h"
 #include "fleet/pipeline.h"
+#include "kube/login/config.h"
 #include "output/messages.h"
 #include "session/globals.h"
 #include "topology/join.h"
@@ -25,6 +26,9 @@ namespace redisctl {
 namespace output {
 class Output;
 }
+
+// What the shared flags say about the kubeconfig.
+kube::ConfigFlags config_flags(const Globals& globals);
 
 class Context {
   public:

@@ -43,8 +43,7 @@ Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Nod
     std::vector<net::HostPort> heard;
     std::string master_name;
     TRY(hear_hellos(context, nodes, [&](size_t i, const redis::SentinelHello& hello) {
-        const net::HostPort at =
-            as_we_see({hello.sentinel.host, static_cast<uint16_t>(hello.sentinel.port)}, *nodes[i]);
+        const net::HostPort at = as_we_see(hello.sentinel.host, hello.sentinel.port, *nodes[i]);
         const auto is_it = [&](const fleet::Node& one) {
             return known_as(one, at) || (!one.pod.empty() && at.host.starts_with(one.pod + "."));
         };

@@ -29,15 +29,6 @@ std::string key_of(const fleet::Instance& instance, const fleet::Node& node) {
 void adopt_sentinels(fleet::Inventory& inventory, std::vector<Views>& views) {
     std::map<std::string, Result<redis::NodeView>> nodes;
     std::map<std::string, Result<redis::SentinelView>> sentinels;
-    const auto keep_answers = [&] {
-        for (size_t i = 0; i < inventory.instances.size(); i++) {
-            const fleet::Instance& instance = inventory.instances[i];
-            for (size_t n = 0; n < instance.nodes.size(); n++)
-                nodes.emplace(key_of(instance, instance.nodes[n]), std::move(views[i].nodes[n]));
-            for (size_t n = 0; n < instance.sentinels.size(); n++)
-                sentinels.emplace(key_of(instance, instance.sentinels[n]), std::move(views[i].sentinels[n]));
-        }
-    };
     const auto watched_by = [&](const fleet::Instance& instance) {
         std::vector<net::HostPort> addresses;
         for (const fleet::Node& node : instance.sentinels) {
@@ -51,7 +42,13 @@ void adopt_sentinels(fleet::Inventory& inventory, std::vector<Views>& views) {
     const auto alone = [](const fleet::Instance& instance) { return instance.nodes.empty(); };
     if (std::none_of(inventory.instances.begin(), inventory.instances.end(), alone)) return;
 
-    keep_answers();
+    for (size_t i = 0; i < inventory.instances.size(); i++) {
+        const fleet::Instance& instance = inventory.instances[i];
+        for (size_t n = 0; n < instance.nodes.size(); n++)
+            nodes.emplace(key_of(instance, instance.nodes[n]), std::move(views[i].nodes[n]));
+        for (size_t n = 0; n < instance.sentinels.size(); n++)
+            sentinels.emplace(key_of(instance, instance.sentinels[n]), std::move(views[i].sentinels[n]));
+    }
     for (size_t i = 0; i < inventory.instances.size();) {
         if (alone(inventory.instances[i]) && fleet::join_by_sentinel(inventory, i, watched_by(inventory.instances[i])))
             continue;

@@ -77,11 +77,7 @@ Result<void> look_for_operator(Context& context, std::vector<topology::Picture>&
     const Deadline deadline = Deadline::after(operators_read_in);
     auto page = kube::await(*context.client(), kube::read_operator_deployments(*context.client(), deadline), deadline);
     if (!page && page.error().code == ErrorCode::interrupted) return fail(page.error());
-    Result<std::vector<kube::Deployment>> deployments;
-    if (page)
-        deployments = std::move(page->items);
-    else
-        deployments = fail(page.error());
+    const Result<std::vector<kube::Deployment>> deployments = page.map([](const auto& read) { return read.items; });
     for (topology::Picture& picture : pictures) {
         topology::add_operator(picture, deployments);
         if (rights == OperatorRights::ignored || !operated(picture) || !deployments || deployments->empty()) continue;

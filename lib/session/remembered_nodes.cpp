@@ -17,19 +17,15 @@ namespace {
 
 using redis::Role;
 
-bool is_known(const std::vector<fleet::Node>& nodes, const net::HostPort& address) {
-    return std::ranges::any_of(nodes, [&](const fleet::Node& node) { return known_as(node, address); });
-}
-
 void remember(fleet::Instance& instance, const net::HostPort& address) {
-    if (is_known(instance.nodes, address)) return;
+    if (any_known_as(instance.nodes, address)) return;
     instance.nodes.push_back(fleet::host_node(address, fleet::NodeKind::redis));
     instance.nodes.back().remembered = true;
 }
 
 std::optional<net::HostPort> address_of(const redis::Remembered& told, const fleet::Node& speaker) {
     if (told.host.empty() || told.port.value_or(0) == 0) return std::nullopt;
-    return as_we_see({told.host, static_cast<uint16_t>(*told.port)}, speaker);
+    return as_we_see(told.host, told.port, speaker);
 }
 
 // The master's address that most of the Sentinels watch; nullopt where they are of several minds. One that watches
@@ -41,7 +37,7 @@ std::optional<net::HostPort> watched_by_most(const fleet::Instance& instance, co
         if (const redis::SentinelMaster* master =
                 views.sentinels[i] ? watched_master(*views.sentinels[i], name) : nullptr;
             master && master->port)
-            watching.push_back(as_we_see({master->host, static_cast<uint16_t>(*master->port)}, instance.sentinels[i]));
+            watching.push_back(as_we_see(master->host, master->port, instance.sentinels[i]));
     for (const net::HostPort& one : watching)
         if (2 * std::ranges::count(watching, one) > std::ssize(watching)) return one;
     return std::nullopt;
@@ -72,13 +68,13 @@ void RememberedNodes::add_returned_master(fleet::Instance& instance, const Views
         const changes::Plan& plan = recorded.plan;
         const auto to = net::parse_host_port(plan.to, 6379), from = net::parse_host_port(plan.from, 6379);
         if (!plan.ns.empty() || plan.to.empty() || !to) continue;
-        const bool ours = is_known(instance.nodes, *to) || std::ranges::any_of(views.nodes, [&](const auto& view) {
+        const bool ours = any_known_as(instance.nodes, *to) || std::ranges::any_of(views.nodes, [&](const auto& view) {
                               return view && plan.baseline.run_ids.contains(plan.to) &&
                                      view->run_id == plan.baseline.run_ids.at(plan.to);
                           });
         if (!ours) continue;
         if (plan.mode == changes::Mode::emergency && !plan.from.empty() && from && !seen_later.contains(plan.from) &&
-            !is_known(instance.nodes, *from)) {
+            !any_known_as(instance.nodes, *from)) {
             const fleet::Node old = fleet::host_node(*from, fleet::NodeKind::redis);
             const fleet::Call call{&old, redis::node_view_requests()};
             const auto replies =
@@ -101,8 +97,7 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
         const Result<redis::SentinelView>& view = views.sentinels[asked_];
         const redis::SentinelMaster* master = view ? watched_master(*view, master_name_) : nullptr;
         if (master == nullptr) continue;
-        const net::HostPort its =
-            as_we_see({master->host, static_cast<uint16_t>(master->port.value_or(0))}, instance.sentinels[asked_]);
+        const net::HostPort its = as_we_see(master->host, master->port, instance.sentinels[asked_]);
         if (ours && its != *ours) continue;
         calls.push_back({&instance.sentinels[asked_],
                          {{"SENTINEL", "SLAVES", master->name}, {"SENTINEL", "SENTINELS", master->name}}});
@@ -121,8 +116,9 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
                 if (const auto address = address_of(told, speaker)) remember(instance, *address);
         if (const auto sentinels = redis::parse_sentinel_replicas(outcomes[i].replies->back()))
             for (const redis::Remembered& told : *sentinels)
-                if (const auto address = address_of(told, speaker);
-                    address && !is_known(instance.sentinels, *address) && !is_known(others.front().sentinels, *address))
+                if (const auto address = address_of(told, speaker); address &&
+                                                                    !any_known_as(instance.sentinels, *address) &&
+                                                                    !any_known_as(others.front().sentinels, *address))
                     others.front().sentinels.push_back(fleet::host_node(*address, fleet::NodeKind::sentinel));
     }
 
@@ -137,7 +133,7 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
         const redis::SentinelMaster* master = view ? watched_master(*view, names.front()) : nullptr;
         // One that watches somebody else under this name is of another system.
         if (master == nullptr || !master->port ||
-            !is_known(instance.nodes, as_we_see({master->host, static_cast<uint16_t>(*master->port)}, sentinel)) ||
+            !any_known_as(instance.nodes, as_we_see(master->host, master->port, sentinel)) ||
             !run_ids.insert(view->run_id).second)
             continue;
         instance.sentinels.push_back(std::move(sentinel));
@@ -146,8 +142,7 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
 }
 
 void RememberedNodes::read_journals(fleet::Instance& instance, const Views& views) {
-    if (journals_read_) return;
-    journals_read_ = true;
+    if (std::exchange(journals_read_, true)) return;
     for (const changes::Recorded& recorded : changes::read_journals(
              context_.environment(), changes::journals_always_kept, &changes::JournalSummary::names_master)) {
         // Only a change of roles has checked that each address is a node of its own, and no tunnel.

@@ -7,6 +7,7 @@
 #include "session/strangers.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -23,10 +24,10 @@ using redis::Role;
 std::vector<net::HostPort> reported_by(const redis::NodeView& view, const fleet::Node& node) {
     std::vector<net::HostPort> addresses;
     if (!view.master_host.empty() && view.master_port && !redis::is_parked(view))
-        addresses.push_back(as_we_see({view.master_host, static_cast<uint16_t>(*view.master_port)}, node));
+        addresses.push_back(as_we_see(view.master_host, view.master_port, node));
     // Without a port it is no server: somebody takes a backup (fleet/snapshot).
     for (const redis::AttachedReplica& replica : view.replicas)
-        if (replica.port != 0) addresses.push_back(as_we_see({replica.host, replica.port}, node));
+        if (replica.port != 0) addresses.push_back(as_we_see(replica.host, replica.port, node));
     return addresses;
 }
 
@@ -40,13 +41,11 @@ Result<std::vector<net::HostPort>> named_by_sentinels(const fleet::Instance& ins
         for (const redis::SentinelMaster& master : views.sentinels[i]->masters) {
             names.insert(master.name);
             if (master.port && (wanted.empty() || master.name == wanted))
-                addresses.push_back(
-                    as_we_see({master.host, static_cast<uint16_t>(*master.port)}, instance.sentinels[i]));
+                addresses.push_back(as_we_see(master.host, master.port, instance.sentinels[i]));
         }
     }
     if (names.empty() || (wanted.empty() && names.size() == 1)) return addresses;
-    std::string list;
-    for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
+    const std::string list = fmt::format("{}", fmt::join(names, ", "));
     if (wanted.empty())
         return fail(ErrorCode::not_found, "the Sentinels monitor more than one master", "there are: " + list,
                     Hint::again("--master-name", *names.begin()));
@@ -69,8 +68,7 @@ std::optional<size_t> by_history(const fleet::Instance& instance, const Views& v
         const Result<redis::NodeView>& replica = views.nodes[i];
         if (!replica || replica->role != Role::replica || !replica->link_up.value_or(false) || !replica->master_port)
             continue;
-        if (as_we_see({replica->master_host, static_cast<uint16_t>(*replica->master_port)}, instance.nodes[i]) !=
-            instance.nodes[silent].address)
+        if (as_we_see(replica->master_host, replica->master_port, instance.nodes[i]) != instance.nodes[silent].address)
             continue;
         for (size_t m = 0; m < instance.nodes.size(); m++)
             if (views.nodes[m] && m != i && views.nodes[m]->replid == replica->replid &&
@@ -102,7 +100,7 @@ bool listed_by_master(const fleet::Instance& instance, const Views& views, size_
     for (size_t m = 0; m < instance.nodes.size(); m++) {
         if (!views.nodes[m]) continue;
         for (const redis::AttachedReplica& line : views.nodes[m]->replicas)
-            if (known_as(instance.nodes[replica], as_we_see({line.host, line.port}, instance.nodes[m]))) return true;
+            if (known_as(instance.nodes[replica], as_we_see(line.host, line.port, instance.nodes[m]))) return true;
     }
     return false;
 }
@@ -142,10 +140,9 @@ void drop_announced(Context& context, fleet::Instance& instance, Views& views, s
 
 }  // namespace
 
-net::HostPort as_we_see(net::HostPort reported, const fleet::Node& reporter) {
-    if (reported.host == "127.0.0.1" || reported.host == "::1" || reported.host == "localhost")
-        reported.host = reporter.address.host;
-    return reported;
+net::HostPort as_we_see(const std::string& host, std::optional<int64_t> port, const fleet::Node& reporter) {
+    const bool is_own = host == "127.0.0.1" || host == "::1" || host == "localhost";
+    return {is_own ? reporter.address.host : host, static_cast<uint16_t>(port.value_or(0))};
 }
 
 const redis::SentinelMaster* watched_master(const redis::SentinelView& view, const std::string& name) {
@@ -157,6 +154,10 @@ const redis::SentinelMaster* watched_master(const redis::SentinelView& view, con
 bool known_as(const fleet::Node& node, const net::HostPort& address) {
     return node.address == address ||
            std::find(node.aliases.begin(), node.aliases.end(), address) != node.aliases.end();
+}
+
+bool any_known_as(const std::vector<fleet::Node>& nodes, const net::HostPort& address) {
+    return std::ranges::any_of(nodes, [&](const fleet::Node& node) { return known_as(node, address); });
 }
 
 Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
@@ -177,8 +178,7 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
         }
         const size_t before = instance.nodes.size();
         for (const net::HostPort& address : addresses)
-            if (std::none_of(instance.nodes.begin(), instance.nodes.end(),
-                             [&](const fleet::Node& node) { return known_as(node, address); }))
+            if (!any_known_as(instance.nodes, address))
                 instance.nodes.push_back(fleet::host_node(address, fleet::NodeKind::redis));
         remembered.add_to(instance, views.front());
         if (instance.nodes.size() == before) break;

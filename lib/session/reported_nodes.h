@@ -7,6 +7,7 @@
 #include "session/context.h"
 #include "session/views.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,11 +20,12 @@ namespace redisctl {
 Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views);
 
 // An address that a server reports is as that server sees it: its loopback is the host by which we reached it.
-net::HostPort as_we_see(net::HostPort reported, const fleet::Node& reporter);
+net::HostPort as_we_see(const std::string& host, std::optional<int64_t> port, const fleet::Node& reporter);
 
 // The master of this name that the Sentinel watches, with an empty name the first; nullptr: there is none.
 const redis::SentinelMaster* watched_master(const redis::SentinelView& view, const std::string& name);
 
 bool known_as(const fleet::Node& node, const net::HostPort& address);
+bool any_known_as(const std::vector<fleet::Node>& nodes, const net::HostPort& address);
 
 }  // namespace redisctl

@@ -109,7 +109,7 @@ class Borders {
 
     std::optional<size_t> node_at(const std::string& host, std::optional<int64_t> port,
                                   const fleet::Node& speaker) const {
-        const net::HostPort address = as_we_see({host, static_cast<uint16_t>(port.value_or(0))}, speaker);
+        const net::HostPort address = as_we_see(host, port, speaker);
         const auto found =
             std::ranges::find_if(instance_.nodes, [&](const fleet::Node& node) { return known_as(node, address); });
         if (found == instance_.nodes.end()) return std::nullopt;
@@ -173,8 +173,7 @@ class Borders {
         for (size_t i = 0; i < instance_.nodes.size(); i++) {
             const Result<redis::NodeView>& view = views_.nodes[i];
             if (!view || view->role != redis::Role::replica || !view->master_port) continue;
-            if (known_as(stranger.node,
-                         as_we_see({view->master_host, static_cast<uint16_t>(*view->master_port)}, instance_.nodes[i])))
+            if (known_as(stranger.node, as_we_see(view->master_host, view->master_port, instance_.nodes[i])))
                 stranger.followers.push_back(instance_.nodes[i].name);
         }
     }
