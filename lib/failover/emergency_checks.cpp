@@ -173,7 +173,7 @@ void judge_evidence(const Facts& facts, Checks& out) {
              : leaving(facts).empty()
                  ? "the master is up, and only this machine cannot reach it: run redisctl from another one"
                  : "the master's pod is being deleted and still serves: wait until it is gone")
-        .good_if(alive.empty(), alive.empty() ? "none" : fmt::format("{}", fmt::join(alive, "; ")));
+        .block_if_any(alive, "none");
     Verdicts(out, "witness-dead", {}, "at least one besides redisctl",
              "wait until the replicas notice it: " + Hint("replication-info"))
         .good_if(!dead.empty(), dead.empty() ? "none" : fmt::format("{}", fmt::join(dead, ", ")));
@@ -270,18 +270,6 @@ void check_old_pod(const Facts& facts, const SwitchOptions& options, Checks& out
 }
 
 }  // namespace
-
-std::string_view says_dead_name(SaysDead says) {
-    switch (says) {
-        case SaysDead::yes:
-            return "yes";
-        case SaysDead::no:
-            return "no";
-        case SaysDead::unknown:
-            break;
-    }
-    return "unknown";
-}
 
 std::optional<OpenLink> open_link(const Facts& facts) {
     constexpr int64_t default_ping_period = 10;

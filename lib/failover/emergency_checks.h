@@ -13,7 +13,6 @@
 namespace redisctl::failover {
 
 enum class SaysDead { yes, no, unknown };
-std::string_view says_dead_name(SaysDead says);  // "yes", "no", "unknown"
 
 struct Evidence {
     std::string witness;  // "redisctl", a node, "pod/redis-0", "k8s-node/n1", a Sentinel

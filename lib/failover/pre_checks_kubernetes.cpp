@@ -131,14 +131,14 @@ void check_rollout(const Facts& facts, Checks& out) {
                              : fmt::format("{}: {} of {} pods updated, {} ready", set.meta.name, set.updated_replicas,
                                            set.replicas, set.ready_replicas));
     }
-    rollout.good_if(moving.empty(), moving.empty() ? "none" : fmt::format("{}", fmt::join(moving, "; ")));
+    rollout.block_if_any(moving, "none");
 }
 
 void check_terminating(const Facts& facts, Checks& out) {
     const auto& pods = facts.kubernetes->terminating;
     Verdicts(out, "terminating", {}, "no pod is being deleted",
              "wait until they are gone: " + Hint::kubectl("get pods", "-n", facts.instance.ns))
-        .good_if(pods.empty(), pods.empty() ? "none" : fmt::format("{}", fmt::join(pods, ", ")));
+        .block_if_any(pods, "none", ", ");
 }
 
 void check_lock(const Facts& facts, Checks& out) {

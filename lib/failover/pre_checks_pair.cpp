@@ -1,6 +1,5 @@
 #include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
-#include "health/logins.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -97,7 +96,7 @@ void check_memory(const Pair& pair, Checks& out) {
         const auto found = differences(pair, names);
         Verdicts equal(out, name, pair.target_name, "same as on the master", hint);
         if (!found) return equal.unknown(why_not_compared(pair));
-        equal.good_if(found->empty(), found->empty() ? "the same" : fmt::format("{}", fmt::join(*found, "; ")));
+        equal.block_if_any(*found, "the same");
     };
     compare(check_names::maxmemory_policy, {"maxmemory-policy"},
             "run CONFIG SET maxmemory-policy on the target, with the master's value");

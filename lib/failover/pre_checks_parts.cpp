@@ -12,15 +12,13 @@ namespace redisctl::failover {
 
 Verdicts::Verdicts(Checks& out, std::string name, std::string node, std::string limit, std::string hint)
     : out_(out), index_(out.size()) {
-    Check check;
-    const auto& names = overridable_checks();
-    check.overridable = std::find(names.begin(), names.end(), name) != names.end();
-    check.name = std::move(name);
-    check.node = std::move(node);
-    check.limit = std::move(limit);
-    check.hint = std::move(hint);
-    check.value = "unknown: not reported";
-    out_.push_back(std::move(check));
+    const bool overridable = std::ranges::count(overridable_checks(), name) > 0;
+    out_.push_back({.name = std::move(name),
+                    .node = std::move(node),
+                    .value = "unknown: not reported",
+                    .limit = std::move(limit),
+                    .hint = std::move(hint),
+                    .overridable = overridable});
 }
 
 void Verdicts::say(Verdict verdict, std::string value) const {
@@ -74,10 +72,6 @@ std::string bytes(int64_t count) {
 
 std::string millis(Micros time) {
     return fmt::format("{:.1f}ms", static_cast<double>(time.count()) / 1000);
-}
-
-bool overridden(const SwitchOptions& options, std::string_view check) {
-    return std::find(options.overrides.begin(), options.overrides.end(), check) != options.overrides.end();
 }
 
 }  // namespace redisctl::failover

@@ -6,6 +6,9 @@
 #include "failover/switch_options.h"
 #include "health/facts.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,6 +39,11 @@ class Verdicts {
     // A bad one blocks; what is not known stays unknown, and `value` says why.
     void good_if(std::optional<bool> good, std::string value) const;
     void warn_unless(std::optional<bool> good, std::string value) const;
+    // Good if `problems` is empty, with `otherwise` as the value. If not, the value lists them.
+    void block_if_any(const auto& problems, std::string otherwise, std::string_view separator = "; ") const {
+        good_if(problems.empty(),
+                problems.empty() ? std::move(otherwise) : fmt::format("{}", fmt::join(problems, separator)));
+    }
     void warn(std::string value) const { say(Verdict::warn, std::move(value)); }
     void block(std::string value) const { say(Verdict::block, std::move(value)); }
     void unknown(std::string_view reason) const;
@@ -55,8 +63,6 @@ std::string shown(std::optional<bool> value, std::string_view yes, std::string_v
 std::string shown(std::optional<int64_t> value);
 std::string bytes(int64_t count);
 std::string millis(Micros time);
-
-bool overridden(const SwitchOptions& options, std::string_view check);
 
 void check_master(const Pair& pair, Checks& out);
 void check_target(const Pair& pair, Checks& out);

@@ -73,9 +73,7 @@ void check_agreement(const Facts& facts, Checks& out) {
     }
     if (names.size() > 1) troubles.push_back(fmt::format("they use the names {}", fmt::join(names, " and ")));
     if (epochs.size() > 1) troubles.push_back(fmt::format("their epochs are {}", fmt::join(epochs, ", ")));
-    agreement.good_if(troubles.empty(), troubles.empty()
-                                            ? fmt::format("{} name {}", facts.sentinels.size(), fmt::join(words, ", "))
-                                            : fmt::format("{}", fmt::join(troubles, "; ")));
+    agreement.block_if_any(troubles, fmt::format("{} name {}", facts.sentinels.size(), fmt::join(words, ", ")));
 }
 
 void check_quorum(const Facts& facts, Checks& out) {
@@ -85,7 +83,7 @@ void check_quorum(const Facts& facts, Checks& out) {
     for (const SentinelFacts& sentinel : facts.sentinels)
         if (sentinel.word && !sentinel.word->quorum)
             troubles.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word->quorum.error())));
-    quorum.good_if(troubles.empty(), troubles.empty() ? "OK" : fmt::format("{}", fmt::join(troubles, "; ")));
+    quorum.block_if_any(troubles, "OK");
 }
 
 void check_calm(const Facts& facts, Checks& out) {
@@ -99,7 +97,7 @@ void check_calm(const Facts& facts, Checks& out) {
                 troubles.push_back(fmt::format("{} says {}", sentinel.name, flag));
         if (sentinel.word->tilt == true) troubles.push_back(fmt::format("{} is in TILT mode", sentinel.name));
     }
-    calm.good_if(troubles.empty(), troubles.empty() ? "calm" : fmt::format("{}", fmt::join(troubles, "; ")));
+    calm.block_if_any(troubles, "calm");
 }
 
 // Those that are known and do not answer us can hold another opinion for ever, and count against a majority.
@@ -173,7 +171,7 @@ void check_promotable(const Pair& pair, Checks& out) {
         if (known->info_age_ms.value_or(0) > info_at_most_ms)
             troubles.push_back(fmt::format("{} has no news of it for {} s", sentinel.name, *known->info_age_ms / 1000));
     }
-    promotable.good_if(troubles.empty(), troubles.empty() ? "all" : fmt::format("{}", fmt::join(troubles, "; ")));
+    promotable.block_if_any(troubles, "all");
 }
 
 // What the Sentinels tell a node in a failover, tried before anybody is fenced. The others are told by redisctl too.
@@ -231,11 +229,6 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
 
 }  // namespace
 
-bool watched_by_sentinels(const Facts& facts) {
-    return std::any_of(facts.sentinels.begin(), facts.sentinels.end(),
-                       [](const SentinelFacts& sentinel) { return sentinel.word.has_value(); });
-}
-
 // Whatever is changed behind a Sentinel's back it changes again: half a minute later it had made a third node the
 // master (redis src/sentinel.c sentinelCheckSubjectivelyDown).
 void check_no_sentinels(const Facts& facts, Checks& out, std::string hint) {
@@ -243,7 +236,7 @@ void check_no_sentinels(const Facts& facts, Checks& out, std::string hint) {
     const Watchers watchers = watchers_of(facts);
     const auto& found = watchers.found;
     if (found.empty() && !watchers.unread.empty()) return watching.unknown(watchers.unread);
-    watching.good_if(found.empty(), found.empty() ? "none" : fmt::format("{}", fmt::join(found, ", ")));
+    watching.block_if_any(found, "none", ", ");
 }
 
 void check_sentinels(const Pair& pair, Checks& out) {

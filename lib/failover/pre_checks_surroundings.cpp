@@ -141,7 +141,7 @@ void check_other_operations(const Facts& facts, Checks& out) {
         names.insert(node.company->operations.begin(), node.company->operations.end());
     }
     if (names.empty() && !unread.empty()) return others.unknown(unread);
-    others.good_if(names.empty(), names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", ")));
+    others.block_if_any(names, "none", ", ");
 }
 
 void check_cluster_mode(const Facts& facts, Checks& out) {
@@ -152,7 +152,7 @@ void check_cluster_mode(const Facts& facts, Checks& out) {
             members.push_back(facts.instance.nodes[i].name);
     }
     Verdicts(out, "cluster-mode", {}, "off", "use redis-cli --cluster, and CLUSTER FAILOVER on the replica")
-        .good_if(members.empty(), members.empty() ? "off" : fmt::format("{}", fmt::join(members, ", ")));
+        .block_if_any(members, "off", ", ");
 }
 
 void check_surroundings(const Pair& pair, Checks& out) {

@@ -126,24 +126,27 @@ class SentinelPlanner : SwitchSteps {
         return set;
     }
 
+    Send restore(const std::vector<Borrowed>& changed) const {
+        Send back;
+        for (const Borrowed& one : changed)
+            back.to.push_back({one.node->name, with_rewrite(*one.node, {config_set(priority_setting, one.before)})});
+        return back;
+    }
+
     void prefer() {
         const std::vector<Borrowed> changed = borrowed();
         if (changed.empty()) return;
-        Send back;
-        Step step;
+        Step& step = add_step(
+            plan_, "prefer",
+            fmt::format("Set replica-priority so that the Sentinel can promote only {}; it is restored afterwards.",
+                        cast_.target.name),
+            "", keep(changed));
         for (const Borrowed& one : changed) {
-            back.to.push_back({one.node->name, with_rewrite(*one.node, {config_set(priority_setting, one.before)})});
             step.after.push_back(SettingIs{one.node->name, priority_setting, one.now});
             step.undone.push_back(SettingIs{one.node->name, priority_setting, one.before});
         }
-        step.id = "prefer";
-        step.why =
-            fmt::format("Set replica-priority so that the Sentinel can promote only {}; it is restored afterwards.",
-                        cast_.target.name);
-        step.action = keep(changed);
-        step.undo = {std::move(back)};
+        step.undo = {restore(changed)};
         step.already = {RoleIs{cast_.target.name, "master"}};
-        plan_.steps.push_back(std::move(step));
         Step& seen =
             add_step(plan_, "preferred", fmt::format("Wait until Sentinel {} has read the priorities.", watch_.leader),
                      "", Wait{});
@@ -170,12 +173,10 @@ class SentinelPlanner : SwitchSteps {
     }
 
     void promote_by_sentinel() {
-        std::vector<std::string> others;
-        for (const SwitchNode& other : cast_.others) others.push_back(other.name);
         const std::string& target = cast_.target.name;
         const bool planned = plan_.mode == Mode::planned, coordinated = plan_.engine == engines::sentinel_coordinated;
         const bool held = planned && options_.hold;
-        SentinelFailover failover{watch_.leader,  watch_.master, planned ? cast_.old.name : "", target, others,
+        SentinelFailover failover{watch_.leader,  watch_.master, planned ? cast_.old.name : "", target, plan_.others,
                                   second_probe(), coordinated};
         if (planned) failover.held_ms = options_.timeout.count();
         if (held) failover.held_ms = options_.timeout.count() / 2, failover.refuse = refuse_writes(true);
@@ -204,18 +205,13 @@ class SentinelPlanner : SwitchSteps {
     void give_back_priorities() {
         const std::vector<Borrowed> changed = borrowed();
         if (changed.empty()) return;
-        Send back;
-        Step step;
-        for (const Borrowed& one : changed) {
-            back.to.push_back({one.node->name, with_rewrite(*one.node, {config_set(priority_setting, one.before)})});
+        Step& step = add_step(plan_, "give-back-priorities",
+                              "Restore replica-priority, so that the Sentinels can promote the other replicas again.",
+                              "", restore(changed));
+        for (const Borrowed& one : changed)
             step.after.push_back(SettingIs{one.node->name, priority_setting, one.before});
-        }
         step.already = step.after;
         step.before = {sentinels_name(cast_.target.name, false)};
-        step.id = "give-back-priorities";
-        step.why = "Restore replica-priority, so that the Sentinels can promote the other replicas again.";
-        step.action = std::move(back);
-        plan_.steps.push_back(std::move(step));
     }
 
     const SentinelWatch& watch_;

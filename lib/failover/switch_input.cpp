@@ -27,9 +27,8 @@ void add_once(std::vector<std::string>& list, std::string text) {
 }
 
 std::string setting_text(const NodeFacts& node, std::string_view name) {
-    if (!node.settings) return "";
-    const auto found = node.settings->values.find(name);
-    return found == node.settings->values.end() ? "" : found->second;
+    const std::string* value = setting(node, name);
+    return value == nullptr ? "" : *value;
 }
 
 // Every address by which a server calls this node: its own, the master's line of it, what its replicas follow.
@@ -50,18 +49,14 @@ std::vector<std::string> addresses_of(const Facts& facts, size_t index) {
     return all;
 }
 
-int64_t counter(const NodeFacts& node, std::string_view name) {
-    return redis::count_of(node.info, name).value_or(0);
-}
-
 // All but the history that is compared with.
 Baseline baseline_of(const Facts& facts, const std::string& to) {
     Baseline baseline;
     for (size_t i = 0; i < facts.nodes.size(); i++)
         if (facts.nodes[i].view) baseline.run_ids[facts.instance.nodes[i].name] = facts.nodes[i].view->run_id;
     if (const NodeFacts* target = facts.find(to)) {
-        baseline.sync_full = counter(*target, "sync_full");
-        baseline.sync_partial_ok = counter(*target, "sync_partial_ok");
+        baseline.sync_full = redis::count_of(target->info, "sync_full").value_or(0);
+        baseline.sync_partial_ok = redis::count_of(target->info, "sync_partial_ok").value_or(0);
     }
     return baseline;
 }
@@ -113,9 +108,7 @@ void follow_by_name(const Facts& facts, const SwitchNode& old, SwitchNode& targe
         if (!node.view || node.master_node != old.name || !node.view->master_host.starts_with(old.pod + ".")) continue;
         target.host = target.pod + node.view->master_host.substr(old.pod.size());
         target.port = node.view->master_port.value_or(target.port);
-        const std::string address = joined(target.host, target.port);
-        if (std::find(target.addresses.begin(), target.addresses.end(), address) == target.addresses.end())
-            target.addresses.push_back(address);
+        add_once(target.addresses, joined(target.host, target.port));
         return;
     }
 }

@@ -435,12 +435,16 @@ void SwitchSteps::fence(bool pause) {
     Step& step =
         add_step(plan_, "fence", fmt::format("Block all writes on {}; they stay blocked if redisctl is killed.", old),
                  old, send_to(old, refuse_writes(pause)));
-    std::vector<Words> release = unfence(cast_.old);
-    if (pause) release.push_back({"CLIENT", "UNPAUSE"});
     step.before = {SameProcess{old, cast_.old.run_id}};
     step.after = {WritesRefused{old}};
-    step.undo = {send_to(old, with_rewrite(cast_.old, std::move(release)))};
-    step.undone = {SettingIs{old, "min-replicas-to-write", cast_.old.min_replicas}};
+    open_window(step, pause);
+}
+
+void SwitchSteps::open_window(Step& step, bool paused) const {
+    std::vector<Words> release = unfence(cast_.old);
+    if (paused) release.push_back({"CLIENT", "UNPAUSE"});
+    step.undo = {send_to(cast_.old.name, with_rewrite(cast_.old, std::move(release)))};
+    step.undone = {SettingIs{cast_.old.name, "min-replicas-to-write", cast_.old.min_replicas}};
     step.opens_window = true;
 }
 
@@ -457,11 +461,7 @@ void SwitchSteps::hold() {
     step.before = {SameProcess{old, cast_.old.run_id}, RoleIs{old, "master"}};
     // What goes on with a killed run has made it a fence first.
     step.already = {WritesRefused{old}};
-    std::vector<Words> release = unfence(cast_.old);
-    release.push_back({"CLIENT", "UNPAUSE"});
-    step.undo = {send_to(old, with_rewrite(cast_.old, std::move(release)))};
-    step.undone = {SettingIs{old, "min-replicas-to-write", cast_.old.min_replicas}};
-    step.opens_window = true;
+    open_window(step, true);
 }
 
 std::vector<Words> SwitchSteps::refuse_writes(bool pause) const {

@@ -95,6 +95,8 @@ class SwitchSteps {
     Plan plan_;
 
   private:
+    // Marks the step as the start of the write outage. Its undo makes the old master accept writes again.
+    void open_window(Step& step, bool paused) const;
     Send repoint_before_close() const;
     std::vector<std::string> names_of_services() const;   // whose selectors move
     std::vector<std::string> services_that_lead() const;  // and those that follow a label that moves

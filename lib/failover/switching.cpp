@@ -4,7 +4,6 @@
 #include "changes/plan/engines.h"
 #include "changes/plan/same_system.h"
 #include "changes/runner/other_choice.h"
-#include "changes/runner/unfinished.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
 #include "failover/candidates.h"

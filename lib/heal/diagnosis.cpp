@@ -6,7 +6,6 @@
 #include "failover/planner.h"
 #include "failover/pre_checks_parts.h"
 #include "heal/choose_master.h"
-#include "health/logins.h"
 #include "redis/history.h"
 #include "redis/node_view.h"
 #include "topology/graph.h"

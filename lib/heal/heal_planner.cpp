@@ -5,7 +5,6 @@
 #include "failover/save_steps.h"
 #include "failover/switch_input.h"
 #include "heal/loss_estimate.h"
-#include "health/facts_kubernetes.h"
 #include "topology/home.h"
 #include "topology/role_labels.h"
 #include "topology/system_traits.h"

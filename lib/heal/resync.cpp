@@ -10,7 +10,6 @@
 #include "failover/switch_input.h"
 #include "fleet/replication_stream.h"
 #include "heal/diagnosis.h"
-#include "health/logins.h"
 #include "health/one_instance.h"
 #include "health/survey_redis.h"
 #include "redis/history.h"

@@ -1,8 +1,8 @@
 #include "health/examine.h"
 
 #include "health/findings.h"
-#include "health/one_instance.h"
 #include "health/sentinel_look.h"
+#include "health/survey_redis.h"
 #include "health/unfinished_upgrades.h"
 #include "kube/reads.h"
 #include "session/left_changes.h"
@@ -34,17 +34,10 @@ Surroundings look_around(Context& context, const Facts& facts) {
     std::optional<kube::Reading<kube::FailoverWishes>> wishes;
     if (const std::string name = failover_name(facts.instance); !name.empty() && facts.picture.traits().has_operator())
         wishes = kube::read_failover_wishes(client, facts.instance.ns, name, deadline);
-    const Result<void> waited = client.loop().run(
-        [&] {
-            return policies->done() && (!wishes || wishes->done()) &&
-                   std::all_of(readings.begin(), readings.end(), [](const auto& one) { return one.second.done(); });
-        },
-        deadline);
-    for (auto& [name, reading] : readings)
-        around.pods.emplace(name, reading.done() ? reading.take() : fail(waited.error()));
-    around.policies = policies->done() ? policies->take() : fail(waited.error());
-    if (wishes && wishes->done())
-        if (auto read = wishes->take()) around.wishes = std::move(*read);
+    for (auto& [name, reading] : readings) around.pods.emplace(name, kube::await(client, reading, deadline));
+    around.policies = kube::await(client, *policies, deadline);
+    if (wishes)
+        if (auto read = kube::await(client, *wishes, deadline)) around.wishes = std::move(*read);
     return around;
 }
 
@@ -87,7 +80,8 @@ Result<std::vector<Finding>> condition_of(Context& context, const fleet::Instanc
     Facts facts;
     facts.instance = instance;
     facts.picture = picture;
-    TRY(survey_servers(context, facts, "redisctl:doctor", Deadline::after(examination_in)));
+    TRY(failover::survey_redis(context.loop(), context.fleet(), facts, "redisctl:doctor",
+                               Deadline::after(examination_in)));
     Surroundings around = look_around(context, facts);
     around.open_nodes = open_nodes(context, facts);
     std::vector<Finding> found = failover::find_about_condition(facts, around);

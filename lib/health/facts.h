@@ -3,12 +3,14 @@
 // and the planner. What could not be read says why and is never taken for good.
 #pragma once
 
+#include "base/hint.h"
 #include "base/result.h"
 #include "base/secret.h"
 #include "base/time.h"
 #include "changes/plan/check.h"
 #include "fleet/node.h"
-#include "health/facts_kubernetes.h"
+#include "kube/access_review.h"
+#include "kube/objects.h"
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
 #include "redis/sentinel_memory.h"
@@ -98,6 +100,17 @@ struct SentinelFacts {
     std::string hello_refusal = {};  // why it accepts no hello from redisctl; empty: it does, or was not asked
 };
 
+// The facts that only Kubernetes knows.
+struct KubernetesFacts {
+    Result<std::vector<kube::StatefulSet>> workloads;        // those that own pods of the instance
+    Result<std::vector<kube::DisruptionBudget>> budgets;     // those that cover pods of the instance
+    std::map<std::string, Result<kube::K8sNode>> k8s_nodes;  // those that pods of the instance run on
+    std::vector<kube::Review> reviews;                       // one for each permission that the switch needs
+    std::vector<std::string> terminating;                    // pods of those workloads that are being deleted
+    Result<std::string> lock_holder;                         // of the instance's Lease; empty: nobody
+    std::optional<int64_t> credential_seconds;  // until it expires; nullopt: it does not, or this is unknown
+};
+
 struct Facts {
     fleet::Instance instance;
     topology::Picture picture;
@@ -182,5 +195,10 @@ std::string why_no_setting(const NodeFacts& node, std::string_view name);
 
 // "NOPERM: the node does not permit INFO to this user"
 std::string shown(const Error& error);
+
+// Whether the node logs in to its master with masterauth alone. Another masteruser has a password of its own.
+bool logs_in_as_default(const NodeFacts& node);
+// The command that repairs a login which the node's master refuses.
+Hint command_that_mends_login(const NodeFacts& node, const std::string& name);
 
 }  // namespace redisctl::failover

@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "health/facts.h"
-#include "health/logins.h"
 #include "topology/findings.h"
 #include "topology/lag.h"
 #include "topology/system.h"
@@ -11,7 +10,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 namespace redisctl::failover {
@@ -28,12 +26,6 @@ constexpr double nearly_full = 0.9;
 constexpr int64_t quick_restart_ms = 1'000;
 // Since its master last heard a replica. It is told every second; the charts' guide calls 10 s an alarm, 30 s a fault.
 constexpr int64_t lag_alarm = 10, lag_fault = 30;
-
-std::optional<int64_t> number_in(std::string_view text) {
-    int64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    return error == std::errc() && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
-}
 
 class Examination {
   public:
@@ -179,7 +171,7 @@ class Examination {
             const std::string stat = redis::text_of(info, std::string("errorstat_") + word);
             constexpr std::string_view before = "count=";
             if (!stat.starts_with(before)) return 0;
-            return number_in(std::string_view(stat).substr(before.size())).value_or(0);
+            return parse_int(std::string_view(stat).substr(before.size())).value_or(0);
         };
         return {in(facts_.nodes[i].info), in(facts_.nodes[i].info_before)};
     }

@@ -47,10 +47,8 @@ class Judge {
 
     void about_planned(const fleet::Instance& instance) {
         topology::Answers nobody;
-        for (size_t i = 0; i < instance.nodes.size(); i++)
-            nobody.nodes.push_back(fail(ErrorCode::unreachable, "not there yet"));
-        for (size_t i = 0; i < instance.sentinels.size(); i++)
-            nobody.sentinels.push_back(fail(ErrorCode::unreachable, "not there yet"));
+        nobody.nodes.assign(instance.nodes.size(), fail(ErrorCode::unreachable, "not there yet"));
+        nobody.sentinels.assign(instance.sentinels.size(), fail(ErrorCode::unreachable, "not there yet"));
         const topology::Picture picture = topology::join(instance, nobody);
         if (picture.system.ends_with("-standalone") && instance.nodes.size() > 1)
             add(Severity::critical, "MANIFEST_SEVERAL_MASTERS", instance.full_name(), "",

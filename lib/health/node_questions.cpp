@@ -325,10 +325,8 @@ std::vector<Request> permission_questions(const NodeFacts& facts) {
         for (const std::string& user : sentinel_users(facts)) questions.push_back({"ACL", "GETUSER", user});
         return questions;
     }
-    for (const Needed& one : needed()) {
-        if (ability(facts, one.key) == Ability::missing) continue;
-        questions.push_back(dry_run(facts.user, one));
-    }
+    for (const Needed& one : needed())
+        if (ability(facts, one.key) != Ability::missing) questions.push_back(dry_run(facts.user, one));
     for (const std::string& user : sentinel_users(facts))
         for (const Needed& one : needed_by_sentinels()) questions.push_back(dry_run(user, one));
     return questions;

@@ -43,17 +43,9 @@ Result<OneInstance> one_instance(Context& context) {
     return one;
 }
 
-Result<void> survey_servers(Context& context, failover::Facts& facts, const std::string& client_name,
-                            Deadline deadline) {
-    failover::SurveyOptions options;
-    options.client_name = client_name;
-    options.pause = [&context](Millis duration) { return context.loop().pause(Deadline::after(duration)); };
-    return failover::survey_redis(context.fleet(), facts, options, deadline);
-}
-
 Result<void> survey(Context& context, OneInstance& one, const failover::AccessNeeded& needed) {
     const Deadline deadline = Deadline::after(survey_in);
-    TRY(survey_servers(context, one.facts, context.connection_name(), deadline));
+    TRY(failover::survey_redis(context.loop(), context.fleet(), one.facts, context.connection_name(), deadline));
     if (others_watch(context, one.facts)) {
         TRY_ASSIGN(const bool heard,
                    hear_sentinels(context, those_that_answer(one.facts), one.facts.instance.sentinels));

@@ -19,10 +19,6 @@ struct OneInstance {
 // others report was not asked (plain hosts).
 Result<OneInstance> one_instance(Context& context);
 
-// The part of a survey that the Redis servers answer: fills facts.nodes and facts.master. Errors: interrupted.
-Result<void> survey_servers(Context& context, failover::Facts& facts, const std::string& client_name,
-                            Deadline deadline);
-
 // Fills the facts from the nodes and from Kubernetes.
 Result<void> survey(Context& context, OneInstance& one, const failover::AccessNeeded& needed);
 

@@ -100,7 +100,7 @@ std::string foreign_master(const redis::SentinelView& view, const fleet::Node& s
     for (const redis::SentinelMaster& master : view.masters) {
         if (!master.port || redis::has_flag(master.flags, "s_down") || redis::has_flag(master.flags, "disconnected"))
             continue;
-        const net::HostPort address = as_we_see({master.host, static_cast<uint16_t>(*master.port)}, sentinel);
+        const net::HostPort address = as_we_see(master.host, master.port, sentinel);
         foreign = net::to_string(address);
         for (size_t i = 0; i < instance.nodes.size(); i++) {
             if (!known_as(instance.nodes[i], address)) continue;
@@ -122,10 +122,8 @@ bool add_remembered(Context& context, Look& look, const Memories& memories, cons
     const auto add = [](std::vector<fleet::Node>& to, const std::vector<fleet::Node>& known,
                         const redis::Remembered& told, const fleet::Node& speaker, fleet::NodeKind kind) {
         if (told.host.empty() || !told.port || *told.port == 0) return;
-        const net::HostPort address = as_we_see({told.host, static_cast<uint16_t>(*told.port)}, speaker);
-        const auto is_it = [&](const fleet::Node& node) { return known_as(node, address); };
-        if (std::any_of(known.begin(), known.end(), is_it) || std::any_of(to.begin(), to.end(), is_it)) return;
-        to.push_back(fleet::host_node(address, kind));
+        const net::HostPort address = as_we_see(told.host, told.port, speaker);
+        if (!any_known_as(known, address) && !any_known_as(to, address)) to.push_back(fleet::host_node(address, kind));
     };
     for (size_t i = 0; i < memories.size(); i++) {
         if (!memories[i] || !council.members[i].on_master) continue;

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <functional>
 #include <map>
 #include <utility>
 #include <vector>
@@ -22,28 +23,32 @@ constexpr Millis login_limit{6'000};
 // Through a port-forward a server hears up to a second later that a connection was closed (containerd), so a run that
 // has just ended still stands in CLIENT LIST. Who is at work stays there for longer.
 constexpr Millis ended_runs_leave_in{3'000}, ask_who_left_every{200};
+// Between the two samples of the offsets; the PINGs are spread over it. It is about all that a survey takes.
+constexpr Millis sample_spacing{300};
+constexpr int64_t survey_pings = 20;
 
 class Survey {
   public:
-    Survey(fleet::Fleet& fleet, Facts& facts, const SurveyOptions& options, Deadline deadline)
-        : fleet_(fleet), facts_(facts), options_(options), deadline_(deadline) {}
+    Survey(fleet::Fleet& fleet, Facts& facts, Deadline deadline) : fleet_(fleet), facts_(facts), deadline_(deadline) {}
 
-    Result<void> run() {
-        TRY(meet());
+    Result<void> run(net::Loop& loop, const std::string& client_name) {
+        TRY(meet(client_name));
         find_master(facts_);
         TRY(ask_permissions());
         TRY_ASSIGN(const QuitCounts before, count_quits());
-        TRY(measure());
+        TRY(measure(loop));
         TRY(measure_health_checks(before));
-        TRY(let_ended_runs_leave());
+        TRY(let_ended_runs_leave(loop));
         TRY(look_again());
         find_master(facts_);
         return find_external_addresses();
     }
 
-    Result<void> logins() {
-        std::vector<fleet::Call> calls;
-        std::vector<Take> take;
+    using Replies = Result<std::vector<redis::Value>>;
+    using Take = std::function<void(const Replies&)>;  // what an outcome is about
+
+    // Tries the logins, in one round with `calls`.
+    Result<void> logins(std::vector<fleet::Call> calls = {}, std::vector<Take> take = {}) {
         add_logins(calls, take);
         TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls, login_limit));
         for (size_t i = 0; i < outcomes.size(); i++) take[i](outcomes[i].replies);
@@ -51,9 +56,6 @@ class Survey {
     }
 
   private:
-    using Replies = Result<std::vector<redis::Value>>;
-    using Take = std::function<void(const Replies&)>;  // what an outcome is about
-
     // One outcome a call. Nodes that fell silent wait for nobody but themselves.
     Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls, Millis limit = round_limit) {
         std::vector<fleet::Outcome> outcomes = fleet_.exec(calls, Deadline::after(limit).earlier(deadline_));
@@ -78,7 +80,18 @@ class Survey {
         return result;
     }
 
-    Result<void> meet() {
+    // Sends the requests to each node that has answered so far. The outcomes are keyed by the node's index.
+    Result<std::map<size_t, fleet::Outcome>> ask_present(const std::vector<redis::Request>& requests) {
+        const std::vector<size_t> nodes = present();
+        std::vector<fleet::Call> calls;
+        for (const size_t i : nodes) calls.push_back({&facts_.instance.nodes[i], requests});
+        TRY_ASSIGN(std::vector<fleet::Outcome> outcomes, ask(calls));
+        std::map<size_t, fleet::Outcome> by_node;
+        for (size_t i = 0; i < nodes.size(); i++) by_node.emplace(nodes[i], std::move(outcomes[i]));
+        return by_node;
+    }
+
+    Result<void> meet(const std::string& client_name) {
         std::vector<fleet::Call> calls;
         for (const fleet::Node& node : facts_.instance.nodes) calls.push_back({&node, first_questions()});
         TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
@@ -86,7 +99,7 @@ class Survey {
         for (const fleet::Outcome& outcome : outcomes) {
             NodeFacts& node = facts_.nodes.emplace_back();
             Result<NodeFacts> read =
-                outcome.replies ? read_first(*outcome.replies, options_.client_name) : fail(outcome.replies.error());
+                outcome.replies ? read_first(*outcome.replies, client_name) : fail(outcome.replies.error());
             if (read)
                 node = std::move(*read);
             else
@@ -100,8 +113,7 @@ class Survey {
     // empty password is tried too: a server that wants none says so.
     void add_login(std::vector<fleet::Call>& calls, const NodeFacts& from, size_t to) const {
         redis::Login login;
-        const auto user = from.settings->values.find("masteruser");
-        if (user != from.settings->values.end()) login.user = user->second;
+        if (const std::string* user = setting(from, "masteruser")) login.user = *user;
         login.password = from.settings->master_password;
         login.found = login.password.empty();
         calls.push_back({&facts_.instance.nodes[to], {{"PING"}, {"REPLCONF", "capa", "psync2"}}, std::move(login)});
@@ -135,10 +147,9 @@ class Survey {
     }
 
     Result<void> ask_permissions() {
-        const std::vector<size_t> nodes = present();
         std::vector<fleet::Call> calls;
         std::vector<Take> take;
-        for (const size_t i : nodes) {
+        for (const size_t i : present()) {
             NodeFacts& node = facts_.nodes[i];
             if (auto questions = permission_questions(node); !questions.empty()) {
                 calls.push_back({&facts_.instance.nodes[i], std::move(questions)});
@@ -147,29 +158,22 @@ class Survey {
                 });
             }
         }
-        add_logins(calls, take);
-        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls, login_limit));
-        for (size_t i = 0; i < outcomes.size(); i++) take[i](outcomes[i].replies);
-        return {};
+        return logins(std::move(calls), std::move(take));
     }
 
-    Result<void> measure() {
-        const TimePoint until = SteadyClock::now() + options_.spacing;
+    Result<void> measure(net::Loop& loop) {
+        const TimePoint until = SteadyClock::now() + sample_spacing;
         std::vector<std::vector<Micros>> took(facts_.nodes.size());
-        for (size_t i = 0; i < options_.pings; i++) {
-            std::vector<size_t> nodes = present();
-            std::vector<fleet::Call> calls;
-            for (const size_t n : nodes) calls.push_back({&facts_.instance.nodes[n], {{"PING"}}});
-            TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
-            for (size_t n = 0; n < nodes.size(); n++) {
-                if (outcomes[n].replies)
-                    took[nodes[n]].push_back(outcomes[n].took);
+        for (int64_t i = 0; i < survey_pings; i++) {
+            TRY_ASSIGN(const auto outcomes, ask_present({redis::Request{"PING"}}));
+            for (const auto& [node, outcome] : outcomes) {
+                if (outcome.replies)
+                    took[node].push_back(outcome.took);
                 else  // it answered a moment ago
-                    facts_.nodes[nodes[n]].view = fail(outcomes[n].replies.error());
+                    facts_.nodes[node].view = fail(outcome.replies.error());
             }
-            const auto left = std::chrono::duration_cast<Millis>(until - SteadyClock::now());
-            const auto each = left / static_cast<int64_t>(options_.pings - i);
-            if (options_.pause && each > Millis(0)) TRY(options_.pause(each));
+            const Millis each = std::chrono::duration_cast<Millis>(until - SteadyClock::now()) / (survey_pings - i);
+            if (each > Millis(0)) TRY(loop.pause(Deadline::after(each)));
         }
         for (size_t n = 0; n < took.size(); n++) {
             std::vector<Micros>& times = took[n];
@@ -187,17 +191,14 @@ class Survey {
     };
 
     Result<QuitCounts> count_quits() {
-        const std::vector<size_t> nodes = present();
-        std::vector<fleet::Call> calls;
-        for (const size_t i : nodes) calls.push_back({&facts_.instance.nodes[i], {{"INFO", "commandstats"}}});
-        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
+        TRY_ASSIGN(const auto outcomes, ask_present({redis::Request{"INFO", "commandstats"}}));
         QuitCounts counts{now(), {}};
-        for (size_t i = 0; i < nodes.size(); i++) {
-            if (!outcomes[i].replies) continue;
+        for (const auto& [node, outcome] : outcomes) {
+            if (!outcome.replies) continue;
             constexpr std::string_view field = "cmdstat_quit:calls=";
-            const std::string& text = outcomes[i].replies->front().text;
+            const std::string& text = outcome.replies->front().text;
             const size_t at = text.find(field);
-            counts.calls[nodes[i]] = at == text.npos ? 0 : std::atoll(text.c_str() + at + field.size());
+            counts.calls[node] = at == text.npos ? 0 : std::atoll(text.c_str() + at + field.size());
         }
         return counts;
     }
@@ -237,9 +238,9 @@ class Survey {
         return {};
     }
 
-    Result<void> let_ended_runs_leave() {
+    Result<void> let_ended_runs_leave(net::Loop& loop) {
         const Deadline end = Deadline::after(ended_runs_leave_in).earlier(deadline_);
-        while (options_.pause && !end.passed()) {
+        while (!end.passed()) {
             std::vector<fleet::Call> calls;
             std::vector<Company*> companies;
             for (const size_t i : present()) {
@@ -249,7 +250,7 @@ class Survey {
                 companies.push_back(&*company);
             }
             if (calls.empty()) break;
-            TRY(options_.pause(ask_who_left_every));
+            TRY(loop.pause(Deadline::after(ask_who_left_every)));
             TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
             bool may_leave = false;
             for (size_t i = 0; i < outcomes.size(); i++) {
@@ -269,13 +270,10 @@ class Survey {
     }
 
     Result<void> look_again() {
-        const std::vector<size_t> nodes = present();
-        std::vector<fleet::Call> calls;
-        for (const size_t i : nodes) calls.push_back({&facts_.instance.nodes[i], last_questions()});
-        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
-        for (size_t i = 0; i < nodes.size(); i++) {
-            NodeFacts& node = facts_.nodes[nodes[i]];
-            node.view = outcomes[i].replies ? read_last(*outcomes[i].replies, node) : fail(outcomes[i].replies.error());
+        TRY_ASSIGN(const auto outcomes, ask_present(last_questions()));
+        for (const auto& [i, outcome] : outcomes) {
+            NodeFacts& node = facts_.nodes[i];
+            node.view = outcome.replies ? read_last(*outcome.replies, node) : fail(outcome.replies.error());
             if (node.view) node.later = sample(*node.view, now());
         }
         return {};
@@ -283,20 +281,19 @@ class Survey {
 
     fleet::Fleet& fleet_;
     Facts& facts_;
-    const SurveyOptions& options_;
     Deadline deadline_;
     TimePoint started_ = SteadyClock::now();
 };
 
 }  // namespace
 
-Result<void> survey_redis(fleet::Fleet& fleet, Facts& facts, const SurveyOptions& options, Deadline deadline) {
-    return Survey(fleet, facts, options, deadline).run();
+Result<void> survey_redis(net::Loop& loop, fleet::Fleet& fleet, Facts& facts, const std::string& client_name,
+                          Deadline deadline) {
+    return Survey(fleet, facts, deadline).run(loop, client_name);
 }
 
 Result<void> survey_logins(fleet::Fleet& fleet, Facts& facts, Deadline deadline) {
-    const SurveyOptions none;
-    return Survey(fleet, facts, none, deadline).logins();
+    return Survey(fleet, facts, deadline).logins();
 }
 
 }  // namespace redisctl::failover

@@ -7,7 +7,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <map>
 #include <optional>
 
@@ -16,26 +15,6 @@ namespace redisctl {
 namespace {
 
 constexpr Millis left_read_in{15'000};
-
-// By name.
-using Rollouts = std::map<std::string, Result<kube::Rollout>>;
-
-Rollouts read_rollouts(Context& context, const fleet::Instance& instance) {
-    const Deadline deadline = Deadline::after(left_read_in);
-    std::map<std::string, kube::Reading<kube::Rollout>> readings;
-    for (const kube::Pod* pod : instance.pods)
-        for (const kube::OwnerReference& owner : pod->meta.owners)
-            if (owner.controller && owner.kind == "StatefulSet" && !readings.contains(owner.name))
-                readings.emplace(owner.name,
-                                 kube::read_rollout(*context.client(), pod->meta.ns, owner.name, deadline));
-    const Result<void> waited = context.loop().run(
-        [&] { return std::all_of(readings.begin(), readings.end(), [](const auto& one) { return one.second.done(); }); },
-        deadline);
-    Rollouts rollouts;
-    for (auto& [name, reading] : readings)
-        rollouts.emplace(name, reading.done() ? reading.take() : fail(waited.error()));
-    return rollouts;
-}
 
 void about_rollout(topology::Findings& out, const kube::Rollout& rollout) {
     const std::string& set = rollout.set.meta.name;
@@ -56,8 +35,15 @@ void about_rollout(topology::Findings& out, const kube::Rollout& rollout) {
 std::vector<Finding> find_unfinished_upgrades(Context& context, const fleet::Instance& instance,
                                               const topology::Picture& picture) {
     if (context.client() == nullptr) return {};
+    const Deadline deadline = Deadline::after(left_read_in);
+    std::map<std::string, kube::Reading<kube::Rollout>> readings;
+    for (const kube::Pod* pod : instance.pods)
+        for (const kube::OwnerReference& owner : pod->meta.owners)
+            if (owner.controller && owner.kind == "StatefulSet" && !readings.contains(owner.name))
+                readings.emplace(owner.name, kube::read_rollout(*context.client(), pod->meta.ns, owner.name, deadline));
     topology::Findings out(instance, picture);
-    for (const auto& [name, rollout] : read_rollouts(context, instance)) {
+    for (auto& [name, reading] : readings) {
+        const Result<kube::Rollout> rollout = kube::await(*context.client(), reading, deadline);
         if (rollout && !rollout->note.empty())
             about_rollout(out, *rollout);
         else if (!rollout && rollout.error().code != ErrorCode::not_found)

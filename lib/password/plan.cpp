@@ -2,7 +2,6 @@
 
 #include "changes/plan/steps.h"
 #include "failover/switch_input.h"
-#include "health/logins.h"
 #include "topology/system_traits.h"
 
 #include <fmt/core.h>

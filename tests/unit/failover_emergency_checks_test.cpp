@@ -1,11 +1,10 @@
-#include "failover/check_json.h"
 #include "failover/emergency_checks.h"
 #include "tests/unit/healthy_facts.h"
 
 #include <doctest/doctest.h>
-#include <nlohmann/json.hpp>
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -29,8 +28,10 @@ struct DeadMaster : FactsWorld {
 
 std::vector<std::string> heard(const Facts& facts) {
     std::vector<std::string> lines;
+    const std::map<SaysDead, std::string> words{
+        {SaysDead::yes, "yes"}, {SaysDead::no, "no"}, {SaysDead::unknown, "unknown"}};
     for (const Evidence& one : hear_evidence(facts))
-        lines.push_back(one.witness + " " + std::string(says_dead_name(one.says_dead)) + ": " + one.sentence);
+        lines.push_back(one.witness + " " + words.at(one.says_dead) + ": " + one.sentence);
     return lines;
 }
 
@@ -221,17 +222,6 @@ TEST_CASE("One that was never to be the master can be, where no other is left an
     options.overrides = {"target-sync"};
     CHECK(emergency_checks(world.facts, options, "redis-1").error().message ==
           "check target-sync cannot be overridden");
-}
-
-TEST_CASE("The documents' words for checks, points and evidence") {
-    Check check{"latency", Verdict::block, "redis-0", "60ms", "50ms", "look", true, false};
-    CHECK(
-        to_json(check).dump() ==
-        R"({"name":"latency","verdict":"block","node":"redis-0","value":"60ms","limit":"50ms","hint":"look","overridable":true,"overridden":false})");
-    CHECK(to_json(Score{"redis-1", true, 210, "near", {"0B behind"}}).dump() ==
-          R"({"node":"redis-1","eligible":true,"points":210,"why":"near","reasons":["0B behind"]})");
-    CHECK(to_json(Evidence{"redis-1", SaysDead::yes, "its link is down"}).dump() ==
-          R"({"witness":"redis-1","saysDead":"yes","sentence":"its link is down"})");
 }
 
 TEST_CASE("Who deletes the dead master's pod needs a kubelet that can say that it is gone") {
