@@ -6,7 +6,6 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
 #include "changes/executor/passwords.h"
-#include "changes/executor/sentinel_login.h"
 #include "changes/executor/switch_record.h"
 #include "kube/changes.h"
 #include "net/endpoint.h"

@@ -16,6 +16,16 @@ Holds password_unknown(const Error& error) {
     return {Truth::unknown, error.message};
 }
 
+std::string config_get_value(const redis::Value& reply) {
+    return reply.elements.size() == 2 ? reply.elements[1].text : std::string();
+}
+
+// ACL GETUSER starts with "flags" and their list.
+bool acl_user_is_off(const redis::Value& reply) {
+    return reply.elements.size() >= 2 &&
+           std::ranges::any_of(reply.elements[1].elements, [](const redis::Value& flag) { return flag.text == "off"; });
+}
+
 bool is_given(const PasswordAt& at) {
     return !at.node.empty() || !at.secret.empty() || !at.file.empty();
 }
@@ -99,6 +109,22 @@ Result<size_t> count_passwords(const redis::Value& reply) {
     for (size_t i = 0; i + 1 < reply.elements.size(); i += 2)
         if (reply.elements[i].text == "passwords") return reply.elements[i + 1].elements.size();
     return fail(ErrorCode::protocol, "ACL GETUSER does not tell the passwords");
+}
+
+Result<std::optional<redis::Login>> login_for_sentinels(InstanceClient& client, const std::string& node) {
+    TRY_ASSIGN(std::optional<redis::Login> ours, client.login(node));
+    if (!ours || ours->user.empty() || ours->user == "default") return ours;
+    const Ask ask{node,
+                  {{"ACL", "GETUSER", "default"},
+                   {"CONFIG", "GET", "requirepass"},
+                   {"CONFIG", "GET", "masteruser"},
+                   {"CONFIG", "GET", "masterauth"}}};
+    TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask_one(ask, Millis(3'000)));
+    if (const std::string password = config_get_value(replies[1]); !password.empty() && !acl_user_is_off(replies[0]))
+        return redis::Login{"", Secret(password)};
+    if (const std::string password = config_get_value(replies[3]); !password.empty())
+        return redis::Login{config_get_value(replies[2]), Secret(password)};
+    return std::nullopt;
 }
 
 }  // namespace redisctl::changes

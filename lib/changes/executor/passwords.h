@@ -7,6 +7,8 @@
 #include "changes/executor/instance_client.h"
 #include "changes/plan/plan.h"
 
+#include <optional>
+
 namespace redisctl::changes {
 
 // From a file, from stdin ("-"), or random (empty). Errors: usage, unless it is one line, as configuration files
@@ -25,5 +27,10 @@ Holds holds(InstanceClient& client, const OnePassword& condition, Deadline deadl
 
 // The number of passwords in a reply to ACL GETUSER; 0: none is required. Errors: the server's; protocol.
 Result<size_t> count_passwords(const redis::Value& reply);
+
+// The login that a Sentinel is given when it starts to monitor a master; its previous login cannot be read back.
+// It belongs to the instance, and is never the operator's own ACL user: the default user's password, or the login of
+// the replicas if the default user is off. nullopt: none is needed, or none can be read.
+Result<std::optional<redis::Login>> login_for_sentinels(InstanceClient& client, const std::string& node);
 
 }  // namespace redisctl::changes

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -109,5 +110,11 @@ Error refused_by(const Context& context, std::string_view what, const std::vecto
 // The result of a resume or abort whose operation was already ended by its watchdog or by another user.
 // Errors: the operation ended in the opposite direction.
 Result<Ended> ended_by_another(const Recorded& recorded, Continue how);
+
+// Refuses a change while another one of its instance runs on this machine, or was killed and may have left temporary
+// settings. `ignored`: operations that the new change cleans up after, or is a part of.
+// Errors: refused (LOCKED, UNFINISHED).
+Result<void> none_unfinished(const Environment& environment, const Plan& plan,
+                             const std::set<std::string>& ignored = {});
 
 }  // namespace redisctl::changes
