@@ -9,6 +9,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -17,6 +19,7 @@ namespace redisctl {
 namespace {
 
 constexpr Millis create_round{10'000};
+constexpr Millis snapshot_poll_interval{500}, snapshot_read_timeout{5'000}, api_outage_limit{30'000};
 
 Result<void> choose_node(const Context& context, const std::vector<std::string>& wanted_node, SnapshotPlan& plan) {
     const bool named = !wanted_node.empty() || !context.globals().nodes.empty();
@@ -99,6 +102,62 @@ Result<kube::VolumeSnapshot> create(Context& context, const SnapshotPlan& plan, 
     return fail(std::move(error));
 }
 
+// The controller goes on trying, for as long as a driver may need (external-snapshotter VolumeSnapshotStatus.Error),
+// also where no further try can help: these codes of gRPC say so.
+bool is_final(const std::string& error) {
+    return std::ranges::any_of(
+        std::array{"InvalidArgument", "NotFound", "Unimplemented", "PermissionDenied"},
+        [&](const char* code) { return error.find(fmt::format("code = {}", code)) != std::string::npos; });
+}
+
+Error not_ready(const kube::VolumeSnapshot& snapshot) {
+    const std::string hint = Hint::kubectl("describe volumesnapshot", snapshot.meta.name, "-n", snapshot.meta.ns);
+    if (!snapshot.error.empty())
+        return {ErrorCode::server, fmt::format("the driver could not create VolumeSnapshot {}", snapshot.meta.name),
+                printable(snapshot.error), hint, "SNAPSHOT_FAILED"};
+    return {ErrorCode::timeout, fmt::format("VolumeSnapshot {} is not ready yet", snapshot.meta.name),
+            snapshot.taken.empty()
+                ? "nothing works on it: check that the snapshot controller and the driver's csi-snapshotter run"
+                : fmt::format("the driver made the copy at {}, and is still processing it", snapshot.taken),
+            hint, "NOT_READY"};
+}
+
+// Updates `snapshot` with each successful read.
+Result<void> wait_until_ready(Context& context, kube::VolumeSnapshot& snapshot, Deadline deadline) {
+    const auto interrupted = [](Error error) {
+        error.message = "interrupted before the snapshot was ready";
+        return fail(std::move(error));
+    };
+    kube::Client& client = *context.client();
+    const kube::Meta& meta = snapshot.meta;
+    const TimePoint begin = SteadyClock::now();
+    Deadline outage_end = Deadline::never();
+    while (!snapshot.ready) {
+        const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - begin).count();
+        context.messages().progress(fmt::format("{}: not ready for {} s{}", meta.name, seconds,
+                                                snapshot.error.empty() ? "" : ": " + printable(snapshot.error)));
+        const Result<void> paused = context.loop().pause(Deadline::after(snapshot_poll_interval).earlier(deadline));
+        if (!paused) return interrupted(paused.error());
+        const Deadline until = Deadline::after(snapshot_read_timeout);
+        auto now = kube::await(client, kube::read_volume_snapshot(client, meta.ns, meta.name, until), until);
+        if (now ? now->meta.uid != meta.uid : now.error().code == ErrorCode::not_found)
+            return fail(Error{ErrorCode::conflict, fmt::format("VolumeSnapshot {} is gone", meta.name),
+                              "it was deleted", "run the command again", reasons::gone});
+        if (now) {
+            outage_end = Deadline::never();
+            snapshot = std::move(*now);
+        } else if (now.error().code == ErrorCode::interrupted) {
+            return interrupted(now.error());
+        } else if (outage_end.is_never()) {
+            outage_end = Deadline::after(api_outage_limit);
+        } else if (outage_end.passed() || now.error().code == ErrorCode::forbidden) {
+            return fail(now.error());
+        }
+        if (!snapshot.ready && (deadline.passed() || is_final(snapshot.error))) return fail(not_ready(snapshot));
+    }
+    return {};
+}
+
 }  // namespace
 
 std::string SnapshotPlan::name() const {
@@ -162,12 +221,12 @@ Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis 
                           "its disk may have changed since it was checked", "run it again", "RESTARTED"});
     plan.disk = now;
     const TimePoint begin = SteadyClock::now();
-    TRY_ASSIGN(kube::VolumeSnapshot created, create(context, plan, made.on_disk));
+    TRY_ASSIGN(made.snapshot, create(context, plan, made.on_disk));
     // It is made: from here on Ctrl-C ends the waiting, and what is left is told.
-    SnapshotWait wait = wait_until_ready(context, std::move(created), Deadline::after(patience));
+    if (const auto ready = wait_until_ready(context, made.snapshot, Deadline::after(patience)); !ready)
+        made.error = ready.error();
+    context.messages().progress({});
     made.took_ms = std::chrono::duration_cast<Millis>(SteadyClock::now() - begin).count();
-    made.snapshot = std::move(wait.snapshot);
-    made.error = std::move(wait.error);
     return made;
 }
 

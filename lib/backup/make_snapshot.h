@@ -6,7 +6,6 @@
 #include "backup/node_volume.h"
 #include "backup/snapshot_class.h"
 #include "backup/snapshot_note.h"
-#include "backup/snapshot_wait.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "kube/volume_claim.h"
@@ -39,8 +38,9 @@ struct SnapshotPlan {
 
 struct SnapshotMade {
     OnDisk on_disk;
-    kube::VolumeSnapshot snapshot;
-    std::optional<Error> error;  // it is made, and not ready
+    kube::VolumeSnapshot snapshot;  // as it was last seen
+    // Why it exists but is not ready: SNAPSHOT_FAILED, NOT_READY, GONE, interrupted, or an error of the API.
+    std::optional<Error> error;
     int64_t took_ms = 0;
 };
 
