@@ -17,73 +17,49 @@ namespace redisctl {
 
 namespace {
 
-using backup::Manifest;
-
 struct BackupAofOptions {
     std::string dir, from, retain, idle, lasting;
 };
 
-class BackupAof {
-  public:
-    BackupAof(Context& context, const BackupAofOptions& options) : context_(context), options_(options) {}
+Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
+    TRY_ASSIGN(const int64_t retain, number_flag("--retain", options.retain, 1, 0));
+    fleet::Waiting waiting = SaveSettings{}.waiting;
+    std::optional<Millis> duration;
+    TRY(read_duration(options.idle, waiting.idle));
+    TRY(read_duration(options.lasting, duration));
+    if (context.globals().timeout) waiting.end = Deadline::after(*context.globals().timeout);
+    const std::string dir = options.dir.empty() ? "." : options.dir;
 
-    Result<ExitCode> run() {
-        TRY(read_options());
-        TRY_ASSIGN(const Look seen, look_at_one(context_, "backup aof works on one at a time"));
-        TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
-        const fleet::Instance& instance = seen.found.inventory.instances.front();
-        const topology::Picture& picture = seen.pictures.front();
-        TRY_ASSIGN(const BackupSource source,
-                   choose_source(instance, picture, wanted, !context_.globals().nodes.empty(), from_));
-        TRY_ASSIGN(backup::BackupWriter backup,
-                   backup::BackupWriter::begin(options_.dir.empty() ? "." : options_.dir,
-                                               begin_manifest(context_, instance, backup::new_id())));
-        TRY_ASSIGN(const std::optional<Error> broke,
-                   add_aof(context_, instance, picture, source, waiting_, lasting_, backup));
-        // What ended early takes the place of nothing.
-        TRY_ASSIGN(Saved done, finish_backup(backup, broke ? 0 : static_cast<size_t>(retain_)));
-        done.why = source.why;
-        return print(done, instance, broke);
-    }
+    TRY_ASSIGN(const Look seen, look_at_one(context, "backup aof works on one at a time"));
+    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
+    const fleet::Instance& instance = seen.found.inventory.instances.front();
+    const topology::Picture& picture = seen.pictures.front();
+    TRY_ASSIGN(const BackupSource source,
+               choose_source(instance, picture, wanted, !context.globals().nodes.empty(), backup_from(options.from)));
+    TRY_ASSIGN(backup::BackupWriter writer,
+               backup::BackupWriter::begin(dir, begin_manifest(context, instance, backup::new_id())));
+    TRY_ASSIGN(const std::optional<Error> broke,
+               add_aof(context, instance, picture, source, waiting, duration, writer));
+    // A backup that ended early must not replace an older one.
+    TRY_ASSIGN(Saved done, finish_backup(writer, broke ? 0 : static_cast<size_t>(retain)));
+    done.why = source.why;
 
-  private:
-    Result<void> read_options() {
-        TRY_ASSIGN(retain_, number_flag("--retain", options_.retain, 1, 0));
-        from_ = backup_from(options_.from);
-        TRY(read_duration(options_.idle, waiting_.idle));
-        TRY(read_duration(options_.lasting, lasting_));
-        if (context_.globals().timeout) waiting_.end = Deadline::after(*context_.globals().timeout);
-        return {};
-    }
-
-    Result<ExitCode> print(const Saved& done, const fleet::Instance& instance, const std::optional<Error>& broke) {
-        const Manifest& manifest = done.manifest;
-        output::Document document("Backup", context_.kube_context());
-        document.add_item(item_of(done));
-        const std::string folder =
-            (options_.dir.empty() ? "./" : options_.dir + "/") + backup::aof_folder_name(manifest);
-        document.add_name(folder);
-        uint64_t bytes = manifest.bytes;
-        for (const backup::Part& part : manifest.parts) bytes += part.bytes;
-        output::Table table{
-            "", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"COMMANDS"}, {"UP TO"}, {"SIZE"}, {"ENDED"}, {"FOLDER"}}, {}};
-        table.rows.push_back({instance.full_name(), manifest.node, manifest.role, manifest.aof->commands,
-                              fmt::format("{}, {}", manifest.aof->offset, manifest.aof->time), human_bytes(bytes),
-                              manifest.aof->ended, folder});
-        document.add_table(std::move(table));
-        if (broke) document.add_error({instance.full_name(), manifest.node, *broke});
-        if (done.not_deleted) document.add_error({instance.full_name(), "", *done.not_deleted});
-        TRY(context_.output().print(document));
-        return broke || done.not_deleted ? ExitCode::partial : ExitCode::ok;
-    }
-
-    Context& context_;
-    const BackupAofOptions& options_;
-    BackupFrom from_ = BackupFrom::best;
-    int64_t retain_ = 0;
-    fleet::Waiting waiting_ = SaveSettings{}.waiting;
-    std::optional<Millis> lasting_;
-};
+    const backup::Manifest& manifest = done.manifest;
+    output::Document document("Backup", context.kube_context());
+    document.add_item(item_of(done));
+    const std::string folder = dir + "/" + backup::aof_folder_name(manifest);
+    document.add_name(folder);
+    output::Table table{
+        "", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"COMMANDS"}, {"UP TO"}, {"SIZE"}, {"ENDED"}, {"FOLDER"}}, {}};
+    table.rows.push_back({instance.full_name(), manifest.node, manifest.role, manifest.aof->commands,
+                          fmt::format("{}, {}", manifest.aof->offset, manifest.aof->time),
+                          human_bytes(manifest.total_bytes()), manifest.aof->ended, folder});
+    document.add_table(std::move(table));
+    if (broke) document.add_error({instance.full_name(), manifest.node, *broke});
+    if (done.not_deleted) document.add_error({instance.full_name(), "", *done.not_deleted});
+    TRY(context.output().print(document));
+    return broke || done.not_deleted ? ExitCode::partial : ExitCode::ok;
+}
 
 void bind_backup_aof(Spec& spec) {
     auto options = std::make_shared<BackupAofOptions>();
@@ -99,7 +75,7 @@ void bind_backup_aof(Spec& spec) {
     spec.examples = {"redisctl backup aof --dir /var/backups/redis --retain 7",
                      "redisctl backup aof --instance redis --for 1h --dir /var/backups/redis",
                      "redisctl backup aof --host db1:6379"};
-    spec.run = [options](Context& context) { return BackupAof(context, *options).run(); };
+    spec.run = [options](Context& context) { return run(context, *options); };
 }
 
 }  // namespace

@@ -19,19 +19,6 @@ struct BackupListOptions {
     std::string dir, instance;
 };
 
-uint64_t bytes_of(const backup::Manifest& manifest) {
-    uint64_t bytes = manifest.bytes;
-    for (const backup::Part& part : manifest.parts) bytes += part.bytes;
-    return bytes;
-}
-
-std::string keys_of(const backup::Manifest& manifest) {
-    if (!manifest.keys) return {};
-    uint64_t keys = 0;
-    for (const auto& [number, database] : *manifest.keys) keys += database.keys;
-    return std::to_string(keys);
-}
-
 Result<ExitCode> run(Context& context, const BackupListOptions& options) {
     const std::string dir = options.dir.empty() ? "." : options.dir;
     TRY_ASSIGN(const backup::Catalog shelf, backup::read_shelf(dir));
@@ -53,8 +40,8 @@ Result<ExitCode> run(Context& context, const BackupListOptions& options) {
                               manifest.time,
                               manifest.contents(),
                               manifest.node,
-                              keys_of(manifest),
-                              human_bytes(bytes_of(manifest)),
+                              manifest.keys ? std::to_string(manifest.total_keys()) : std::string(),
+                              human_bytes(manifest.total_bytes()),
                               {std::string(state), state == "ok" ? output::Tone::good : output::Tone::bad},
                               manifest.id});
     }

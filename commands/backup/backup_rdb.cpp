@@ -166,11 +166,9 @@ class BackupRdb {
                 {"BACKUP_NO_CHECKSUM", Severity::warning, manifest.full_name(), manifest.node,
                  "the server writes no checksum into its RDB, so only the sha256 in the manifest protects the file",
                  "set rdbchecksum yes in redis.conf and restart the server"});
-        uint64_t keys = 0;
-        if (manifest.keys)
-            for (const auto& [number, database] : *manifest.keys) keys += database.keys;
         table.rows.push_back({manifest.full_name(), manifest.node, manifest.role,
-                              manifest.keys ? std::to_string(keys) : std::string(), human_bytes(manifest.bytes),
+                              manifest.keys ? std::to_string(manifest.total_keys()) : std::string(),
+                              human_bytes(manifest.bytes),
                               fmt::format("{:.1f}s", static_cast<double>(manifest.took_ms) / 1000), done.path});
     }
 

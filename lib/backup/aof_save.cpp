@@ -122,10 +122,7 @@ class AofSaving {
     }
 
     Result<int64_t> offset_of(const fleet::Node& node) {
-        const std::vector<fleet::Call> call{{&node, redis::node_view_requests()}};
-        const fleet::Outcome outcome = std::move(context_.ask(call).front());
-        TRY(outcome.replies);
-        TRY_ASSIGN(const redis::NodeView view, redis::parse_node_view(*outcome.replies));
+        TRY_ASSIGN(const redis::NodeView view, ask_node_view(context_, node));
         if (view.replid != manifest_.replid || !view.master_offset)
             return fail(Error{ErrorCode::conflict,
                               fmt::format("{} does not continue the replication history of this backup", node.name),
@@ -166,13 +163,10 @@ class AofSaving {
     Result<void> write_list(const backup::AtomicFolder& folder) {
         const std::string text =
             fmt::format("file {} seq 1 type b\nfile {} seq 1 type i\n", base_name, incr_name);
-        TRY_ASSIGN(AtomicFile list, AtomicFile::create(folder.unfinished(), list_name));
-        TRY(list.write(text));
+        TRY_ASSIGN(AtomicFile list, AtomicFile::create(folder.unfinished(), list_name, text));
         TRY(list.sync());
         TRY(list.keep());
-        backup::Sha256 sha256;
-        sha256.add(text);
-        add_part("manifest", list_name, text.size(), sha256.hex());
+        add_part("manifest", list_name, text.size(), backup::sha256_of(text));
         return {};
     }
 

@@ -138,11 +138,8 @@ Result<void> all_right(const AofSet& set, const std::vector<Check>& checks) {
 Result<void> copy_one(const std::string& from, const std::string& folder, const std::string& name) {
     TRY_ASSIGN(ChunkReader pieces, ChunkReader::open(from));
     TRY_ASSIGN(AtomicFile file, AtomicFile::create(folder, name));
-    while (true) {
-        TRY_ASSIGN(const std::string_view next, pieces.next());
-        if (next.empty()) return file.keep();
-        TRY(file.write(next));
-    }
+    TRY(pieces.for_each([&](std::string_view chunk) { return file.write(chunk); }));
+    return file.keep();
 }
 
 }  // namespace
@@ -166,27 +163,21 @@ Result<AofSet> aof_set(const Named& named) {
 }
 
 Result<void> verify(AofSet& set) {
-    if (set.manifest) {
-        TRY_ASSIGN(Checked checked, check_rdb(set.above() + "/" + set.manifest->file, set.manifest));
-        TRY(all_right(set, checked.checks));
-        TRY_ASSIGN(const std::vector<Check> parts, check_parts(set.above(), *set.manifest));
-        set.notes = std::move(checked.facts->notes);
-        return all_right(set, parts);
-    }
-    if (set.files.empty() || !set.files.front().ends_with(rdb_ending)) return {};
-    TRY_ASSIGN(Checked checked, check_rdb(set.path + "/" + set.files.front(), std::nullopt));
+    if (!set.manifest && (set.files.empty() || !set.files.front().ends_with(rdb_ending))) return {};
+    const std::string base = set.manifest ? set.above() + "/" + set.manifest->file : set.path + "/" + set.files.front();
+    TRY_ASSIGN(Checked checked, check_rdb(base, set.manifest));
     TRY(all_right(set, checked.checks));
     set.notes = std::move(checked.facts->notes);
-    return {};
+    if (!set.manifest) return {};
+    TRY_ASSIGN(const std::vector<Check> parts, check_parts(set.above(), *set.manifest));
+    return all_right(set, parts);
 }
 
 Result<void> copy_for_server(const AofSet& set, const std::string& folder) {
     if (set.files.empty()) return copy_one(set.path, folder, aof_file);
     const std::string into = folder + "/" + aof_folder;
     for (const std::string& file : set.files) TRY(copy_one(set.path + "/" + file, into, file));
-    TRY_ASSIGN(AtomicFile list, AtomicFile::create(into, aof_list));
-    TRY(list.write(set.list));
-    return list.keep();
+    return AtomicFile::create(into, aof_list, set.list).and_then(&AtomicFile::keep);
 }
 
 }  // namespace redisctl::backup

@@ -52,12 +52,14 @@ AtomicFile::AtomicFile(Fd file, std::string folder, const std::string& name)
       path_(folder_ + "/" + name),
       unfinished_(folder_ + "/" + unfinished_name(name)) {}
 
-Result<AtomicFile> AtomicFile::create(const std::string& folder, const std::string& name) {
+Result<AtomicFile> AtomicFile::create(const std::string& folder, const std::string& name, std::string_view content) {
     TRY(make_folder(folder));
     const std::string unfinished = folder + "/" + unfinished_name(name);
     Fd file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600));
     if (!file) return fail(not_made(unfinished, errno));
-    return AtomicFile(std::move(file), folder, name);
+    AtomicFile created(std::move(file), folder, name);
+    TRY(created.write(content));
+    return created;
 }
 
 AtomicFile::~AtomicFile() {

@@ -22,7 +22,7 @@ Error not_made(const std::string& path, int number);
 class AtomicFile {
   public:
     // Makes the folder when it is not there. Errors of all: io, with what the system says, and what is left behind.
-    static Result<AtomicFile> create(const std::string& folder, const std::string& name);
+    static Result<AtomicFile> create(const std::string& folder, const std::string& name, std::string_view content = {});
     AtomicFile(AtomicFile&&) noexcept = default;
     AtomicFile& operator=(AtomicFile&&) = delete;
     ~AtomicFile();

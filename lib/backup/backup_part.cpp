@@ -23,9 +23,7 @@ Result<std::string> content_of(const std::string& folder, const backup::Part& pa
         if (text.size() + next.size() > part.bytes) break;
         text += next;
     }
-    backup::Sha256 sha256;
-    sha256.add(text);
-    if (text.size() != part.bytes || pieces.size() != part.bytes || sha256.hex() != part.sha256)
+    if (text.size() != part.bytes || pieces.size() != part.bytes || backup::sha256_of(text) != part.sha256)
         return fail(Error{ErrorCode::io, fmt::format("{} is damaged", printable(part.file)),
                           "its content differs from its manifest", Hint("backup verify"), reasons::damaged});
     return text;

@@ -15,6 +15,11 @@ namespace redisctl {
 
 using redis::Role;
 
+Result<redis::NodeView> ask_node_view(Context& context, const fleet::Node& node) {
+    const fleet::Call call{&node, redis::node_view_requests()};
+    return context.ask({&call, 1}).front().replies.and_then(redis::parse_node_view);
+}
+
 void note_of_source(Context& context, const fleet::Instance& instance, const BackupSource& source) {
     if (source.picture->view->role != Role::master) return;
     context.messages().note(fmt::format("{}: backing up from the master {} ({}), which needs extra memory for the fork",
@@ -73,10 +78,7 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
 std::string what_became_of(Context& context, const Error& error, const BackupSource& source) {
     const bool broke = error.code == ErrorCode::unreachable || error.code == ErrorCode::timeout;
     if (!broke || interrupt::count() > 0) return {};
-    const std::vector<fleet::Call> call{{source.node, redis::node_view_requests()}};
-    const std::vector<fleet::Outcome> outcomes = context.ask(call);
-    const auto view = outcomes.front().replies ? redis::parse_node_view(*outcomes.front().replies)
-                                               : fail(outcomes.front().replies.error());
+    const Result<redis::NodeView> view = ask_node_view(context, *source.node);
     const redis::NodeView& before = *source.picture->view;
     if (!view) return "it does not answer any more";
     if (view->run_id != before.run_id) return "it was restarted or replaced";

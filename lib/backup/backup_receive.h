@@ -13,6 +13,9 @@
 
 namespace redisctl {
 
+// Errors: those of the connection, and of INFO.
+Result<redis::NodeView> ask_node_view(Context& context, const fleet::Node& node);
+
 // A master pays more than a replica, which is said.
 void note_of_source(Context& context, const fleet::Instance& instance, const BackupSource& source);
 

@@ -85,15 +85,10 @@ Result<Saved> save_rdb(Context& context, const fleet::Instance& instance, const 
 
 Result<std::string> save_all_of(Context& context, const fleet::Instance& instance, const fleet::Node& node,
                                 const std::string& dir) {
-    const std::vector<fleet::Call> call{{&node, redis::node_view_requests()}};
-    const std::vector<fleet::Outcome> outcomes = context.ask(call);
-    TRY(outcomes.front().replies);
     topology::NodePicture picture;
     picture.name = node.name;
-    TRY_ASSIGN(picture.view, redis::parse_node_view(*outcomes.front().replies));
-    SaveSettings settings;
-    settings.dir = dir;
-    settings.id = backup::new_id();
+    TRY_ASSIGN(picture.view, ask_node_view(context, node));
+    const SaveSettings settings{.dir = dir, .id = backup::new_id()};
     TRY_ASSIGN(Saved saved, save_rdb(context, instance, {&node, &picture, "its data is discarded"}, settings));
     return std::move(saved.path);
 }

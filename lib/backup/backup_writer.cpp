@@ -26,26 +26,17 @@ std::string BackupWriter::manifest_path() const {
 
 Result<void> BackupWriter::add(std::string_view kind, std::string_view name, std::string_view ending,
                                std::string_view text, std::vector<std::string> not_told) {
-    Part part;
-    part.not_told = std::move(not_told);
-    part.kind = kind;
-    part.name = name;
-    part.file = file_of_part(manifest_, name, ending);
+    std::string file_name = file_of_part(manifest_, name, ending);
     std::string sealed;
     if (seal_) {
-        part.encrypted = true;
-        part.file += sealed_ending;
+        file_name += sealed_ending;
         sealed = seal_->close(text);
         text = sealed;
     }
-    TRY_ASSIGN(AtomicFile file, AtomicFile::create(folder_, part.file));
-    TRY(file.write(text));
+    TRY_ASSIGN(AtomicFile file, AtomicFile::create(folder_, file_name, text));
     TRY(file.sync());
-    Sha256 sha256;
-    sha256.add(text);
-    part.bytes = text.size();
-    part.sha256 = sha256.hex();
-    manifest_.parts.push_back(std::move(part));
+    manifest_.parts.push_back({std::string(kind), std::string(name), file_name, text.size(), sha256_of(text),
+                               seal_.has_value(), std::move(not_told)});
     take(std::move(file));
     return {};
 }
@@ -56,8 +47,7 @@ void BackupWriter::miss(std::string_view kind, std::string_view name, const Erro
 }
 
 Result<void> BackupWriter::keep() {
-    TRY_ASSIGN(AtomicFile last, AtomicFile::create(folder_, manifest_name(manifest_)));
-    TRY(last.write(manifest_text(manifest_)));
+    TRY_ASSIGN(AtomicFile last, AtomicFile::create(folder_, manifest_name(manifest_), manifest_text(manifest_)));
     TRY(last.sync());
     files_.push_back(std::move(last));
     if (own_folder_) TRY(own_folder_->keep());

@@ -15,31 +15,6 @@ namespace redisctl::backup {
 
 namespace {
 
-struct Read {
-    uint64_t bytes = 0;
-    std::string sha256;
-    Result<redis::RdbFacts> facts = fail(ErrorCode::io, "nothing was read");
-};
-
-// An RDB that is broken is read to its end all the same: its sum is of the whole.
-Result<Read> read(const std::string& path, redis::RdbVisitor* visitor) {
-    TRY_ASSIGN(ChunkReader pieces, ChunkReader::open(path));
-    Read result;
-    Sha256 sha256;
-    redis::RdbReader reader(visitor);
-    Result<void> fed;
-    while (true) {
-        TRY_ASSIGN(const std::string_view bytes, pieces.next());
-        if (bytes.empty()) break;
-        result.bytes += bytes.size();
-        sha256.add(bytes);
-        if (fed) fed = reader.feed(bytes);
-    }
-    result.sha256 = sha256.hex();
-    result.facts = fed ? reader.finish() : fail(fed.error());
-    return result;
-}
-
 std::string sentence(const Error& error) {
     return error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause);
 }
@@ -97,20 +72,18 @@ class Counted final : private redis::CommandVisitor {
 
 Result<Check> part_check(const std::string& path, const Part& part, Counted* counted) {
     const std::string what = fmt::format("{} {}", part.kind, part.name);
-    auto pieces = ChunkReader::open(path);
-    if (!pieces)
-        return Check{"part", changes::Verdict::block, "", fmt::format("{}: {}", what, sentence(pieces.error()))};
     Sha256 sha256;
     uint64_t bytes = 0;
-    while (true) {
-        const Result<std::string_view> next = pieces->next();
-        if (!next && next.error().code == ErrorCode::interrupted) return fail(next.error());
-        if (!next)
-            return Check{"part", changes::Verdict::block, "", fmt::format("{}: {}", what, sentence(next.error()))};
-        if (next->empty()) break;
-        bytes += next->size();
-        sha256.add(*next);
-        if (counted) counted->add(*next);
+    const auto consume = [&](std::string_view chunk) -> Result<void> {
+        bytes += chunk.size();
+        sha256.add(chunk);
+        if (counted) counted->add(chunk);
+        return {};
+    };
+    Result<ChunkReader> file = ChunkReader::open(path);
+    if (const Result<void> read = file ? file->for_each(consume) : fail(file.error()); !read) {
+        if (read.error().code == ErrorCode::interrupted) return fail(read.error());
+        return Check{"part", changes::Verdict::block, "", fmt::format("{}: {}", what, sentence(read.error()))};
     }
     const std::string sum = sha256.hex();
     if (sum != part.sha256)
@@ -129,43 +102,49 @@ bool Checked::whole() const {
 
 Result<Checked> check_rdb(const std::string& path, const std::optional<Manifest>& manifest,
                           redis::RdbVisitor* visitor) {
-    TRY_ASSIGN(Read file, read(path, visitor));
+    TRY_ASSIGN(ChunkReader file, ChunkReader::open(path));
     Checked checked;
-    checked.bytes = file.bytes;
-    checked.sha256 = file.sha256;
+    Sha256 sha256;
+    redis::RdbReader reader(visitor);
+    Result<void> fed;
+    // A broken RDB is still read to its end, because the SHA-256 covers the whole file.
+    TRY(file.for_each([&](std::string_view chunk) -> Result<void> {
+        checked.bytes += chunk.size();
+        sha256.add(chunk);
+        if (fed) fed = reader.feed(chunk);
+        return {};
+    }));
+    checked.sha256 = sha256.hex();
     std::vector<Check>& checks = checked.checks;
     if (manifest) {
-        const bool same_size = file.bytes == manifest->bytes;
+        const bool same_size = checked.bytes == manifest->bytes;
         checks.push_back({"size", changes::verdict_if(same_size), "",
-                          same_size ? fmt::format("{} bytes", file.bytes)
-                                    : fmt::format("{} bytes, but the manifest says {}", file.bytes, manifest->bytes)});
-        const bool same_sum = file.sha256 == manifest->sha256;
-        checks.push_back(
-            {"sha256", changes::verdict_if(same_sum), "",
-             same_sum ? file.sha256 : fmt::format("{}, but the manifest says {}", file.sha256, manifest->sha256)});
+                          same_size
+                              ? fmt::format("{} bytes", checked.bytes)
+                              : fmt::format("{} bytes, but the manifest says {}", checked.bytes, manifest->bytes)});
+        const bool same_sum = checked.sha256 == manifest->sha256;
+        checks.push_back({"sha256", changes::verdict_if(same_sum), "",
+                          same_sum ? checked.sha256
+                                   : fmt::format("{}, but the manifest says {}", checked.sha256, manifest->sha256)});
     } else {
         checks.push_back(
-            {"sha256", changes::Verdict::unknown, "", file.sha256 + "; there is no manifest to compare with"});
+            {"sha256", changes::Verdict::unknown, "", checked.sha256 + "; there is no manifest to compare with"});
     }
-    const bool wrong_sum = !file.facts && file.facts.error().reason == reasons::rdb_checksum;
-    if (!file.facts && !wrong_sum) {
-        const bool compressed = file.facts.error().reason == reasons::rdb_compressed;
-        checks.push_back({"rdb", changes::Verdict::block, "", sentence(file.facts.error()), "",
-                          compressed ? "gunzip --keep " + shell_word(path) : std::string()});
+    Result<redis::RdbFacts> parsed = fed ? reader.finish() : fail(fed.error());
+    if (!parsed) {
+        const Error& error = parsed.error();
+        checks.push_back({error.reason == reasons::rdb_checksum ? "checksum" : "rdb", changes::Verdict::block, "",
+                          sentence(error), "",
+                          error.reason == reasons::rdb_compressed ? "gunzip --keep " + shell_word(path) : ""});
         return checked;
     }
-    if (wrong_sum) {
-        checks.push_back({"checksum", changes::Verdict::block, "", sentence(file.facts.error())});
-        return checked;
-    }
-    const redis::RdbFacts& facts = *file.facts;
+    const redis::RdbFacts& facts = checked.facts.emplace(std::move(*parsed));
     checks.push_back({"rdb", changes::Verdict::ok, "", fmt::format("format {}, complete", facts.version)});
     if (facts.checksum == redis::RdbChecksum::good)
         checks.push_back({"checksum", changes::Verdict::ok, "", "its own checksum matches"});
     else
         checks.push_back({"checksum", changes::Verdict::unknown, "", "it has none (rdbchecksum no)"});
     checks.push_back(keys_check(facts, manifest));
-    checked.facts = std::move(*file.facts);
     return checked;
 }
 

@@ -45,4 +45,12 @@ Result<std::string_view> ChunkReader::next() {
     }
 }
 
+Result<void> ChunkReader::for_each(const std::function<Result<void>(std::string_view)>& consume) {
+    while (true) {
+        TRY_ASSIGN(const std::string_view chunk, next());
+        if (chunk.empty()) return {};
+        TRY(consume(chunk));
+    }
+}
+
 }  // namespace redisctl::backup

@@ -5,6 +5,7 @@
 #include "base/result.h"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,8 @@ class ChunkReader {
     uint64_t size() const { return size_; }  // of the file, in bytes
     // The next bytes; empty: that was all. Valid until the next call. Errors: io; interrupted.
     Result<std::string_view> next();
+    // Passes each remaining chunk to `consume`. Errors: those of next() and of `consume`.
+    Result<void> for_each(const std::function<Result<void>(std::string_view)>& consume);
 
   private:
     ChunkReader(Fd file, std::string path, uint64_t size)

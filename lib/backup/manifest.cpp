@@ -121,6 +121,19 @@ void read_parts(const Json& json, Manifest& manifest) {
 
 }  // namespace
 
+uint64_t Manifest::total_bytes() const {
+    uint64_t sum = bytes;
+    for (const Part& part : parts) sum += part.bytes;
+    return sum;
+}
+
+uint64_t Manifest::total_keys() const {
+    uint64_t sum = 0;
+    if (keys)
+        for (const auto& [number, database] : *keys) sum += database.keys;
+    return sum;
+}
+
 std::string Manifest::contents() const {
     std::string text = has_rdb() ? "rdb" : "";
     for (const Part& part : parts)

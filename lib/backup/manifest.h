@@ -65,6 +65,8 @@ struct Manifest {
     std::vector<Missing> missing;
 
     bool has_rdb() const { return !file.empty(); }
+    uint64_t total_bytes() const;  // of the RDB and all parts
+    uint64_t total_keys() const;   // 0 if they were not counted
     std::string contents() const;  // "rdb", "config", "rdb+config+k8s", "rdb+aof"
     std::string full_name() const { return ns.empty() ? instance : ns + "/" + instance; }
 };

@@ -34,19 +34,16 @@ class Writing {
         : context_(context), node_(node), disk_(disk), deadline_(deadline) {}
 
     Result<OnDisk> run() {
-        TRY_ASSIGN(Saving saving, save());
-        // It began before we asked.
-        if (joined_) {
-            TRY_ASSIGN(saving, save());
-        }
-        if (saving.seconds) on_disk_.save_seconds = *saving.seconds;
+        TRY(save());
+        // A save that was already running lacks the latest writes.
+        if (joined_) TRY(save());
         if (disk_.aof) TRY(wait_for_fsync());
         on_disk_.says = sentence();
         return on_disk_;
     }
 
   private:
-    Result<Saving> save() {
+    Result<void> save() {
         const fleet::Call call{&node_, requests_to_begin(snapshot_saving)};
         const std::vector<fleet::Outcome> outcomes = context_.ask({&call, 1});
         Saving saving;
@@ -61,7 +58,7 @@ class Writing {
             look_at(snapshot_saving, saving, ask(requests_to_look(snapshot_saving, saving)));
             if (interrupt::wanted()) return fail(ErrorCode::interrupted, "interrupted");
         }
-        if (!saving.error) return saving;
+        if (!saving.error) return {};
         Error error = *saving.error;
         if (error.code == ErrorCode::server || error.code == ErrorCode::forbidden) {
             error.cause = error.message + (error.cause.empty() ? "" : ": " + error.cause);

@@ -26,8 +26,7 @@ struct NodeDisk {
 Result<NodeDisk> ask_disk(Context& context, const fleet::Node& node);
 
 struct OnDisk {
-    std::string saved;          // RFC 3339, by the server's clock: since when its RDB is as it is
-    int64_t save_seconds = -1;  // that it took; -1: unknown
+    std::string saved;  // RFC 3339, by the server's clock: since when its RDB is as it is
     // Of the AOF: every write from before the call is behind an fsync. True without one.
     bool synced = true;
     std::string says;  // a sentence: what a copy of the disk holds for certain from now on

@@ -5,14 +5,13 @@
 #include <string>
 #include <string_view>
 
+struct evp_md_ctx_st;
+
 namespace redisctl::backup {
 
 class Sha256 {
   public:
     Sha256();
-    ~Sha256();
-    Sha256(Sha256&&) noexcept;
-    Sha256& operator=(Sha256&&) noexcept;
     Sha256 copy() const;  // of what was added so far, to go on with by itself
 
     void add(std::string_view bytes);
@@ -20,8 +19,9 @@ class Sha256 {
     std::string hex();
 
   private:
-    struct Impl;
-    std::unique_ptr<Impl> impl_;
+    std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st*)> context_;
 };
+
+std::string sha256_of(std::string_view bytes);
 
 }  // namespace redisctl::backup

@@ -12,6 +12,7 @@ namespace redisctl {
 
 namespace {
 
+constexpr const char* instance_label = "redisctl.io/instance";
 constexpr std::array<std::pair<const char*, std::string SnapshotNote::*>, 16> kTexts{
     {{"redisctl.io/operation", &SnapshotNote::operation},
      {instance_label, &SnapshotNote::instance},
@@ -42,6 +43,13 @@ bool is_label_value(const std::string& text) {
            std::ranges::all_of(text, [&](char c) { return plain(c) || c == '-' || c == '_' || c == '.'; });
 }
 
+// "db0=12,db3=1" and back; an empty text means no keys.
+std::string keys_text(const std::map<std::string, int64_t>& keys) {
+    std::string text;
+    for (const auto& [name, count] : keys) text += fmt::format("{}{}={}", text.empty() ? "" : ",", name, count);
+    return text;
+}
+
 std::optional<std::map<std::string, int64_t>> read_keys(const std::string& text) {
     std::map<std::string, int64_t> keys;
     if (text.empty()) return keys;
@@ -57,7 +65,7 @@ std::optional<std::map<std::string, int64_t>> read_keys(const std::string& text)
 }  // namespace
 
 kube::Labels labels_of(const SnapshotNote& note) {
-    kube::Labels labels{{managed_by_label, "redisctl"}};
+    kube::Labels labels{{"app.kubernetes.io/managed-by", "redisctl"}};
     if (is_label_value(note.instance)) labels.emplace(instance_label, note.instance);
     return labels;
 }
@@ -87,12 +95,6 @@ SnapshotNote note_of(const kube::VolumeSnapshot& snapshot) {
     if (const auto keys = text(keys_name)) note.keys = read_keys(*keys);
     if (const auto aof = text(aof_name)) note.aof = *aof == "yes";
     return note;
-}
-
-std::string keys_text(const std::map<std::string, int64_t>& keys) {
-    std::string text;
-    for (const auto& [name, count] : keys) text += fmt::format("{}{}={}", text.empty() ? "" : ",", name, count);
-    return text;
 }
 
 std::optional<int64_t> count_keys(const SnapshotNote& note) {

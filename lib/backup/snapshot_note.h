@@ -28,12 +28,7 @@ kube::Labels labels_of(const SnapshotNote& note);
 kube::Labels annotations_of(const SnapshotNote& note);
 SnapshotNote note_of(const kube::VolumeSnapshot& snapshot);
 
-// "db0=12,db3=1" and back; an empty text is no keys at all.
-std::string keys_text(const std::map<std::string, int64_t>& keys);
-// All of them; nullopt where the note has none.
+// The keys of all databases; nullopt if the note does not say.
 std::optional<int64_t> count_keys(const SnapshotNote& note);
-
-inline constexpr const char* managed_by_label = "app.kubernetes.io/managed-by";
-inline constexpr const char* instance_label = "redisctl.io/instance";
 
 }  // namespace redisctl

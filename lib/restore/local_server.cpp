@@ -50,12 +50,6 @@ Result<uint16_t> free_port() {
     return ntohs(address.sin_port);
 }
 
-Result<void> write_file(const std::string& folder, const std::string& name, std::string_view text) {
-    TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder, name));
-    TRY(file.write(text));
-    return file.keep();
-}
-
 // Between fork() and execv(): only what is allowed there.
 [[noreturn]] void become(const char* path, const std::string& folder, int log, pid_t parent) {
     // Ctrl-C is for us to answer, and so it is out of the terminal's group; whoever kills us ends it too.
@@ -117,14 +111,14 @@ Result<LocalServer> LocalServer::start(const ServerProgram& program, const std::
 Result<void> LocalServer::configure(const std::string& folder, bool truncated) {
     TRY_ASSIGN(port_, free_port());
     const Secret password = new_password(24);
-    TRY(write_file(folder, password_name, password.reveal()));
+    TRY(backup::AtomicFile::create(folder, password_name, password.reveal()).and_then(&backup::AtomicFile::keep));
     const std::string text = fmt::format(
         "bind 127.0.0.1\nport {}\nprotected-mode yes\nrequirepass {}\ndaemonize no\ndir .\nlogfile \"\"\n"
         "save \"\"\nappendonly yes\nappenddirname appendonlydir\nappendfilename appendonly.aof\nappendfsync no\n"
         "auto-aof-rewrite-percentage 0\naof-use-rdb-preamble yes\naof-load-truncated {}\n"
         "repl-diskless-sync yes\nrepl-diskless-sync-delay 0\ndatabases 16384\nmaxmemory 0\n",
         port_, password.reveal(), truncated ? "yes" : "no");
-    return write_file(folder, config_name, text);
+    return backup::AtomicFile::create(folder, config_name, text).and_then(&backup::AtomicFile::keep);
 }
 
 bool LocalServer::ended() {

@@ -29,13 +29,10 @@ Result<void> send_by(Context& context, const ReplayTask& task, const Replayed& r
     TransferProgress progress(context.messages(), task.master->name, task.file->bytes, 0);
     redis::RdbReader reader(&sender);
     uint64_t bytes = 0;
-    while (true) {
-        TRY_ASSIGN(const std::string_view piece, pieces.next());
-        if (piece.empty()) break;
-        TRY(reader.feed(piece));
-        bytes += piece.size();
-        progress.show(bytes, replayed.keys());
-    }
+    TRY(pieces.for_each([&](std::string_view chunk) {
+        bytes += chunk.size();
+        return reader.feed(chunk).map([&] { progress.show(bytes, replayed.keys()); });
+    }));
     TRY(reader.finish());
     return sender.finish();
 }
