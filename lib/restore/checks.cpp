@@ -69,28 +69,16 @@ class RestoreJudge {
 
     void keys() {
         const int64_t there = sum_of(target_.keys);
-        const std::string value = fmt::format("{} keys", there);
-        if (going_on_) {
-            checks_.push_back(
-                {"target-keys", Verdict::ok, picture_.master, value, "any: an interrupted restore continues"});
-            return;
-        }
-        switch (mode_) {
-            case RestoreMode::into_empty:
-                checks_.push_back(
-                    {"target-keys", there == 0 ? Verdict::ok : Verdict::block, picture_.master, value, "0 keys",
-                     there == 0 ? ""
-                                : "--merge replaces the keys that the file has and keeps the others; --replace-all "
-                                  "deletes all current keys first"});
-                break;
-            case RestoreMode::merge:
-                checks_.push_back({"target-keys", Verdict::ok, picture_.master, value, "any: --merge"});
-                break;
-            case RestoreMode::replace_all:
-                checks_.push_back(
-                    {"target-keys", Verdict::ok, picture_.master, value, "any: --replace-all deletes them"});
-                break;
-        }
+        const bool refused = !going_on_ && mode_ == RestoreMode::into_empty && there != 0;
+        const char* limit = going_on_                           ? "any: an interrupted restore continues"
+                            : mode_ == RestoreMode::merge       ? "any: --merge"
+                            : mode_ == RestoreMode::replace_all ? "any: --replace-all deletes them"
+                                                                : "0 keys";
+        checks_.push_back({"target-keys", refused ? Verdict::block : Verdict::ok, picture_.master,
+                           fmt::format("{} keys", there), limit,
+                           refused ? "--merge replaces the keys that the file has and keeps the others; --replace-all "
+                                     "deletes all current keys first"
+                                   : ""});
     }
 
     // One answer tells whether it is permitted, whether it is a master that takes writes, and whether it knows the

@@ -1,5 +1,8 @@
 #include "restore/pod_server.h"
 
+#include "backup/atomic_file.h"
+#include "backup/backup_receive.h"
+#include "backup/backup_save.h"
 #include "base/interrupt.h"
 #include "base/new_password.h"
 #include "base/reasons.h"
@@ -7,11 +10,12 @@
 #include "kube/own_objects.h"
 #include "kube/recorded_event.h"
 #include "kube/request.h"
+#include "redis/config_file.h"
 #include "session/info_fields.h"
 
 #include <fmt/core.h>
 
-#include <array>
+#include <utility>
 
 namespace redisctl {
 
@@ -21,16 +25,18 @@ constexpr Millis server_round{10'000}, server_looks_again{500}, server_look{3'00
 constexpr uint16_t port = 6379;
 constexpr int64_t least_life_seconds = 3'600;
 
-// The pod, which owns them, first: then nothing is ever there that nobody would remove.
-struct Made {
-    const kube::Resource* resource;
-    const std::string* uid;
-};
+bool has_ended(const kube::TemporaryState& state) {
+    return state.exit_code || state.phase == "Failed" || state.phase == "Succeeded";
+}
 
 }  // namespace
 
+std::string program_of(const SnapshotNote& note) {
+    return note.server == "valkey" ? "valkey-server" : "redis-server";
+}
+
 TemporaryServer::TemporaryServer(Context& context, kube::TemporaryServer wanted, std::string model,
-                                 const std::string& program)
+                                 const SnapshotNote& note)
     : context_(context),
       wanted_(std::move(wanted)),
       model_(std::move(model)),
@@ -39,8 +45,20 @@ TemporaryServer::TemporaryServer(Context& context, kube::TemporaryServer wanted,
       keyring_(context.client(), {}, {}, {}),
       fleet_(context.dialer(), keyring_, "redisctl:" + wanted_.operation) {
     wanted_.name = "redisctl-restore-" + lower(wanted_.operation);
-    wanted_.command = {program, kube::settings_path};
-    std::string settings(wanted_.settings.reveal());
+    wanted_.command = {program_of(note), kube::settings_path};
+    wanted_.image = note.image;
+    wanted_.mount_path = note.mount_path;
+    wanted_.sub_path = note.sub_path;
+    std::string settings =
+        fmt::format("dir {}\nsave \"\"\nappendonly {}\nrepl-diskless-sync yes\nrepl-diskless-sync-delay 0\n",
+                    redis::config_word(note.directory), note.aof.value_or(false) ? "yes" : "no");
+    const auto add = [&](std::string_view name, const std::string& value) {
+        if (!value.empty()) settings += fmt::format("{} {}\n", name, redis::config_word(value));
+    };
+    add("dbfilename", note.rdb_name);
+    add("appendfilename", note.aof_name);
+    add("appenddirname", note.aof_folder);
+    add("databases", note.databases);
     settings += fmt::format("port {}\nprotected-mode yes\n", port);
     if (!context.dialer().direct()) settings += "bind 127.0.0.1\n";
     settings += fmt::format("requirepass {}\n", password_.reveal());
@@ -55,54 +73,61 @@ Result<void> TemporaryServer::start(Deadline deadline) {
     return wait_for_data(deadline);
 }
 
+Result<backup::Named> TemporaryServer::fetch(const fleet::Instance& instance, const std::string& folder) {
+    const fleet::Call call{&node_, redis::node_view_requests()};
+    const fleet::Outcome outcome = std::move(fleet_.exec({&call, 1}, Deadline::after(server_round)).front());
+    topology::NodePicture state;
+    state.name = node_.name;
+    TRY_ASSIGN(state.view, outcome.replies.and_then(redis::parse_node_view));
+    backup::Manifest manifest = begin_manifest(context_, instance, backup::new_id());
+    manifest.file = backup::file_stem(manifest) + ".rdb";
+    TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder, manifest.file));
+    fleet::Snapshot stream = fleet_.snapshot(node_, SaveSettings{}.waiting);
+    TRY(receive_rdb(context_, {&node_, &state, "the temporary server"}, stream, fleet::SnapshotOf::rdb, file,
+                    manifest));
+    TRY(file.keep());
+    return backup::Named{file.path(), manifest};
+}
+
 Result<void> TemporaryServer::make() {
-    kube::Client& client = *context_.client();
     const Deadline until = Deadline::after(server_round);
-    const kube::Resource& pods = kube::resource::pods;
-    TRY_ASSIGN(const std::string model,
-               kube::ask(client,
-                         {kube::access_to("get", pods, wanted_.ns, model_), kube::path_of(pods, wanted_.ns, model_)},
-                         until));
+    const auto create = [&](const kube::Resource& resource, std::string body) -> Result<void> {
+        objects_.push_back({&resource, {}});
+        TRY_ASSIGN(const std::string created,
+                   kube::create_object(*context_.client(), resource, wanted_.ns, wanted_.name, std::move(body), until));
+        TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(created));
+        objects_.back().uid = meta.uid;
+        return {};
+    };
+    TRY_ASSIGN(const std::string model, read_pod(model_, until));
     TRY_ASSIGN(std::string pod, kube::temporary_pod(wanted_, model));
-    // From here on something may be there.
-    begun_ = true;
-    TRY_ASSIGN(const std::string made,
-               kube::create_object(client, pods, wanted_.ns, wanted_.name, std::move(pod), until));
-    TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
-    pod_uid_ = meta.uid;
-    TRY_ASSIGN(const std::string claim,
-               kube::create_object(client, kube::resource::volume_claims, wanted_.ns, wanted_.name,
-                                   kube::temporary_claim(wanted_, pod_uid_), until));
-    TRY_ASSIGN(const kube::Meta of_claim, kube::parse_meta(claim));
-    claim_uid_ = of_claim.uid;
-    TRY_ASSIGN(const std::string secret,
-               kube::create_object(client, kube::resource::secrets, wanted_.ns, wanted_.name,
-                                   std::string(kube::temporary_settings(wanted_, pod_uid_).reveal()), until));
-    TRY_ASSIGN(const kube::Meta of_secret, kube::parse_meta(secret));
-    secret_uid_ = of_secret.uid;
-    return {};
+    TRY(create(kube::resource::pods, std::move(pod)));
+    const std::string owner = objects_.front().uid;
+    TRY(create(kube::resource::volume_claims, kube::temporary_claim(wanted_, owner)));
+    return create(kube::resource::secrets, std::string(kube::temporary_settings(wanted_, owner).reveal()));
+}
+
+Result<std::string> TemporaryServer::read_pod(const std::string& name, Deadline deadline) {
+    const kube::Resource& pods = kube::resource::pods;
+    return kube::ask(*context_.client(),
+                     {kube::access_to("get", pods, wanted_.ns, name), kube::path_of(pods, wanted_.ns, name)}, deadline);
 }
 
 Result<kube::TemporaryState> TemporaryServer::look() {
-    const kube::Resource& pods = kube::resource::pods;
-    TRY_ASSIGN(const std::string text, kube::ask(*context_.client(),
-                                                 {kube::access_to("get", pods, wanted_.ns, wanted_.name),
-                                                  kube::path_of(pods, wanted_.ns, wanted_.name)},
-                                                 Deadline::after(server_round)));
-    return kube::parse_temporary_state(text);
+    return read_pod(wanted_.name, Deadline::after(server_round)).and_then(kube::parse_temporary_state);
 }
 
 Result<void> TemporaryServer::wait_for_pod(Deadline deadline) {
     for (;;) {
         TRY_ASSIGN(const kube::TemporaryState state, look());
-        if (state.uid != pod_uid_)
+        if (state.uid != objects_.front().uid)
             return fail(Error{ErrorCode::conflict, fmt::format("pod {} was replaced", wanted_.name),
                               "the first one was deleted", "run the command again", reasons::gone});
-        if (state.exit_code || state.phase == "Failed" || state.phase == "Succeeded") return fail(ended(state));
+        if (has_ended(state)) return fail(ended(state));
         if (state.running && !state.ip.empty()) {
             node_.name = node_.pod = wanted_.name;
             node_.ns = wanted_.ns;
-            node_.uid = pod_uid_;
+            node_.uid = state.uid;
             node_.address = {state.ip, port};
             node_.spelled_password = password_;
             return {};
@@ -133,7 +158,7 @@ Result<void> TemporaryServer::wait_for_data(Deadline deadline) {
             last = outcome.replies.error().message;
         }
         TRY_ASSIGN(const kube::TemporaryState state, look());
-        if (state.exit_code || state.phase == "Failed" || state.phase == "Succeeded") return fail(ended(state));
+        if (has_ended(state)) return fail(ended(state));
         if (deadline.passed())
             return fail(Error{ErrorCode::timeout, "the temporary server did not load the data in time", last,
                               Hint::again("--load-wait", "1h"), "NOT_LOADED_IN_TIME"});
@@ -178,28 +203,24 @@ std::string TemporaryServer::events_of_claim() {
 }
 
 void TemporaryServer::remove() {
-    if (!begun_) return;
-    begun_ = false;
+    if (objects_.empty()) return;
+    std::vector<Object> objects = std::exchange(objects_, {});
     context_.messages().progress({});
     const interrupt::Patience patience(3);
-    const std::array<Made, 3> all{{{&kube::resource::pods, &pod_uid_},
-                                   {&kube::resource::volume_claims, &claim_uid_},
-                                   {&kube::resource::secrets, &secret_uid_}}};
     std::optional<Error> error;
-    for (const Made& made : all) {
+    for (Object& made : objects) {
         // Without an uid it may have been made all the same, save that the pod owns what came behind it.
-        if (made.uid->empty() && made.resource != &kube::resource::pods) continue;
-        std::string uid = *made.uid;
-        if (uid.empty()) {
+        if (made.uid.empty() && made.resource != &kube::resource::pods) continue;
+        if (made.uid.empty()) {
             const auto state = look();
             if (!state) {
                 if (state.error().code != ErrorCode::not_found) error = state.error();
                 continue;
             }
-            uid = state->uid;
+            made.uid = state->uid;
         }
         const Result<void> deleted = kube::delete_object(*context_.client(), *made.resource, wanted_.ns, wanted_.name,
-                                                         uid, Deadline::after(removed_in));
+                                                         made.uid, Deadline::after(removed_in));
         // The collector may have been faster.
         if (!deleted && deleted.error().code != ErrorCode::not_found && !error) error = deleted.error();
     }

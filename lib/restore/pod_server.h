@@ -4,42 +4,52 @@
 // hears of it, and it follows nobody.
 #pragma once
 
+#include "backup/find.h"
+#include "backup/snapshot_note.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "fleet/fleet.h"
 #include "fleet/keyring.h"
+#include "kube/resource.h"
 #include "restore/pod_spec.h"
 #include "session/context.h"
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace redisctl {
 
+// The program that loads the snapshot: "redis-server" or "valkey-server".
+std::string program_of(const SnapshotNote& note);
+
 class TemporaryServer {
   public:
-    // Nothing is made yet. settings: of `wanted`, without port, addresses and password, which are added here. model: the
-    // name of the pod that it is made after. name, command and the time when it ends are filled in here too.
-    TemporaryServer(Context& context, kube::TemporaryServer wanted, std::string model, const std::string& program);
+    // Creates nothing yet. `wanted` names the namespace, operation, snapshot, volume and container; the rest comes from
+    // `note`. `model` is the pod whose spec is copied.
+    TemporaryServer(Context& context, kube::TemporaryServer wanted, std::string model, const SnapshotNote& note);
     ~TemporaryServer() { remove(); }
     TemporaryServer(const TemporaryServer&) = delete;
     TemporaryServer& operator=(const TemporaryServer&) = delete;
-
-    const std::string& name() const { return wanted_.name; }
 
     // Made, and all its data loaded. Errors: those of the API; refused (NOT_LOADED: the server ended, with what it said
     // last); timeout (NOT_STARTED, NOT_LOADED_IN_TIME, with why), interrupted. What was made is there until remove().
     Result<void> start(Deadline deadline);
 
-    // Once it has started.
-    const fleet::Node& node() const { return node_; }
-    fleet::Fleet& fleet() { return fleet_; }
+    // After start(): writes its data to `folder` as an RDB with a manifest. Errors: those of receive_rdb().
+    Result<backup::Named> fetch(const fleet::Instance& instance, const std::string& folder);
 
     // All that was made goes, also after Ctrl-C; what could not be removed is told. Again: nothing.
     void remove();
 
   private:
+    struct Object {
+        const kube::Resource* resource;
+        std::string uid;  // empty: the request failed, but may have created it
+    };
+
     Result<void> make();
+    Result<std::string> read_pod(const std::string& name, Deadline deadline);
     Result<void> wait_for_pod(Deadline deadline);
     Result<void> wait_for_data(Deadline deadline);
     Result<kube::TemporaryState> look();
@@ -54,8 +64,7 @@ class TemporaryServer {
     fleet::Keyring keyring_;
     fleet::Fleet fleet_;
     fleet::Node node_;
-    bool begun_ = false;
-    std::string pod_uid_, claim_uid_, secret_uid_;
+    std::vector<Object> objects_;  // the pod first: it owns the others, so none is ever orphaned
 };
 
 }  // namespace redisctl

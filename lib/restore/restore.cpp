@@ -27,11 +27,28 @@ std::string absolute_path(const std::string& path) {
 }  // namespace
 
 Restore::Restore(Context& context, const RestoreOptions& options, changes::ChangeObserver& observer)
-    : context_(context), options_(options), change_(context, options.command, observer) {
-    if (!options.wait.empty()) job_.patience = parse_duration(options.wait).value_or(job_.patience);
-    job_.mode = options.merge         ? RestoreMode::merge
-                : options.replace_all ? RestoreMode::replace_all
-                                      : RestoreMode::into_empty;
+    : context_(context),
+      options_(options),
+      change_(context, options.command, observer),
+      mode_(options.merge         ? RestoreMode::merge
+            : options.replace_all ? RestoreMode::replace_all
+                                  : RestoreMode::into_empty),
+      replica_timeout_(parse_duration(options.wait).value_or(Millis(60'000))) {}
+
+Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
+    TRY_ASSIGN(const Look seen, look_at_one(context_, "a change needs exactly one"));
+    Result<void> ready = find_master(seen).and_then(fetch).and_then(std::bind_front(&Restore::load, this));
+    if (ready && options_.resume) ready = find_stopped_one();
+    if (!ready && ready.error().code == ErrorCode::refused) return change_.refuse(ready.error());
+    TRY(ready);
+    changes::Plan planned = plan();
+    TRY_ASSIGN(planned.checks, checks());
+    changes::Proposal proposed = proposal();
+    proposed.about = fmt::format("{} -> {} ({})", printable(file_->path), planned.to, target_->version);
+    proposed.baseline = {
+        {"file", file_->path}, {"functions", file_->facts.functions}, {"databases", keys_before(*file_, *target_)}};
+    const std::string folder = backup::Named{file_->path, file_->manifest}.folder();
+    return change_.run(std::move(planned), proposed, tasks(sum_of(target_->keys) > 0, folder));
 }
 
 Result<RestorePlace> Restore::find_master(const Look& seen) {
@@ -47,38 +64,38 @@ Result<RestorePlace> Restore::find_master(const Look& seen) {
         return fail(Error{ErrorCode::refused, fmt::format("the master of {} is unknown", picture.full_name()),
                           "a restore writes to the master, which sends the data to its replicas",
                           topology::way_to_one_master(picture.system), "NO_MASTER"});
-    job_.seen = &seen;
-    job_.master = &*node;
+    seen_ = &seen;
+    master_ = &*node;
     change_.result().to = picture.master;
     return RestorePlace{seen, instance, picture, *node};
 }
 
 Result<void> Restore::load(const backup::Named& source) {
     context_.messages().progress(fmt::format("reading {}", printable(source.path)));
-    TRY_ASSIGN(job_.file, read_restore_file(source));
-    TRY_ASSIGN(job_.target, ask_restore_target(context_, *job_.master, *job_.file));
-    result_.file = &*job_.file;
-    result_.target = &*job_.target;
+    TRY_ASSIGN(file_, read_restore_file(source));
+    TRY_ASSIGN(target_, ask_restore_target(context_, *master_, *file_));
+    result_.file = &*file_;
+    result_.target = &*target_;
     set_lines();
     return {};
 }
 
 Result<std::vector<changes::Check>> Restore::checks() const {
-    return restore_checks(*job_.file, *job_.target, job_.seen->pictures.front(), job_.mode, job_.going_on,
-                          options_.overrides);
+    return restore_checks(*file_, *target_, seen_->pictures.front(), mode_, going_on_, options_.overrides);
 }
 
 // They work from any directory.
 void Restore::set_lines() {
     const bool file_stays = options_.words.empty();
     const Hint restore =
-        file_stays ? Hint(options_.command, absolute_path(job_.file->path)) : Hint(options_.command, options_.words);
-    const bool empties = job_.mode == RestoreMode::replace_all;
-    job_.continue_command = with_options(restore.with(file_stays ? "--resume" : empties ? "--replace-all" : "--merge"));
-    job_.again = with_options(restore.with("--merge"));
-    job_.undone_by = [this](const std::string& path) {
-        return with_options(Hint("restore rdb", absolute_path(path), "--replace-all")).text();
-    };
+        file_stays ? Hint(options_.command, absolute_path(file_->path)) : Hint(options_.command, options_.words);
+    const bool empties = mode_ == RestoreMode::replace_all;
+    continue_command_ = with_options(restore.with(file_stays ? "--resume" : empties ? "--replace-all" : "--merge"));
+    again_ = with_options(restore.with("--merge"));
+}
+
+std::string Restore::undo_command(const std::string& safety_backup) const {
+    return with_options(Hint("restore rdb", absolute_path(safety_backup), "--replace-all"));
 }
 
 Hint Restore::with_options(Hint restore) const {
@@ -94,14 +111,14 @@ Hint Restore::with_options(Hint restore) const {
 
 // The master is asked for its state again; the journal knows what was intended, and how far it came.
 Result<void> Restore::find_stopped_one() {
-    RestoreTarget& target = *job_.target;
+    RestoreTarget& target = *target_;
     Result<StoppedRestore> found =
-        find_stopped(context_.environment(), context_.kube_context(), job_.seen->pictures.front(), *job_.file, target);
-    if (!found && found.error().hint.empty()) found.error().hint = job_.again;
-    TRY_ASSIGN(job_.stopped, std::move(found));
-    const StoppedRestore& stopped = *job_.stopped;
+        find_stopped(context_.environment(), context_.kube_context(), seen_->pictures.front(), *file_, target);
+    if (!found && found.error().hint.empty()) found.error().hint = again_;
+    TRY_ASSIGN(stopped_, std::move(found));
+    const StoppedRestore& stopped = *stopped_;
     change_.resume(stopped.recorded);
-    job_.mode = stopped.mode;
+    mode_ = stopped.mode;
     if (!stopped.has_begun()) return {};
     const bool same = stopped.goes_on_in(target);
     if (same) {
@@ -112,18 +129,18 @@ Result<void> Restore::find_stopped_one() {
     }
     result_.safety_backup = stopped.safety_backup;
     result_.resumed = {result_.replayed.place, same};
-    job_.going_on = GoingOn{result_.replayed.place};
+    going_on_ = GoingOn{result_.replayed.place};
     return {};
 }
 
 std::string Restore::going_on_text() const {
     if (result_.resumed->same_master)
         return fmt::format("it continues after {} of {} keys and libraries, which are not sent again",
-                           job_.going_on->behind, places_in(*job_.file));
+                           going_on_->behind, places_in(*file_));
     return fmt::format(
         "{} received the first keys, but is not the master any more. The restore starts again with the first key, "
         "without deleting anything and without a new safety backup; newer values of these keys are overwritten",
-        job_.stopped->master);
+        stopped_->master);
 }
 
 changes::Plan Restore::plan() const {
@@ -131,44 +148,37 @@ changes::Plan Restore::plan() const {
     plan.to = std::exchange(plan.master, {});
     std::erase(plan.others, plan.to);
     plan.notes.emplace_back("No failover and no restart is needed.");
-    if (job_.going_on)
-        plan.notes.push_back(
-            fmt::format("operation {} of {}: {}", change_.id(), job_.stopped->master, going_on_text()));
-    if (job_.mode != RestoreMode::into_empty || job_.going_on)
+    if (going_on_)
+        plan.notes.push_back(fmt::format("operation {} of {}: {}", change_.id(), stopped_->master, going_on_text()));
+    if (mode_ != RestoreMode::into_empty || going_on_)
         plan.notes.emplace_back(
             "Clients can still write during the restore; a key from the backup overwrites their change.");
     return plan;
 }
 
 changes::Proposal Restore::proposal() {
-    if (!job_.file) set_lines();
-    const std::string warning = job_.going_on                           ? going_on_text() + ". "
-                                : job_.mode == RestoreMode::replace_all ? "All current keys will be DELETED. "
-                                : job_.mode == RestoreMode::merge       ? "Keys that the backup has will be replaced. "
-                                                                        : "The keys will be written to it. ";
+    if (!file_) set_lines();
+    const std::string warning = going_on_                           ? going_on_text() + ". "
+                                : mode_ == RestoreMode::replace_all ? "All current keys will be DELETED. "
+                                : mode_ == RestoreMode::merge       ? "Keys that the backup has will be replaced. "
+                                                                    : "The keys will be written to it. ";
     return {.what = "the restore",
             .consent = {warning},
-            .continue_with = job_.continue_command,
+            .continue_with = continue_command_,
             .describe = [this](changes::OperationResult& operation) { describe(operation); }};
 }
 
-std::vector<changes::Task> Restore::tasks(bool has_keys, const std::string& folder) {
-    if (has_keys && !options_.no_safety_backup) job_.safety_dir = options_.dir.empty() ? folder : options_.dir;
-    return restore_tasks(context_, job_, result_);
-}
-
 void Restore::describe(changes::OperationResult& operation) {
-    if (!job_.target) return;
+    if (!target_) return;
     const auto failed = std::ranges::find_if(operation.report.errors, [&](const Error& error) {
         return error.reason != reasons::refused_keys && operation.new_findings.empty();
     });
-    if (failed != operation.report.errors.end() && (operation.report.changed || job_.going_on) &&
+    if (failed != operation.report.errors.end() && (operation.report.changed || going_on_) &&
         !operation.journal.empty()) {
         // Keys that are missing although all were sent do not come by continuing.
-        const bool all_sent =
-            result_.replayed.place == places_in(*job_.file) && failed->reason == reasons::keys_missing;
-        failed->hint += (failed->hint.empty() ? "" : "\n") + (all_sent ? job_.again : job_.continue_command);
-        if (!all_sent) result_.continue_command = job_.continue_command;
+        const bool all_sent = result_.replayed.place == places_in(*file_) && failed->reason == reasons::keys_missing;
+        failed->hint += (failed->hint.empty() ? "" : "\n") + (all_sent ? again_ : continue_command_);
+        if (!all_sent) result_.continue_command = continue_command_;
     }
     describe_restore(result_, operation);
 }
@@ -200,23 +210,7 @@ Result<backup::Named> backup_of(const topology::Picture& picture, const std::vec
 Result<changes::Ended> restore_backup(Context& context, const RestoreOptions& options,
                                       changes::ChangeObserver& observer, const FetchBackup& fetch) {
     TRY(check_restore_options(options));
-    Restore restore(context, options, observer);
-    TRY_ASSIGN(const Look seen, look_at_one(context, "a change needs exactly one"));
-    Result<void> ready = restore.find_master(seen).and_then(fetch).and_then(std::bind_front(&Restore::load, &restore));
-    if (ready && options.resume) ready = restore.find_stopped_one();
-    if (!ready && ready.error().code == ErrorCode::refused) return restore.change().refuse(ready.error());
-    TRY(ready);
-    const RestoreFile& file = *restore.job().file;
-    const RestoreTarget& target = *restore.job().target;
-    changes::Plan plan = restore.plan();
-    TRY_ASSIGN(plan.checks, restore.checks());
-    changes::Proposal proposal = restore.proposal();
-    proposal.about = fmt::format("{} -> {} ({})", printable(file.path), plan.to, target.version);
-    proposal.baseline = {
-        {"file", file.path}, {"functions", file.facts.functions}, {"databases", keys_before(file, target)}};
-    const std::vector<changes::Task> tasks =
-        restore.tasks(sum_of(target.keys) > 0, backup::Named{file.path, file.manifest}.folder());
-    return restore.change().run(std::move(plan), proposal, tasks);
+    return Restore(context, options, observer).run(fetch);
 }
 
 }  // namespace redisctl

@@ -6,10 +6,13 @@
 #include "base/result.h"
 #include "changes/runner/change.h"
 #include "changes/runner/observer.h"
-#include "restore/run.h"
+#include "restore/checks.h"
+#include "restore/journal.h"
+#include "restore/result.h"
 #include "session/look.h"
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -51,11 +54,15 @@ class Restore {
     // The options have passed check_restore_options(). All must outlive it.
     Restore(Context& context, const RestoreOptions& options, changes::ChangeObserver& observer);
 
+    // See restore_backup().
+    Result<changes::Ended> run(const FetchBackup& fetch);
+
     changes::Change& change() { return change_; }
     // Errors: refused, without one master.
     Result<RestorePlace> find_master(const Look& seen);
     // Reads the file, and asks the master what it can take. Errors: those of the file and of the master.
     Result<void> load(const backup::Named& source);
+    bool is_loaded() const { return target_.has_value(); }
     // After load(). Errors: usage, for an override.
     Result<std::vector<changes::Check>> checks() const;
 
@@ -64,20 +71,38 @@ class Restore {
     // `has_keys`: the master's, which the safety backup saves to `folder` unless --dir names another one.
     std::vector<changes::Task> tasks(bool has_keys, const std::string& folder);
 
+  private:
     // With --resume, after load(). Errors: refused, if there is nothing to continue.
     Result<void> find_stopped_one();
-    const RestoreJob& job() const { return job_; }
-
-  private:
     void set_lines();
     Hint with_options(Hint restore) const;
     std::string going_on_text() const;
+    std::string undo_command(const std::string& safety_backup) const;
     void describe(changes::OperationResult& operation);
+
+    // The tasks, in restore/tasks.cpp.
+    std::vector<std::string> replay_lines() const;
+    Result<void> begin(changes::TaskRun& run);
+    Result<void> save_current_data(changes::TaskRun& run);
+    Result<void> delete_keys(changes::TaskRun& run);
+    Result<void> send_keys(changes::TaskRun& run);
+    Result<void> compare(changes::TaskRun& run);
 
     Context& context_;
     const RestoreOptions& options_;
     changes::Change change_;
-    RestoreJob job_;
+    RestoreMode mode_;
+    Millis replica_timeout_;
+    const Look* seen_ = nullptr;
+    const fleet::Node* master_ = nullptr;
+    // For a snapshot, these are known only after the tasks that fetch it have run.
+    std::optional<RestoreFile> file_;
+    std::optional<RestoreTarget> target_;
+    std::optional<StoppedRestore> stopped_;  // the restore that this one continues
+    std::optional<GoingOn> going_on_;        // nullopt: it begins at its first step
+    std::string continue_command_, again_;   // hints: continue this restore; send the whole file again
+    std::string safety_dir_;                 // empty: no safety backup is made
+    bool has_begun_ = false;
     RestoreResult result_;
 };
 

@@ -10,7 +10,7 @@
 #include "kube/request.h"
 #include "kube/volume_claim.h"
 #include "kube/volume_snapshot.h"
-#include "restore/snapshot_fetch.h"
+#include "restore/pod_server.h"
 #include "restore/target.h"
 #include "session/node_container.h"
 
@@ -62,10 +62,10 @@ class SnapshotRestore {
         changes::Proposal proposal = restore_.proposal();
         proposal.about = fmt::format("{} -> {}", snapshot_.meta.name, master_->name);
         proposal.baseline = {{"snapshot", snapshot_.meta.name}, {"keysNow", keys_now_}};
-        if (const auto keys = count_keys(copy_.note)) proposal.baseline["keysInSnapshot"] = *keys;
+        if (const auto keys = count_keys(note_)) proposal.baseline["keysInSnapshot"] = *keys;
         TRY_ASSIGN(changes::Ended ended, restore_.change().run(plan(), proposal, tasks()));
         // A copy that could not be fetched has the exit code of its cause.
-        if (ended && server_ && !restore_.job().target && ended->report.errors.front().code != ErrorCode::refused)
+        if (ended && server_ && !restore_.is_loaded() && ended->report.errors.front().code != ErrorCode::refused)
             return fail(ended->report.errors.front());
         return ended;
     }
@@ -88,8 +88,9 @@ class SnapshotRestore {
             return fail(std::move(error));
         }
         snapshot_ = std::move(*read);
-        copy_.snapshot = name;
-        copy_.note = note_of(snapshot_);
+        wanted_.ns = instance().ns;
+        wanted_.snapshot = name;
+        note_ = note_of(snapshot_);
         if (snapshot_.ready) return {};
         return fail({ErrorCode::refused, fmt::format("VolumeSnapshot {} is not ready", name),
                      snapshot_.error.empty() ? "its driver has not finished it" : printable(snapshot_.error),
@@ -115,18 +116,18 @@ class SnapshotRestore {
             const auto has_it = [&](const kube::Volume& volume) { return volume.pvc == snapshot_.claim; };
             const bool has_claim =
                 pod != nullptr && !snapshot_.claim.empty() && std::ranges::any_of(pod->volumes, has_it);
-            if (copy_.note.node.empty() ? has_claim : node.name == copy_.note.node) model = &node;
+            if (note_.node.empty() ? has_claim : node.name == note_.node) model = &node;
         }
         const kube::Pod* pod = pod_of(instance(), *model);
         if (pod == nullptr)
             return fail({ErrorCode::refused, fmt::format("{} is not a pod", model->name),
                          "the temporary server is created like an existing pod", Hint("pods"), "NO_POD"});
-        copy_.pod = pod->meta.name;
-        copy_.container = container_of(*pod, *model);
-        if (copy_.note.mount_path.empty() || copy_.note.directory.empty() || !copy_.note.aof) TRY(ask_model(*model));
-        if (copy_.note.server.empty()) {
+        model_pod_ = pod->meta.name;
+        wanted_.container = container_of(*pod, *model);
+        if (note_.mount_path.empty() || note_.directory.empty() || !note_.aof) TRY(ask_model(*model));
+        if (note_.server.empty()) {
             const auto known = std::ranges::find(picture().nodes, model->name, &topology::NodePicture::name);
-            if (known != picture().nodes.end() && known->view) copy_.note.server = known->view->server;
+            if (known != picture().nodes.end() && known->view) note_.server = known->view->server;
         }
         return {};
     }
@@ -137,16 +138,16 @@ class SnapshotRestore {
         TRY_ASSIGN(const NodeDisk disk, ask_disk(context_, model));
         const Deadline until = Deadline::after(loaded_round);
         TRY_ASSIGN(const kube::PodCondition condition,
-                   kube::await(client, kube::read_pod_condition(client, instance().ns, copy_.pod, until), until));
+                   kube::await(client, kube::read_pod_condition(client, instance().ns, model_pod_, until), until));
         TRY_ASSIGN(const NodeVolume volume, volume_of(instance(), model, disk.directory, condition));
-        copy_.note.mount_path = volume.mount_path;
-        copy_.note.sub_path = volume.sub_path;
-        copy_.note.directory = volume.directory;
-        copy_.note.aof = disk.aof;
-        copy_.note.rdb_name = disk.rdb_name;
-        copy_.note.aof_name = disk.aof_name;
-        copy_.note.aof_folder = disk.aof_folder;
-        copy_.note.databases = disk.databases;
+        note_.mount_path = volume.mount_path;
+        note_.sub_path = volume.sub_path;
+        note_.directory = volume.directory;
+        note_.aof = disk.aof;
+        note_.rdb_name = disk.rdb_name;
+        note_.aof_name = disk.aof_name;
+        note_.aof_folder = disk.aof_folder;
+        note_.databases = disk.databases;
         guessed_ = true;
         return {};
     }
@@ -154,8 +155,8 @@ class SnapshotRestore {
     // As large as the snapshot wants it, and as its volume is, of the same storage class.
     Result<void> find_size() {
         kube::Client& client = *context_.client();
-        copy_.size = snapshot_.restore_size;
-        copy_.storage_class = options_.storage_class;
+        wanted_.size = snapshot_.restore_size;
+        wanted_.storage_class = options_.storage_class;
         if (!snapshot_.claim.empty()) {
             const Deadline until = Deadline::after(loaded_round);
             const auto claim =
@@ -163,12 +164,12 @@ class SnapshotRestore {
             if (!claim && claim.error().code != ErrorCode::not_found) return fail(claim.error());
             if (claim) {
                 const std::string& size = claim->capacity.empty() ? claim->requested : claim->capacity;
-                if (kube::parse_quantity(size).value_or(0) > kube::parse_quantity(copy_.size).value_or(0))
-                    copy_.size = size;
-                if (copy_.storage_class.empty()) copy_.storage_class = claim->storage_class;
+                if (kube::parse_quantity(size).value_or(0) > kube::parse_quantity(wanted_.size).value_or(0))
+                    wanted_.size = size;
+                if (wanted_.storage_class.empty()) wanted_.storage_class = claim->storage_class;
             }
         }
-        if (kube::parse_quantity(copy_.size).value_or(0) > 0) return {};
+        if (kube::parse_quantity(wanted_.size).value_or(0) > 0) return {};
         return fail({ErrorCode::refused, fmt::format("unknown volume size for {}", snapshot_.meta.name),
                      "the snapshot does not report it, and its PersistentVolumeClaim is gone",
                      Hint::kubectl("get volumesnapshot", snapshot_.meta.name, "-n", instance().ns, "-o", "yaml"),
@@ -180,16 +181,17 @@ class SnapshotRestore {
         std::vector<changes::Task> all{
             {.id = "temporary-server",
              .why = fmt::format("start a temporary {} that only redisctl can reach; it loads the {} of the snapshot",
-                                program_of(copy_.note), copy_.note.aof.value_or(false) ? "AOF" : "RDB"),
-             .lines = {fmt::format("Pod {}, like {}{}", name, copy_.pod,
-                                   copy_.note.image.empty() ? "" : ", image " + copy_.note.image),
-                       fmt::format("PersistentVolumeClaim {}, {} of {}, from VolumeSnapshot {}", name, copy_.size,
-                                   copy_.storage_class.empty() ? "the default storage class" : copy_.storage_class,
+                                program_of(note_), note_.aof.value_or(false) ? "AOF" : "RDB"),
+             .lines = {fmt::format("Pod {}, like {}{}", name, model_pod_,
+                                   note_.image.empty() ? "" : ", image " + note_.image),
+                       fmt::format("PersistentVolumeClaim {}, {} of {}, from VolumeSnapshot {}", name, wanted_.size,
+                                   wanted_.storage_class.empty() ? "the default storage class" : wanted_.storage_class,
                                    snapshot_.meta.name),
                        fmt::format("Secret {}, its settings", name)},
              .run =
                  [this](changes::TaskRun& run) {
-                     server_ = server_for_snapshot(context_, instance(), copy_, run.operation());
+                     wanted_.operation = run.operation();
+                     server_ = std::make_unique<TemporaryServer>(context_, wanted_, model_pod_, note_);
                      return server_->start(Deadline::after(options_.load_wait));
                  }},
             {.id = "fetch",
@@ -211,17 +213,17 @@ class SnapshotRestore {
 
     changes::Plan plan() const {
         changes::Plan plan = restore_.plan();
-        const auto keys = count_keys(copy_.note);
+        const auto keys = count_keys(note_);
         plan.notes = {
             fmt::format("the snapshot has {} of {}, {}", keys ? counted(*keys, "key") : std::string("the data"),
-                        printable(copy_.note.node.empty() ? snapshot_.claim : copy_.note.node),
+                        printable(note_.node.empty() ? snapshot_.claim : note_.node),
                         snapshot_.taken.empty() ? "of " + snapshot_.created : "of " + snapshot_.taken),
             fmt::format("{} has {} now", plan.to, counted(keys_now_, "key"))};
-        if (!copy_.note.instance.empty() && copy_.note.instance != plan.instance)
-            plan.notes.push_back(fmt::format("the snapshot is of {}, not of {}", copy_.note.instance, plan.instance));
+        if (!note_.instance.empty() && note_.instance != plan.instance)
+            plan.notes.push_back(fmt::format("the snapshot is of {}, not of {}", note_.instance, plan.instance));
         if (guessed_)
             plan.notes.push_back(fmt::format(
-                "the snapshot was not made by redisctl: the current settings of {} are used to load it", copy_.pod));
+                "the snapshot was not made by redisctl: the current settings of {} are used to load it", model_pod_));
         plan.notes.emplace_back("the data is checked after it was copied, before the master is changed");
         plan.notes.emplace_back("the volumes of the instance are not changed");
         return plan;
@@ -231,7 +233,8 @@ class SnapshotRestore {
         const std::string above = context_.environment()("TMPDIR").value_or("/tmp");
         TRY_ASSIGN(backup::PrivateFolder folder, backup::PrivateFolder::create(above, "redisctl-restore"));
         folder_.emplace(std::move(folder));
-        TRY_ASSIGN(const backup::Named file, fetch_snapshot(context_, instance(), copy_, *server_, folder_->path()));
+        TRY_ASSIGN(const backup::Named file, server_->fetch(instance(), folder_->path()));
+        if (file.manifest->keys) TRY(check_key_count(file.manifest->total_keys()));
         TRY(restore_.load(file));
         TRY_ASSIGN(const std::vector<changes::Check> checks, restore_.checks());
         if (std::ranges::any_of(checks, changes::refuses))
@@ -239,6 +242,20 @@ class SnapshotRestore {
         for (const changes::Check& check : checks)
             if (check.verdict == changes::Verdict::warn)
                 context_.messages().note(fmt::format("warning: {}: {}", check.name, printable(check.value)));
+        return {};
+    }
+
+    // A server that does not find its data files starts empty, without an error.
+    Result<void> check_key_count(uint64_t loaded) {
+        const auto expected = count_keys(note_);
+        if (loaded == 0 && expected.value_or(1) > 0)
+            return fail(Error{ErrorCode::refused, fmt::format("the copy of {} is empty", wanted_.snapshot),
+                              expected ? fmt::format("there were {} keys when it was made", *expected)
+                                       : fmt::format("{} has no data", printable(note_.directory)),
+                              Hint("snapshot list"), "EMPTY_COPY"});
+        if (expected && static_cast<int64_t>(loaded) < *expected)
+            context_.messages().note(fmt::format(
+                "the copy has {} keys; there were {} when the snapshot was made, and keys expire", loaded, *expected));
         return {};
     }
 
@@ -252,7 +269,9 @@ class SnapshotRestore {
     const fleet::Node* master_ = nullptr;
     int64_t keys_now_ = 0;
     bool guessed_ = false;
-    SnapshotCopy copy_;
+    SnapshotNote note_;
+    kube::TemporaryServer wanted_;
+    std::string model_pod_;                        // the temporary pod copies its spec
     std::optional<backup::PrivateFolder> folder_;  // of the fetched file, until the end
 };
 

@@ -1,0 +1,176 @@
+// The steps of a restore: safety backup, deleting the keys, writing those of the backup, and comparing.
+#include "backup/backup_save.h"
+#include "backup/backup_source.h"
+#include "backup/manifest.h"
+#include "base/reasons.h"
+#include "base/text.h"
+#include "changes/plan/journal.h"
+#include "changes/runner/task_run.h"
+#include "redis/reply_error.h"
+#include "restore/restore.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <functional>
+#include <string>
+
+namespace redisctl {
+
+namespace {
+
+constexpr Millis flushed_in{30'000}, between_notes{1'000};
+
+}  // namespace
+
+// Before the first step, whichever that is.
+Result<void> Restore::begin(changes::TaskRun& run) {
+    if (std::exchange(has_begun_, true)) return {};
+    const bool same_process = going_on_ && stopped_->goes_on_in(*target_);
+    if (run.journal() != nullptr && !same_process)
+        TRY(note_begin(*run.journal(), *file_, *target_, mode_, master_->name));
+    // The user may have taken long to confirm, so check the master again.
+    Result<Holding> now = std::move(ask_holdings(context_, {master_}).front());
+    TRY(now);
+    if (now->view.run_id != target_->run_id || now->view.role != redis::Role::master)
+        return fail(Error{ErrorCode::refused, fmt::format("{} has changed", master_->name),
+                          "it was restarted, or is not the master any more", going_on_ ? "" : "run the command again",
+                          "ROLE_CHANGED"});
+    if (!going_on_ && mode_ == RestoreMode::into_empty && sum_of(now->keys) > 0)
+        return fail(Error{ErrorCode::refused, fmt::format("{} is not empty any more", master_->name),
+                          fmt::format("it has {} keys now", sum_of(now->keys)), "use --merge or --replace-all",
+                          "NOT_EMPTY"});
+    return {};
+}
+
+Result<void> Restore::save_current_data(changes::TaskRun& run) {
+    const fleet::Instance& instance = seen_->found.inventory.instances.front();
+    TRY_ASSIGN(const BackupSource source,
+               choose_source(instance, seen_->pictures.front(), NodeNames{}, false, BackupFrom::best));
+    const SaveSettings settings{.dir = safety_dir_, .id = backup::new_id()};
+    TRY_ASSIGN(const Saved saved, save_rdb(context_, instance, source, settings));
+    result_.safety_backup = saved.path;
+    return run.journal() ? note_safety_backup(*run.journal(), saved.path, undo_command(saved.path)) : Result<void>{};
+}
+
+Result<void> Restore::delete_keys(changes::TaskRun& run) {
+    fleet::Call call{master_, {{"FLUSHALL", "ASYNC"}}};
+    if (target_->functions && !target_->functions->empty()) call.requests.push_back({"FUNCTION", "FLUSH"});
+    const fleet::Outcome outcome =
+        std::move(context_.fleet().exec(std::span(&call, 1), Deadline::after(flushed_in)).front());
+    // It may have arrived.
+    if (!outcome.replies) run.mark_changed();
+    TRY(outcome.replies);
+    for (size_t i = 0; i < outcome.replies->size(); i++) {
+        const redis::Value& reply = (*outcome.replies)[i];
+        if (reply.is_error()) return fail(redis::reply_error(reply, call.requests[i].front()));
+        run.mark_changed();
+    }
+    return run.journal() ? note_emptied(*run.journal()) : Result<void>{};
+}
+
+Result<void> Restore::send_keys(changes::TaskRun& run) {
+    // If the position cannot be written, --resume only sends some keys again.
+    const auto note = [&] {
+        if (run.journal()) (void)note_place(*run.journal(), *file_, result_.replayed);
+    };
+    ReplayTask task;
+    task.master = master_;
+    task.run_id = target_->run_id;
+    task.clock_ahead_ms = target_->clock_ahead_ms;
+    task.file = &*file_;
+    task.keep_going = [&] { return run.lock().check(); };
+    Deadline note_at = Deadline::after(between_notes);
+    task.acknowledged = [&] {
+        if (!note_at.passed()) return;
+        note();
+        note_at = Deadline::after(between_notes);
+    };
+    result_.begun = true;
+    const Replayed& replayed = result_.replayed;
+    const uint64_t behind = replayed.place;
+    const Result<void> done = replay(context_, task, result_.replayed);
+    note();
+    const bool unsure =
+        !done && (done.error().code == ErrorCode::unreachable || done.error().code == ErrorCode::timeout);
+    if (unsure || replayed.place > behind) run.mark_changed();
+    if (!done) {
+        Error error = done.error();
+        if (error.code == ErrorCode::interrupted) error.message = "interrupted before all keys were restored";
+        const std::string so_far = fmt::format("{} of {} keys were restored", replayed.keys(), file_->facts.keys());
+        error.cause += (error.cause.empty() ? "" : "; ") + so_far;
+        return fail(std::move(error));
+    }
+    if (replayed.refused > 0)
+        run.add_error(
+            Error{ErrorCode::server,
+                  fmt::format("{} rejected {} keys or libraries of the backup", master_->name, replayed.refused),
+                  replayed.refusals.front(), "", reasons::refused_keys});
+    return {};
+}
+
+Result<void> Restore::compare(changes::TaskRun& run) {
+    const fleet::Instance& instance = seen_->found.inventory.instances.front();
+    std::vector<const fleet::Node*> replicas;
+    for (const topology::NodePicture& seen : seen_->pictures.front().nodes) {
+        if (seen.name == master_->name || seen.master_node != master_->name) continue;
+        const auto node = std::ranges::find(instance.nodes, seen.name, &fleet::Node::name);
+        if (node != instance.nodes.end()) replicas.push_back(&*node);
+    }
+    result_.compared =
+        compare_restored(context_, *master_, replicas, *target_, result_.replayed, mode_, replica_timeout_);
+    for (const Error& warning : result_.compared->warnings) run.add_warning(warning);
+    return result_.compared->error ? Result<void>(fail(*result_.compared->error)) : Result<void>{};
+}
+
+std::vector<std::string> Restore::replay_lines() const {
+    if (!file_) return {"RESTORE key ttl value REPLACE ABSTTL, of each key"};
+    std::vector<std::string> lines;
+    if (file_->facts.functions > 0) lines.emplace_back("FUNCTION LOAD REPLACE code, for each library");
+    for (const auto& [number, database] : file_->databases)
+        lines.push_back(
+            fmt::format("SELECT {}; RESTORE key ttl value REPLACE ABSTTL, {} times", number, database.live));
+    if (going_on_ && going_on_->behind > 0) lines.push_back(fmt::format("except for the first {}", going_on_->behind));
+    return lines;
+}
+
+std::vector<changes::Task> Restore::tasks(bool has_keys, const std::string& folder) {
+    if (has_keys && !options_.no_safety_backup) safety_dir_ = options_.dir.empty() ? folder : options_.dir;
+    const auto call = [&](auto method) {
+        return [this, method](changes::TaskRun& run) {
+            return begin(run).and_then([&] { return std::invoke(method, *this, run); });
+        };
+    };
+    const bool empties = mode_ == RestoreMode::replace_all && !going_on_;
+    std::vector<changes::Task> tasks;
+    if (!safety_dir_.empty() && !going_on_)
+        tasks.push_back({.id = "safety-backup",
+                         .why = "Back up the current data, so that it can be restored.",
+                         .lines = {"PSYNC ? -1, to " + safety_dir_},
+                         .kind = changes::Task::Kind::reads,
+                         .run = call(&Restore::save_current_data)});
+    if (empties) {
+        tasks.push_back({.id = "empty",
+                         .why = "Delete all current keys (FLUSHALL).",
+                         .lines = {"FLUSHALL ASYNC"},
+                         .no_return = true,
+                         .run = call(&Restore::delete_keys)});
+        if (target_ && target_->functions && !target_->functions->empty())
+            tasks.back().lines.emplace_back("FUNCTION FLUSH");
+    }
+    tasks.push_back({.id = "replay",
+                     .why = "Write each key to the master, which sends it to its replicas.",
+                     .lines = replay_lines(),
+                     .no_return = !empties,
+                     .run = call(&Restore::send_keys)});
+    tasks.push_back({.id = "compare",
+                     .why = "Compare the number of keys on the master and its replicas.",
+                     .lines = {"INFO keyspace, on each node"},
+                     .kind = changes::Task::Kind::reads,
+                     .run = call(&Restore::compare)});
+    for (changes::Task& task : tasks) task.node = master_->name;
+    return tasks;
+}
+
+}  // namespace redisctl
