@@ -5,8 +5,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
+#include <optional>
 
 namespace redisctl {
 
@@ -42,77 +42,38 @@ std::string risk_of_maxmemory(const RiskInput& in) {
                        evicts ? "keys are evicted at once" : "every write is refused");
 }
 
-std::string risk_of_policy(const RiskInput& in) {
-    return in.value != "noeviction" && in.is_full() ? "the memory is full, so keys are evicted at once" : "";
+// nullopt if no value of this parameter has a risk; empty if this value has none.
+std::optional<std::string> assess_risk(std::string_view name, const RiskInput& in) {
+    constexpr const char* unsaved = "nothing is saved any more, so a restart loses the data";
+    const std::optional<int64_t> number = parse_int(in.value);
+    if (name == "maxmemory") return risk_of_maxmemory(in);
+    if (name == "maxmemory-policy")
+        return in.value != "noeviction" && in.is_full() ? "the memory is full, so keys are evicted at once" : "";
+    if (name == "replica-ignore-maxmemory" || name == "slave-ignore-maxmemory")
+        return in.value == "no" && in.is_full() ? "the memory is full, so a replica evicts keys at once" : "";
+    if (name == "appendonly") return in.value == "no" && in.save.empty() ? unsaved : "";
+    if (name == "save") return trim(in.value).empty() && in.count("aof_enabled") == 0 ? unsaved : "";
+    if (name == "maxclients")
+        return number.value_or(INT64_MAX) <= in.count("connected_clients") ? "no new client can connect" : "";
+    if (name == "min-replicas-to-write" || name == "min-slaves-to-write")
+        return in.is_master() && number.value_or(0) > in.count("connected_slaves") ? "every write is refused" : "";
+    if (name == "requirepass") return "clients with the previous password cannot log in any more";
+    if (name == "bind" || name == "port" || name == "tls-port")
+        return "clients that use the previous address cannot connect any more";
+    if (name == "protected-mode" || name == "tls-auth-clients")
+        return in.value == "yes" ? "clients that connect today may be rejected" : "";
+    return std::nullopt;
 }
-
-std::string risk_of_replica_eviction(const RiskInput& in) {
-    return in.value == "no" && in.is_full() ? "the memory is full, so a replica evicts keys at once" : "";
-}
-
-std::string risk_of_appendonly(const RiskInput& in) {
-    return in.value == "no" && in.save.empty() ? "nothing is saved any more, so a restart loses the data" : "";
-}
-
-std::string risk_of_save(const RiskInput& in) {
-    return trim(in.value).empty() && in.count("aof_enabled") == 0
-               ? "nothing is saved any more, so a restart loses the data"
-               : "";
-}
-
-std::string risk_of_maxclients(const RiskInput& in) {
-    return parse_int(in.value).value_or(INT64_MAX) <= in.count("connected_clients") ? "no new client can connect" : "";
-}
-
-std::string risk_of_min_replicas(const RiskInput& in) {
-    return in.is_master() && parse_int(in.value).value_or(0) > in.count("connected_slaves") ? "every write is refused"
-                                                                                            : "";
-}
-
-std::string risk_of_password(const RiskInput&) {
-    return "clients with the previous password cannot log in any more";
-}
-
-std::string risk_of_address(const RiskInput&) {
-    return "clients that use the previous address cannot connect any more";
-}
-
-std::string risk_of_restriction(const RiskInput& in) {
-    return in.value == "yes" ? "clients that connect today may be rejected" : "";
-}
-
-struct RiskyParameter {
-    std::string_view name;
-    std::string (*risk)(const RiskInput&);
-};
-
-constexpr std::array<RiskyParameter, 15> risky_parameters{{{"maxmemory", risk_of_maxmemory},
-                                                           {"maxmemory-policy", risk_of_policy},
-                                                           {"replica-ignore-maxmemory", risk_of_replica_eviction},
-                                                           {"slave-ignore-maxmemory", risk_of_replica_eviction},
-                                                           {"appendonly", risk_of_appendonly},
-                                                           {"save", risk_of_save},
-                                                           {"maxclients", risk_of_maxclients},
-                                                           {"min-replicas-to-write", risk_of_min_replicas},
-                                                           {"min-slaves-to-write", risk_of_min_replicas},
-                                                           {"requirepass", risk_of_password},
-                                                           {"bind", risk_of_address},
-                                                           {"port", risk_of_address},
-                                                           {"tls-port", risk_of_address},
-                                                           {"protected-mode", risk_of_restriction},
-                                                           {"tls-auth-clients", risk_of_restriction}}};
 
 }  // namespace
 
 bool may_be_risky(std::string_view parameter) {
-    return std::ranges::count(risky_parameters, parameter, &RiskyParameter::name) > 0;
+    return assess_risk(parameter, {"", redis::InfoFields(), ""}).has_value();
 }
 
 std::string risk_of(std::string_view parameter, const std::string& value, const redis::InfoFields& info,
                     std::string_view save) {
-    for (const RiskyParameter& one : risky_parameters)
-        if (one.name == parameter) return one.risk({lower(value), info, save});
-    return {};
+    return assess_risk(parameter, {lower(value), info, save}).value_or("");
 }
 
 }  // namespace redisctl
