@@ -10,6 +10,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 
 namespace redisctl::drill {
 
@@ -34,6 +35,33 @@ class Exchange {
     std::unique_ptr<fleet::Pipeline> line_;
     bool waits_ = false;
     TimePoint asked_at_{};
+};
+
+// Repeats one request on its own connection, so that a silent server delays no other answer.
+class Question {
+  public:
+    // Context and node outlive it. `between`: an answer and the next time that it is asked.
+    Question(Context& context, const fleet::Node& node, redis::Request words, Millis between)
+        : exchange_(context, node), words_(std::move(words)), between_(between) {}
+
+    const fleet::Node& node() const { return exchange_.node(); }
+
+    // Goes on with it. The answer that has come since the last call, if any. Errors: those of Exchange::hear.
+    std::optional<Result<redis::Value>> tick(TimePoint now) {
+        if (!exchange_.waits()) {
+            if (now >= next_at_) exchange_.ask(words_, now);
+            return std::nullopt;
+        }
+        std::optional<Result<redis::Value>> answer = exchange_.hear(now);
+        if (answer) next_at_ = now + between_;
+        return answer;
+    }
+
+  private:
+    Exchange exchange_;
+    redis::Request words_;
+    Millis between_;
+    TimePoint next_at_{};
 };
 
 }  // namespace redisctl::drill

@@ -1,7 +1,7 @@
 #include "drill/fault.h"
 
 #include "base/interrupt.h"
-#include "drill/ask_node.h"
+#include "drill/subject.h"
 #include "failover/switching.h"
 #include "kube/changes.h"
 #include "session/node_container.h"

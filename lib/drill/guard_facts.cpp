@@ -1,7 +1,6 @@
 #include "drill/guard_facts.h"
 
 #include "backup/catalog.h"
-#include "drill/ask_node.h"
 #include "drill/mark.h"
 #include "drill/whereabouts.h"
 #include "health/examine.h"

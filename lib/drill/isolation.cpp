@@ -62,10 +62,6 @@ Isolation::Isolation(Context& context, const fleet::Instance& instance, const fl
       operation_(operation),
       name_("redisctl-drill-" + operation) {}
 
-Isolation::~Isolation() {
-    end();
-}
-
 // Policies only ever allow: one that lets the replicas through cannot be taken back by another.
 Result<void> Isolation::check_others() const {
     const kube::Resource& policies = kube::resource::network_policies;
@@ -208,7 +204,7 @@ void Isolation::cut() {
     if (!ends.empty()) (void)context_.ask(ends);
 }
 
-void Isolation::end() {
+Isolation::~Isolation() {
     const interrupt::Patience patience(3);
     kube::Client& client = *context_.client();
     for (const auto& [resource, uid] :

@@ -19,7 +19,7 @@ class Isolation {
               const std::string& operation);
     Isolation(const Isolation&) = delete;
     Isolation& operator=(const Isolation&) = delete;
-    // As end().
+    // Deletes the policy and the Job, and reports what could not be deleted.
     ~Isolation();
 
     // Until the network keeps the helper from the master. Errors: refused, when the network ignores the policy, or
@@ -29,8 +29,6 @@ class Isolation {
     Result<void> begin(Millis lasts);
     // Ends the connections that were there before, as most networks ask their policies about new ones only.
     void cut();
-    // Removes all; says what could not be.
-    void end();
 
   private:
     Result<void> check_others() const;

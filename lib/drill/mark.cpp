@@ -2,7 +2,6 @@
 
 #include "base/text.h"
 #include "changes/plan/same_system.h"
-#include "drill/ask_node.h"
 #include "drill/subject.h"
 
 #include <algorithm>

@@ -1,7 +1,6 @@
 #include "drill/outcome.h"
 
 #include "base/interrupt.h"
-#include "drill/ask_node.h"
 #include "drill/subject.h"
 
 #include <fmt/core.h>

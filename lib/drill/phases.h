@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/time.h"
-#include "drill/question.h"
+#include "drill/exchange.h"
 #include "drill/verdict.h"
 #include "drill/whereabouts.h"
 #include "fleet/node.h"

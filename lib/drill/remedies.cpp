@@ -4,7 +4,6 @@
 #include "config/change.h"
 #include "config/owner.h"
 #include "config/sources.h"
-#include "drill/ask_node.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -59,14 +59,6 @@ Result<ShellFault> ShellFault::begin(const std::string& fault, const std::string
     return ShellFault(std::move(line), std::move(told), std::move(log), shell);
 }
 
-ShellFault::ShellFault(ShellFault&& other) noexcept
-    : line_(std::move(other.line_)),
-      told_(std::move(other.told_)),
-      log_(std::move(other.log_)),
-      shell_(std::exchange(other.shell_, -1)),
-      fault_code_(other.fault_code_),
-      undo_code_(other.undo_code_) {}
-
 ShellFault::~ShellFault() {
     line_.reset();
     // What it says from now on is lost, and takes no memory.

@@ -20,7 +20,7 @@ class ShellFault {
     // Errors: io.
     static Result<ShellFault> begin(const std::string& fault, const std::string& undo);
 
-    ShellFault(ShellFault&& other) noexcept;
+    ShellFault(ShellFault&&) = default;
     ShellFault& operator=(ShellFault&&) = delete;
     // Ends it, and waits for nobody: a command that stays in the foreground may be the server that it has started.
     ~ShellFault();

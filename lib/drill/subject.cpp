@@ -3,6 +3,7 @@
 #include "health/survey_kubernetes.h"
 #include "kube/helper_job.h"
 #include "kube/resource.h"
+#include "redis/reply_error.h"
 
 #include <fmt/core.h>
 
@@ -14,7 +15,7 @@ namespace redisctl::drill {
 
 namespace {
 
-constexpr Millis surveyed_in{15'000};
+constexpr Millis surveyed_in{15'000}, answer_in{5'000};
 
 // For the fault and its end. A switch has checks of its own, and the lock is taken before anything is done.
 std::vector<kube::Access> access_needed(const Options& options, const fleet::Node& master) {
@@ -63,6 +64,15 @@ Error no_master(const topology::Picture& picture) {
             {},
             Hint("status"),
             "NO_MASTER"};
+}
+
+Result<redis::Value> ask_node(Context& context, const fleet::Node& node, redis::Request request) {
+    const fleet::Call call{&node, {std::move(request)}};
+    const fleet::Outcome outcome = std::move(context.fleet().exec({&call, 1}, Deadline::after(answer_in)).front());
+    TRY(outcome.replies);
+    if (outcome.replies->front().is_error())
+        return fail(redis::reply_error(outcome.replies->front(), call.requests.front().front()));
+    return outcome.replies->front();
 }
 
 }  // namespace redisctl::drill

@@ -1,4 +1,4 @@
-// The system that a drill is of, as it was before.
+// Observes the instance that a drill runs on.
 #pragma once
 
 #include "base/error.h"
@@ -6,6 +6,8 @@
 #include "drill/drill.h"
 #include "fleet/node.h"
 #include "health/facts.h"
+#include "redis/codec.h"
+#include "redis/value.h"
 #include "session/context.h"
 #include "session/look.h"
 
@@ -30,5 +32,8 @@ Result<Look> look_at_subject(Context& context);
 // nullptr: there is none, or more than one.
 const fleet::Node* master_of(const Look& seen);
 Error no_master(const topology::Picture& picture);
+
+// Sends one command. Errors: those of the connection, and an error reply.
+Result<redis::Value> ask_node(Context& context, const fleet::Node& node, redis::Request request);
 
 }  // namespace redisctl::drill
