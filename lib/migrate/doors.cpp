@@ -4,7 +4,7 @@
 #include "kube/request.h"
 #include "migrate/checks.h"
 #include "migrate/joined_instance.h"
-#include "migrate/passage.h"
+#include "migrate/translation.h"
 #include "net/own_address.h"
 #include "session/node_container.h"
 
@@ -42,8 +42,7 @@ Result<net::HostPort> door_beside(const fleet::Node& node, uint16_t port) {
 }
 
 Result<std::unique_ptr<Doors>> Doors::open(Context& context, const failover::Facts& facts, const Sides& sides) {
-    const fleet::Node &source = facts.instance.nodes[*facts.index_of(sides.source)],
-                      &target = facts.instance.nodes[*facts.index_of(sides.target)];
+    const fleet::Node &source = node_named(facts, sides.source), &target = node_named(facts, sides.target);
     auto doors = std::make_unique<Doors>();
     TRY(doors->add(context, target, source, relay_port_to_old, needs_translation(facts, sides)));
     TRY(doors->add(context, source, target, relay_port_to_new, false));

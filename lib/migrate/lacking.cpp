@@ -54,10 +54,6 @@ bool is_write(const Value& command) {
     return std::ranges::any_of(command.elements[2].elements, [](const Value& flag) { return flag.text == "write"; });
 }
 
-}  // namespace
-
-namespace {
-
 // Before 6.0 there are none, and not everybody may list them.
 std::vector<std::string> missing_users(Context& context, const fleet::Node& source, const fleet::Node& target) {
     const std::vector<fleet::Call> calls{{&source, {{"ACL", "USERS"}}}, {&target, {{"ACL", "USERS"}}}};

@@ -3,7 +3,6 @@
 #include "base/text.h"
 #include "changes/plan/engines.h"
 #include "changes/plan/journal.h"
-#include "changes/runner/unfinished.h"
 #include "failover/access_needed.h"
 #include "failover/await_sentinels.h"
 #include "failover/check_names.h"
@@ -87,7 +86,7 @@ class Migration {
                                        sides_.target, sides_.source),
                            "finish");
         // While both are masters the survey cannot know which one it is about.
-        facts.master = sides_.stage == Stage::moved || returned_ ? sides_.target : sides_.source;
+        facts.master = returned_ ? sides_.target : sides_.master();
         TRY(failover::survey_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
         switch (verb_) {
             case Verb::start:
@@ -107,19 +106,13 @@ class Migration {
   private:
     // It stands at another point than this command begins at.
     changes::OperationResult not_now(const std::string& message, const std::string& next) {
-        return change_.refuse({ErrorCode::refused,
-                               message,
-                               {},
-                               next.empty() ? sides_.line("status") : sides_.line(next),
-                               "MIGRATION_STAGE"});
+        return change_.refuse({ErrorCode::refused, message, {}, sides_.line(next), "MIGRATION_STAGE"});
     }
 
     Result<changes::Ended> start() {
         result_.to = sides_.source;
         result_.replica = sides_.target;
-        if (sides_.stage == Stage::follows) {
-            return await_data(change_.nothing_to_do());
-        }
+        if (sides_.stage == Stage::follows) return await_data(change_.nothing_to_do());
         if (sides_.stage == Stage::moved)
             return not_now(fmt::format("{} has taken over from {} already", sides_.target, sides_.source), "back");
         const Facts& facts = one_->facts;
@@ -212,7 +205,7 @@ class Migration {
         result_.from = from;
         result_.to = to;
         if (sides_.stage == Stage::apart)
-            return not_now(fmt::format("{} does not follow {}", to, from), verb_ == Verb::back ? "" : "start");
+            return not_now(fmt::format("{} does not follow {}", to, from), verb_ == Verb::back ? "status" : "start");
         if (sides_.stage != wanted) return change_.nothing_to_do();
         TRY_ASSIGN(const MoveInput input, move_input(from, to));
         Facts facts = one_->facts;

@@ -28,6 +28,7 @@ struct Sides {
     // Where who follows finds the other one, when that is a port of redisctl (doors.h).
     std::optional<net::HostPort> door = {};
 
+    const std::string& master() const { return stage == Stage::moved ? target : source; }
     // "redisctl migrate VERB" with both, to paste.
     Hint line(std::string_view verb) const;
 };

@@ -1,5 +1,4 @@
-// The first copy between two makes whose formats differ only by a number: the new system gets it through redisctl,
-// which writes that number anew. When it has all data it follows the old system itself.
+// How redisctl rewrites a replication stream that passes through it.
 #pragma once
 
 #include "base/result.h"
@@ -15,6 +14,12 @@
 
 namespace redisctl::migrate {
 
+// The master gets no port of the replica, which its Sentinels would remember. `translated`: the copy is written anew
+// for Valkey (redis/translated_copy.h). `passed`, where it is given, counts the bytes to the replica.
+std::unique_ptr<fleet::Passage> carried(bool translated, uint64_t* passed = nullptr);
+
+// The first full resync between two servers whose RDB formats differ only by a number, which redisctl rewrites. When
+// the new instance has all data, it follows the old one directly.
 class Translation final : private net::Task {
   public:
     // Listens where the target reaches this machine, and lets nobody else in. Errors: refused, when it cannot be
