@@ -14,20 +14,14 @@ namespace redisctl {
 
 using Json = nlohmann::ordered_json;
 
-namespace {
-
-struct Seen {
-    const fleet::Instance* instance;
-    const topology::Picture* picture;
-};
-
-std::vector<UpgradeState> states_of(Context& context, const std::vector<Seen>& seen) {
+std::vector<UpgradeState> upgrade_states(Context& context, std::span<const fleet::Instance> instances,
+                                         std::span<const topology::Picture> pictures) {
     std::vector<UpgradeState> states;
     std::vector<fleet::Call> calls;
     std::vector<size_t> owners;
-    for (size_t i = 0; i < seen.size(); i++) {
-        const topology::Picture& picture = *seen[i].picture;
-        const std::vector<fleet::Node>& nodes = seen[i].instance->nodes;
+    for (size_t i = 0; i < pictures.size(); i++) {
+        const topology::Picture& picture = pictures[i];
+        const std::vector<fleet::Node>& nodes = instances[i].nodes;
         states.push_back({rfc3339_now(), picture.master, {}, {}});
         for (size_t n = 0; n < nodes.size(); n++) {
             const std::optional<redis::NodeView>& view = picture.nodes[n].view;
@@ -45,19 +39,6 @@ std::vector<UpgradeState> states_of(Context& context, const std::vector<Seen>& s
             states[owners[c]].keys[calls[c].node->name] = redis::keys_by_database(*info);
     }
     return states;
-}
-
-}  // namespace
-
-std::vector<UpgradeState> upgrade_states(Context& context, const Look& look) {
-    std::vector<Seen> seen;
-    for (size_t i = 0; i < look.pictures.size(); i++)
-        seen.push_back({&look.found.inventory.instances[i], &look.pictures[i]});
-    return states_of(context, seen);
-}
-
-UpgradeState upgrade_state(Context& context, const fleet::Instance& instance, const topology::Picture& picture) {
-    return states_of(context, {{&instance, &picture}}).front();
 }
 
 Result<std::map<std::string, UpgradeState>> read_upgrade_states(const std::string& path) {

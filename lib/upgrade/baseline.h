@@ -3,18 +3,18 @@
 
 #include "base/result.h"
 #include "session/context.h"
-#include "session/look.h"
 #include "upgrade/gates.h"
 
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
 namespace redisctl {
 
 // Of all instances, in one more round to those who answered the look.
-std::vector<UpgradeState> upgrade_states(Context& context, const Look& seen);
-UpgradeState upgrade_state(Context& context, const fleet::Instance& instance, const topology::Picture& picture);
+std::vector<UpgradeState> upgrade_states(Context& context, std::span<const fleet::Instance> instances,
+                                         std::span<const topology::Picture> pictures);
 
 // The states of a file that `upgrade check --json` printed, by "namespace/instance". Errors: usage.
 Result<std::map<std::string, UpgradeState>> read_upgrade_states(const std::string& path);

@@ -35,105 +35,81 @@ std::string shown(const redis::Release& release) {
                        format ? std::to_string(*format) : std::string("unknown"));
 }
 
-class UpgradeJudge {
-  public:
-    explicit UpgradeJudge(const UpgradeQuestion& question) : q_(question) {}
+// A replica that restarts follows the pod that its chart makes the master, whoever is the master now.
+void check_home_pod(const UpgradeQuestion& question, std::vector<Check>& checks) {
+    const std::string home = topology::home_pod(question.facts.instance, question.facts.picture.system);
+    if (home.empty() || question.gates.empty()) return;
+    const bool at_home = question.facts.picture.master == home;
+    checks.push_back({"home", changes::verdict_if(at_home), question.facts.picture.master,
+                      at_home ? "on the chart's default pod" : "not on " + home,
+                      "on the chart's default pod, because pods that restart follow that pod",
+                      at_home ? "" : Hint("return-home").text()});
+}
 
-    std::vector<Check> all() {
-        checks_ = q_.gates;
-        for (Check& check : checks_) {
-            check.overridable = check.name == findings_check;
-            if (check.is_ok()) check.hint.clear();
-        }
-        if (q_.gates.empty())
-            checks_.push_back({"master", changes::verdict_if(!q_.facts.picture.master.empty()), "",
-                               q_.facts.picture.master.empty() ? "unknown" : q_.facts.picture.master,
-                               "known, and agreed on by nodes, Sentinels and Services",
-                               topology::way_to_one_master(q_.facts.picture.system)});
-        home();
-        rollout();
-        rdb_version();
-        failover::check_lock(q_.facts, checks_);
-        permissions();
-        return std::move(checks_);
+void check_sets_settled(const UpgradeQuestion& question, std::vector<Check>& checks) {
+    if (question.gates.empty()) return;
+    for (const UpgradedSet& set : question.sets) {
+        const kube::StatefulSet& one = set.rollout.set;
+        // Under OnDelete new settings wait for somebody who replaces the pods.
+        const bool waits_for_us = question.replaces_all && set.rollout.strategy.find("OnDelete") != std::string::npos &&
+                                  one.ready_replicas == one.replicas;
+        const bool ok = one.settled() || waits_for_us;
+        checks.push_back(
+            {"rollout", changes::verdict_if(ok), one.meta.name,
+             fmt::format("{} of {} pods ready, {} with the newest revision", one.ready_replicas, one.replicas,
+                         one.updated_replicas),
+             "none running",
+             ok ? "" : Hint::kubectl("rollout status", "statefulset/" + one.meta.name, "-n", one.meta.ns).text()});
     }
+}
 
-  private:
-    // A replica that restarts follows the pod that its chart makes the master, whoever is the master now.
-    void home() {
-        const std::string home = topology::home_pod(q_.facts.instance, q_.facts.picture.system);
-        if (home.empty() || q_.gates.empty()) return;
-        const bool at_home = q_.facts.picture.master == home;
-        checks_.push_back({"home", changes::verdict_if(at_home), q_.facts.picture.master,
-                           at_home ? "on the chart's default pod" : "not on " + home,
-                           "on the chart's default pod, because pods that restart follow that pod",
-                           at_home ? "" : Hint("return-home").text()});
-    }
+Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, const topology::NodePicture& node,
+                        bool master) {
+    const redis::Release writer{node.view->server, node.view->version};
+    const std::optional<bool> can = redis::can_load(reader, writer);
+    Check check{"rdb-version",
+                changes::verdict_if(can),
+                node.name,
+                fmt::format("{} runs {}", node.name, shown(writer)),
+                fmt::format("a version that {} can load{}", shown(reader),
+                            master ? ", because replicas sync from the master" : ", from its volume"),
+                can.value_or(false)
+                    ? ""
+                    : fmt::format("install {} beside it, then restore the backup from before the upgrade: {}",
+                                  set.image, Hint("restore rdb"))};
+    // A replica's volume can be emptied by hand, and what is not known may be known to somebody else.
+    check.overridable = !master || !can;
+    return check;
+}
 
-    void rollout() {
-        if (q_.gates.empty()) return;
-        for (const UpgradedSet& set : q_.sets) {
-            const kube::StatefulSet& one = set.rollout.set;
-            // Under OnDelete new settings wait for somebody who replaces the pods.
-            const bool waits_for_us = q_.replaces_all && set.rollout.strategy.find("OnDelete") != std::string::npos &&
-                                      one.ready_replicas == one.replicas;
-            const bool ok = one.settled() || waits_for_us;
-            checks_.push_back(
-                {"rollout", changes::verdict_if(ok), one.meta.name,
-                 fmt::format("{} of {} pods ready, {} with the newest revision", one.ready_replicas, one.replicas,
-                             one.updated_replicas),
-                 "none running",
-                 ok ? "" : Hint::kubectl("rollout status", "statefulset/" + one.meta.name, "-n", one.meta.ns).text()});
-        }
-    }
-
-    // A replica syncs from the master by an RDB, and a server that has a volume loads what the one before wrote there.
-    void rdb_version() {
-        for (const topology::NodePicture& node : q_.facts.picture.nodes) {
-            const kube::Pod* pod = pod_of(q_.facts.instance, node.name);
-            if (!node.view || pod == nullptr) continue;
-            for (const UpgradedSet& set : q_.sets) {
-                if (set.rollout.set.meta.name != set_of(*pod) || image_of(q_.sets, *pod) == set.image) continue;
-                const std::optional<redis::Release> reader = release_of(set, q_.record);
-                if (reader) compare(*reader, set, node);
-            }
+// A replica syncs from the master by an RDB, and a server that has a volume loads what the one before wrote there.
+void check_rdb_versions(const UpgradeQuestion& question, std::vector<Check>& checks) {
+    for (const topology::NodePicture& node : question.facts.picture.nodes) {
+        const kube::Pod* pod = pod_of(question.facts.instance, node.name);
+        if (!node.view || pod == nullptr) continue;
+        for (const UpgradedSet& set : question.sets) {
+            if (set.rollout.set.meta.name != set_of(*pod) || image_of(question.sets, *pod) == set.image) continue;
+            const std::optional<redis::Release> reader = release_of(set, question.record);
+            const bool master = node.name == question.facts.picture.master;
+            if (reader && (master || set.rollout.set.has_volume_claims))
+                checks.push_back(rdb_version_check(*reader, set, node, master));
         }
     }
+}
 
-    void compare(const redis::Release& reader, const UpgradedSet& set, const topology::NodePicture& node) {
-        const bool master = node.name == q_.facts.picture.master;
-        if (!master && !set.rollout.set.has_volume_claims) return;
-        const redis::Release writer{node.view->server, node.view->version};
-        const std::optional<bool> can = redis::can_load(reader, writer);
-        checks_.push_back(
-            {"rdb-version", changes::verdict_if(can), node.name, fmt::format("{} runs {}", node.name, shown(writer)),
-             fmt::format("a version that {} can load{}", shown(reader),
-                         master ? ", because replicas sync from the master" : ", from its volume"),
-             can.value_or(false)
-                 ? ""
-                 : fmt::format("install {} beside it, then restore the backup from before the upgrade: {}", set.image,
-                               Hint("restore rdb"))});
-        // A replica's volume can be emptied by hand, and what is not known may be known to somebody else.
-        checks_.back().overridable = !master || !can;
-    }
-
-    void permissions() {
-        std::vector<std::string> denied, rules;
-        for (const std::vector<kube::Review>* reviews : {&q_.reviews, &q_.facts.kubernetes->reviews})
-            for (const kube::Review& review : *reviews) {
-                if (review.permission != kube::Permission::denied) continue;
-                denied.push_back(fmt::format("{} {} {}", review.access.verb, review.access.resource, review.access.name));
-                rules.push_back(kube::rbac_rule(review.access));
-            }
-        checks_.push_back({"permissions", changes::verdict_if(denied.empty()), "",
-                           denied.empty() ? "all allowed" : fmt::format("denied: {}", fmt::join(denied, ", ")),
-                           "all allowed",
-                           denied.empty() ? "" : "add to the Role: " + fmt::format("{}", fmt::join(rules, " "))});
-    }
-
-    const UpgradeQuestion& q_;
-    std::vector<Check> checks_;
-};
+void check_upgrade_permissions(const UpgradeQuestion& question, std::vector<Check>& checks) {
+    std::vector<std::string> denied, rules;
+    for (const std::vector<kube::Review>* reviews : {&question.reviews, &question.facts.kubernetes->reviews})
+        for (const kube::Review& review : *reviews) {
+            if (review.permission != kube::Permission::denied) continue;
+            denied.push_back(fmt::format("{} {} {}", review.access.verb, review.access.resource, review.access.name));
+            rules.push_back(kube::rbac_rule(review.access));
+        }
+    checks.push_back({"permissions", changes::verdict_if(denied.empty()), "",
+                      denied.empty() ? "all allowed" : fmt::format("denied: {}", fmt::join(denied, ", ")),
+                      "all allowed",
+                      denied.empty() ? "" : "add to the Role: " + fmt::format("{}", fmt::join(rules, " "))});
+}
 
 }  // namespace
 
@@ -143,7 +119,22 @@ const std::vector<std::string_view>& overridable_upgrade_checks() {
 }
 
 std::vector<Check> upgrade_checks(const UpgradeQuestion& question) {
-    return UpgradeJudge(question).all();
+    std::vector<Check> checks = question.gates;
+    for (Check& check : checks) {
+        check.overridable = check.name == findings_check;
+        if (check.is_ok()) check.hint.clear();
+    }
+    if (question.gates.empty())
+        checks.push_back({"master", changes::verdict_if(!question.facts.picture.master.empty()), "",
+                          question.facts.picture.master.empty() ? "unknown" : question.facts.picture.master,
+                          "known, and agreed on by nodes, Sentinels and Services",
+                          topology::way_to_one_master(question.facts.picture.system)});
+    check_home_pod(question, checks);
+    check_sets_settled(question, checks);
+    check_rdb_versions(question, checks);
+    failover::check_lock(question.facts, checks);
+    check_upgrade_permissions(question, checks);
+    return checks;
 }
 
 }  // namespace redisctl

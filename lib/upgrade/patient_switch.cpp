@@ -14,10 +14,10 @@ constexpr int switch_tries = 3;
 
 }  // namespace
 
-Result<changes::OperationResult> switch_patiently(Context& context, const failover::SwitchOptions& options,
-                                                  bool watched, changes::TaskRun& parent,
-                                                  changes::ChangeObserver& observer) {
+Result<changes::Report> switch_patiently(Context& context, failover::SwitchOptions options, bool watched,
+                                         changes::TaskRun& parent, changes::ChangeObserver& observer) {
     using enum changes::Outcome;
+    options.planned_only = true;
     changes::PartObserver of_switch(observer);
     for (int tries = 1;; tries++) {
         TRY_ASSIGN(const changes::Ended ended, switch_master(context, "switchover", options, of_switch, &parent));
@@ -25,12 +25,17 @@ Result<changes::OperationResult> switch_patiently(Context& context, const failov
         TRY(observer.part_ended(*ended));
         if (ended->report.committed) parent.mark_changed();
         const bool too_early = watched && (ended->report.outcome == rolled_back || ended->report.outcome == refused);
-        if (!too_early || tries == switch_tries || interrupt::count() > 0) return *ended;
+        if (!too_early || tries == switch_tries || interrupt::count() > 0) return ended->report;
         context.messages().note(
             fmt::format("the Sentinels may not know the restarted node yet; the switch is tried again in {} s",
                         sentinels_hear_in.count() / 1000));
         TRY(context.loop().pause(Deadline::after(sentinels_hear_in)));
     }
+}
+
+Error switch_failed(const std::string& from, const changes::Report& report) {
+    return {ErrorCode::conflict, fmt::format("the switch away from {} failed", from),
+            report.errors.empty() ? std::string() : report.errors.front().message, "", "SWITCH"};
 }
 
 }  // namespace redisctl

@@ -1,4 +1,4 @@
-// The switch of the master as a step of a larger change that has the instance's lock.
+// A planned switch of the master as a step of a larger change that has the instance's lock.
 #pragma once
 
 #include "base/result.h"
@@ -12,8 +12,9 @@ namespace redisctl {
 // `watched`: by Sentinels. Those promote no node of which they have not heard since it came back, and say so only when
 // they are told to: then it is tried again. How it ended is in the result. Errors: those of switch_master; conflict,
 // when the lock was lost; interrupted.
-Result<changes::OperationResult> switch_patiently(Context& context, const failover::SwitchOptions& options,
-                                                  bool watched, changes::TaskRun& parent,
-                                                  changes::ChangeObserver& observer);
+Result<changes::Report> switch_patiently(Context& context, failover::SwitchOptions options, bool watched,
+                                         changes::TaskRun& parent, changes::ChangeObserver& observer);
+
+Error switch_failed(const std::string& from, const changes::Report& report);
 
 }  // namespace redisctl

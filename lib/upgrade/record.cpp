@@ -9,7 +9,6 @@
 
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 #include <utility>
 
 namespace redisctl {
@@ -21,13 +20,10 @@ using Json = nlohmann::ordered_json;
 constexpr std::string_view file_prefix = "upgrade-";
 
 std::optional<UpgradeRecord> read_record(const std::string& path) {
-    std::ifstream file(path);
-    std::ostringstream text;
-    if (!file || !(text << file.rdbuf())) return std::nullopt;
     UpgradeRecord record;
     record.path = path;
     try {
-        const Json json = Json::parse(text.str());
+        const Json json = Json::parse(std::ifstream(path));
         record.context = json.at("context");
         const Json& item = json.at("items").at(0);
         record.instance = item.at("instance");

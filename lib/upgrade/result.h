@@ -13,6 +13,6 @@ struct WaysOn {
 };
 
 // The proof, the sentences and, where it stopped, the lines that go on.
-void describe_roll(const RollResult& result, const WaysOn& ways, changes::OperationResult& operation);
+void describe_roll(const RollJob& job, const WaysOn& ways, changes::OperationResult& operation);
 
 }  // namespace redisctl

@@ -8,7 +8,6 @@
 #include "topology/home.h"
 #include "topology/system.h"
 #include "upgrade/baseline.h"
-#include "upgrade/hold_rollout.h"
 #include "upgrade/patient_switch.h"
 #include "upgrade/readiness.h"
 
@@ -30,19 +29,18 @@ constexpr int64_t fewer_percent = 5;
 
 class Roll {
   public:
-    Roll(Context& context, RollJob& job, changes::ChangeObserver& observer, RollResult& result)
-        : context_(context), job_(job), observer_(observer), result_(result) {}
+    Roll(Context& context, RollJob& job, changes::ChangeObserver& observer)
+        : context_(context), job_(job), observer_(observer) {}
 
     Result<void> save(changes::TaskRun&) {
-        TRY_ASSIGN(result_.record, save_record(context_.environment(), *job_.record));
-        job_.record->path = result_.record;
+        TRY_ASSIGN(job_.record->path, save_record(context_.environment(), *job_.record));
         return {};
     }
 
     Result<void> hold(changes::TaskRun& run) {
         TRY(look_again());
-        const Result<void> done = hold_sets(client(), job_.sets, result_.held);
-        if (result_.held) run.mark_changed();
+        const Result<void> done = hold_sets(client(), job_.sets, job_.held);
+        if (job_.held) run.mark_changed();
         return done;
     }
 
@@ -77,7 +75,7 @@ class Roll {
     Result<void> release(changes::TaskRun& run) {
         TRY(finish_pods(run));
         TRY(release_sets(client(), job_.sets));
-        result_.held = false;
+        job_.held = false;
         return {};
     }
 
@@ -97,13 +95,14 @@ class Roll {
         Result<void> verified = run.wait_until("the instance is not as before", verified_in, [&] {
             failed = nullptr;
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
-            const UpgradeState now = upgrade_states(context_, *result_.seen).front();
-            result_.gates = gates_of_any_time(picture(), now, job_.max_lag);
+            const UpgradeState now =
+                upgrade_states(context_, job_.seen->found.inventory.instances, job_.seen->pictures).front();
+            job_.gates = gates_of_any_time(picture(), now, job_.max_lag);
             if (job_.record)
                 for (changes::Check& gate : gates_since(picture(), job_.record->before, now, fewer_percent))
-                    result_.gates.push_back(std::move(gate));
-            const auto found = std::ranges::find(result_.gates, false, &changes::Check::is_ok);
-            if (found == result_.gates.end()) return std::string();
+                    job_.gates.push_back(std::move(gate));
+            const auto found = std::ranges::find(job_.gates, false, &changes::Check::is_ok);
+            if (found == job_.gates.end()) return std::string();
             failed = &*found;
             return fmt::format("{} failed: {}", failed->name, failed->value);
         });
@@ -112,8 +111,8 @@ class Roll {
     }
 
   private:
-    const fleet::Instance& instance() const { return result_.seen->found.inventory.instances.front(); }
-    const topology::Picture& picture() const { return result_.seen->pictures.front(); }
+    const fleet::Instance& instance() const { return job_.seen->found.inventory.instances.front(); }
+    const topology::Picture& picture() const { return job_.seen->pictures.front(); }
     kube::Client& client() { return *context_.client(); }
 
     // A pod that did not exist when the plan was made may still have the old template.
@@ -144,8 +143,7 @@ class Roll {
     }
 
     Result<void> look_again() {
-        TRY_ASSIGN(Look look, look_at_one(context_, "a change needs exactly one"));
-        result_.seen = std::move(look);
+        TRY_ASSIGN(job_.seen, look_at_one(context_, "a change needs exactly one"));
         return read_again(client(), job_.sets);
     }
 
@@ -227,22 +225,18 @@ class Roll {
         failover::SwitchOptions options;
         options.promote = node;
         options.from = picture().master;
-        options.planned_only = true;
         options.overrides = job_.overrides;
-        TRY_ASSIGN(const changes::OperationResult made,
+        TRY_ASSIGN(const changes::Report report,
                    switch_patiently(context_, options, !picture().sentinels.empty(), run, observer_));
         using enum changes::Outcome;
-        const changes::Outcome outcome = made.report.outcome;
-        if (outcome == refused || outcome == rolled_back)
-            return fail(Error{ErrorCode::conflict, fmt::format("the switch away from {} failed", options.from),
-                              made.report.errors.empty() ? std::string() : made.report.errors.front().message, "",
-                              "SWITCH"});
+        if (report.outcome == refused || report.outcome == rolled_back)
+            return fail(switch_failed(options.from, report));
         TRY(wait_until(run, "no new master was found", [&]() -> std::string {
             return picture().master.empty() || picture().master == options.from
                        ? "it is unclear which node is the master"
                        : std::string();
         }));
-        if (outcome == done || outcome == noop) return {};
+        if (report.outcome == done || report.outcome == noop) return {};
         // An old master that needs a full resync cannot load what the newer one sends. It goes next, and then it can.
         unfinished_ = Error{ErrorCode::conflict, fmt::format("the switch to {} is not finished", picture().master),
                             fmt::format("{} did not follow the new master before its pod was replaced", options.from),
@@ -253,7 +247,6 @@ class Roll {
     Context& context_;
     RollJob& job_;
     changes::ChangeObserver& observer_;
-    RollResult& result_;
     guard::Guard guard_;
     std::string home_;
     bool said_when_ = false;
@@ -263,8 +256,8 @@ class Roll {
 }  // namespace
 
 std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& facts, RollJob& job,
-                                      changes::ChangeObserver& observer, RollResult& result) {
-    const auto roll = std::make_shared<Roll>(context, job, observer, result);
+                                      changes::ChangeObserver& observer) {
+    const auto roll = std::make_shared<Roll>(context, job, observer);
     const auto call = [&](auto method) { return std::bind_front(method, roll); };
     const bool restarts = !job.restarted.empty();
     const std::string& master = facts.picture.master;

@@ -30,19 +30,16 @@ struct RollJob {
     bool is_new = false;
     // A restart: by node the uid of the pod that goes. The StatefulSets stay as they are.
     std::map<std::string, std::string> restarted;
-};
 
-struct RollResult {
-    std::vector<UpgradedSet> sets;  // as they were left
+    // Filled in by the tasks.
     std::optional<Look> seen;       // the last look that worked
     std::vector<changes::Check> gates;  // at the end; empty when it did not come to it
-    std::string record;             // path
     bool held = false;              // the StatefulSets are left at OnDelete
 };
 
 // Where a task fails, everything stays as it is, so that the roll can go on or back from there. All arguments must
 // outlive the tasks.
 std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& facts, RollJob& job,
-                                      changes::ChangeObserver& observer, RollResult& result);
+                                      changes::ChangeObserver& observer);
 
 }  // namespace redisctl

@@ -47,9 +47,7 @@ class Scale {
         std::vector<Check> none;
         TRY(failover::apply_overrides(none, of_switch_));
         TRY_ASSIGN(OneInstance one, one_instance(context_));
-        failover::SwitchOptions of_switch;
-        of_switch.overrides = of_switch_;
-        TRY(survey(context_, one, failover::access_for(of_switch)));
+        TRY(survey(context_, one, failover::access_for({})));
         change_.examined(one.facts.instance, one.facts.picture);
         const Result<ScaleTarget> target = find_scale_target(*context_.client(), one.facts, options_.what);
         if (!target && target.error().code != ErrorCode::refused) return fail(target.error());
@@ -115,16 +113,12 @@ class Scale {
         const std::string& master = facts.picture.master;
         failover::SwitchOptions options;
         options.from = master;
-        options.planned_only = true;
         options.overrides = of_switch_;
         for (const std::string& node : facts.names())
             if (leaves(node) && node != master) options.avoid.push_back(node);
-        TRY_ASSIGN(const changes::OperationResult made,
-                   switch_patiently(context_, options, has_sentinels_, run, observer_));
-        if (made.report.outcome == Outcome::done || made.report.outcome == Outcome::noop) return {};
-        return fail(Error{ErrorCode::conflict, fmt::format("the switch away from {} failed", master),
-                          made.report.errors.empty() ? std::string() : made.report.errors.front().message, "",
-                          "SWITCH"});
+        TRY_ASSIGN(const changes::Report report, switch_patiently(context_, options, has_sentinels_, run, observer_));
+        if (report.outcome == Outcome::done || report.outcome == Outcome::noop) return {};
+        return fail(switch_failed(master, report));
     }
 
     Result<void> patch(changes::TaskRun& run, const std::string& ns) {

@@ -1,5 +1,8 @@
 #include "upgrade/target.h"
 
+#include "base/interrupt.h"
+#include "kube/request.h"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -10,11 +13,10 @@ namespace redisctl {
 
 namespace {
 
-constexpr Millis target_round{5'000};
+constexpr Millis target_round{5'000}, one_request{10'000};
 
 const kube::OwnerReference* controller_of(const kube::Meta& meta) {
-    const auto found = std::find_if(meta.owners.begin(), meta.owners.end(),
-                                    [](const kube::OwnerReference& owner) { return owner.controller; });
+    const auto found = std::ranges::find_if(meta.owners, &kube::OwnerReference::controller);
     return found == meta.owners.end() ? nullptr : &*found;
 }
 
@@ -54,15 +56,24 @@ Result<std::string> container_of(const kube::Rollout& rollout, const std::string
                  "WHICH_CONTAINER"});
 }
 
+// Restores the image and the strategy of the first `count` sets.
+Result<void> restore_sets(kube::Client& client, std::vector<UpgradedSet>& sets, size_t count,
+                          const std::vector<std::string>& images_before) {
+    const interrupt::Patience patience(2);
+    TRY(read_again(client, sets));
+    for (size_t i = 0; i < count; i++) {
+        const kube::PreviousSet& before = sets[i].previous;
+        TRY(kube::release_rollout(client, sets[i].rollout, before.container, images_before[i], before.strategy,
+                                  Deadline::after(one_request)));
+    }
+    return {};
+}
+
 }  // namespace
 
 const kube::Pod* pod_of(const fleet::Instance& instance, const std::string& node) {
-    const auto named = std::find_if(instance.nodes.begin(), instance.nodes.end(),
-                                    [&](const fleet::Node& one) { return one.name == node; });
-    if (named == instance.nodes.end()) return nullptr;
-    const auto found = std::find_if(instance.pods.begin(), instance.pods.end(),
-                                    [&](const kube::Pod* pod) { return pod->meta.name == named->pod; });
-    return found == instance.pods.end() ? nullptr : *found;
+    const auto named = std::ranges::find(instance.nodes, node, &fleet::Node::name);
+    return named == instance.nodes.end() ? nullptr : kube::pod_named(instance.pods, named->pod);
 }
 
 std::string set_of(const kube::Pod& pod) {
@@ -159,6 +170,43 @@ std::string image_of(const std::vector<UpgradedSet>& sets, const kube::Pod& pod)
         if (set.rollout.set.meta.name == name)
             for (const kube::Container& one : pod.containers)
                 if (one.name == set.container) return one.image;
+    return {};
+}
+
+Result<void> hold_sets(kube::Client& client, std::vector<UpgradedSet>& sets, bool& held) {
+    std::vector<std::string> images_before;
+    for (const UpgradedSet& set : sets) images_before.push_back(set.rollout.find(set.container)->image);
+    for (size_t i = 0; i < sets.size(); i++) {
+        const UpgradedSet& set = sets[i];
+        const auto done = kube::hold_rollout(client, set.rollout, set.container, set.image, note_of(set.previous),
+                                             Deadline::after(one_request));
+        if (done) {
+            held = true;
+            continue;
+        }
+        Error error = done.error();
+        if (error.reason == kube::unknown_outcome) held = true;
+        if (i > 0 && std::none_of(sets.begin(), sets.end(), [](const UpgradedSet& one) { return one.begun; })) {
+            if (const Result<void> back = restore_sets(client, sets, i, images_before); back)
+                held = error.reason == kube::unknown_outcome;
+            else
+                error.cause += fmt::format("; and {}", back.error().message);
+        }
+        return fail(std::move(error));
+    }
+    // An admission webhook may have pinned the digest, or named another registry: what stands there now is the image.
+    TRY(read_again(client, sets));
+    for (UpgradedSet& set : sets)
+        if (const kube::Container* container = set.rollout.find(set.container)) set.image = container->image;
+    return {};
+}
+
+Result<void> release_sets(kube::Client& client, std::vector<UpgradedSet>& sets) {
+    TRY(read_again(client, sets));
+    const interrupt::Patience patience(2);
+    for (const UpgradedSet& set : sets)
+        TRY(kube::release_rollout(client, set.rollout, set.container, set.image, set.previous.strategy,
+                                  Deadline::after(one_request)));
     return {};
 }
 

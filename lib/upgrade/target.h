@@ -1,5 +1,5 @@
-// The StatefulSets that run an instance's servers, as an upgrade finds them: which container, which pods are still to
-// be replaced, and whether it is an upgrade's business at all.
+// The StatefulSets that run an instance's servers during an upgrade: which container, which pods are still to be
+// replaced, and the patches that hold and release their rollout.
 #pragma once
 
 #include "base/result.h"
@@ -42,5 +42,13 @@ bool is_upgraded(const std::vector<UpgradedSet>& sets, const kube::Pod& pod);
 
 // The image of the container that is upgraded; empty when the pod has none.
 std::string image_of(const std::vector<UpgradedSet>& sets, const kube::Pod& pod);
+
+// Gives each set the image, OnDelete and the note, in order. If one is refused, the earlier ones are restored, unless
+// an upgrade had begun before. `held`: one of them is held now, or may be. Errors: those of guarded_patch; the cause
+// names what could not be restored.
+Result<void> hold_sets(kube::Client& client, std::vector<UpgradedSet>& sets, bool& held);
+
+// All get their strategies back, and lose the note. Also after the first Ctrl-C. Errors: those of guarded_patch.
+Result<void> release_sets(kube::Client& client, std::vector<UpgradedSet>& sets);
 
 }  // namespace redisctl

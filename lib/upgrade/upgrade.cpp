@@ -74,11 +74,9 @@ class ImageChange {
         proposal.describe = [&](changes::OperationResult& operation) {
             const WaysOn ways = ways_on(facts.picture);
             if (restarts()) name_those_left(operation.report.errors, ways.on);
-            result_.sets = job_.sets;
-            describe_roll(result_, ways, operation);
+            describe_roll(job_, ways, operation);
         };
-        if (job_.record) result_.record = job_.record->path;
-        return change_.run(std::move(plan), proposal, roll_tasks(context_, facts, job_, observer_, result_));
+        return change_.run(std::move(plan), proposal, roll_tasks(context_, facts, job_, observer_));
     }
 
   private:
@@ -86,10 +84,10 @@ class ImageChange {
 
     // The line that goes on where a restart stopped.
     void name_those_left(std::vector<Error>& errors, const Hint& restart) {
-        if (errors.empty() || !errors.front().hint.empty() || !result_.seen) return;
+        if (errors.empty() || !errors.front().hint.empty() || !job_.seen) return;
         Hint::Words left;
         for (const std::string& node : job_.nodes) {
-            const kube::Pod* pod = pod_of(result_.seen->found.inventory.instances.front(), node);
+            const kube::Pod* pod = pod_of(job_.seen->found.inventory.instances.front(), node);
             if (pod != nullptr && pod->meta.uid == job_.restarted.at(node)) left.push_back(node);
         }
         if (!left.empty()) errors.front().hint = Hint("restart", left, restart.arguments());
@@ -118,7 +116,7 @@ class ImageChange {
     // Which StatefulSets, from which image to which, and whose pods.
     Result<void> find_work(const Facts& facts) {
         TRY_ASSIGN(job_.sets, find_sets(*context_.client(), facts.instance, facts.picture, options_.container));
-        begun_ = std::any_of(job_.sets.begin(), job_.sets.end(), [](const UpgradedSet& set) { return set.begun; });
+        begun_ = std::ranges::any_of(job_.sets, &UpgradedSet::begun);
         std::string of_operation;
         for (const UpgradedSet& set : job_.sets)
             if (set.begun) of_operation = set.previous.operation;
@@ -186,7 +184,7 @@ class ImageChange {
 
     Result<changes::Plan> plan_for(const Facts& facts, const failover::SwitchOptions& wish) {
         changes::Plan head = change_.empty_plan();
-        const UpgradeState now = upgrade_state(context_, facts.instance, facts.picture);
+        const UpgradeState now = upgrade_states(context_, {&facts.instance, 1}, {&facts.picture, 1}).front();
         TRY_ASSIGN(const std::vector<changes::Check> gates, gates_before(facts, now));
         TRY_ASSIGN(const std::vector<kube::Review> reviews,
                    kube::review_access(*context_.client(), accesses(facts), Deadline::after(upgrade_review_in)));
@@ -194,18 +192,13 @@ class ImageChange {
         head.checks = upgrade_checks({facts, job_.sets, gates, record_, reviews, replaces_all});
         TRY(failover::apply_overrides(head.checks, own_overrides_, overridable_upgrade_checks()));
         if (!begun_ && moves_master(facts)) TRY(look_at_switch(facts, wish, head.checks));
-        if (!begun_) {
-            job_.is_new = options_.way == UpgradeWay::forward;
-            if (job_.is_new) {
-                job_.record =
-                    UpgradeRecord{change_.id(), head.context, head.instance, head.ns, head.system, now, {}, {}};
-                for (const UpgradedSet& set : job_.sets) job_.record->sets.push_back(set.previous);
-            }
-        }
-        if (!job_.is_new) job_.record = record_;
-        // The keys are compared at the end, and no file is kept: there is no way back to go.
-        if (restarts())
+        job_.is_new = !begun_ && options_.way == UpgradeWay::forward;
+        job_.record = record_;
+        // A restart compares the keys at the end too, but saves no file: it has no rollback.
+        if (job_.is_new || restarts())
             job_.record = UpgradeRecord{change_.id(), head.context, head.instance, head.ns, head.system, now, {}, {}};
+        if (job_.is_new)
+            for (const UpgradedSet& set : job_.sets) job_.record->sets.push_back(set.previous);
         add_notes(facts, head.notes);
         return head;
     }
@@ -248,11 +241,8 @@ class ImageChange {
             return {};
         }
         TRY_ASSIGN(const std::vector<Check> of_switch, failover::pre_checks(facts, wish, *choice.node));
-        for (const Check& check : of_switch) {
-            const bool known =
-                std::any_of(checks.begin(), checks.end(), [&](const Check& one) { return one.name == check.name; });
-            if (!known) checks.push_back(check);
-        }
+        for (const Check& check : of_switch)
+            if (std::ranges::count(checks, check.name, &Check::name) == 0) checks.push_back(check);
         return {};
     }
 
@@ -294,7 +284,6 @@ class ImageChange {
     changes::ChangeObserver& observer_;
     changes::Change change_;
     RollJob job_;
-    RollResult result_;
     std::vector<std::string> own_overrides_;
     std::optional<UpgradeRecord> record_;
     bool begun_ = false;
