@@ -1,16 +1,8 @@
 #include "report/schema.h"
 
 #include "output/json_text.h"
-#include "report/schema_backup.h"
-#include "report/schema_changes.h"
-#include "report/schema_clients.h"
-#include "report/schema_inspect.h"
-#include "report/schema_operate.h"
 #include "report/schema_pieces.h"
-#include "report/schema_snapshot.h"
 
-#include <algorithm>
-#include <array>
 #include <string>
 #include <utility>
 
@@ -161,9 +153,7 @@ Members watch_event_members() {
 }
 
 Json info_item() {
-    Json section{{"type", "object"}, {"additionalProperties", text()}};
-    return per_instance(
-        {{"nodes", nodes_of({{"sections", or_null(Json{{"type", "object"}, {"additionalProperties", section}})}})}});
+    return per_instance({{"nodes", nodes_of({{"sections", or_null(map_of(map_of(text())))}})}});
 }
 
 Json version_item() {
@@ -173,8 +163,7 @@ Json version_item() {
 }
 
 Members version_extra() {
-    Json libraries{{"type", "object"}, {"additionalProperties", text()}};
-    return {{"client", object({{"version", text()}, {"libraries", libraries}})}};
+    return {{"client", object({{"version", text()}, {"libraries", map_of(text())}})}};
 }
 
 Json doctor_item() {
@@ -252,100 +241,53 @@ Json sentinel_view_item() {
                          {"sentinels", array(sentinel)}});
 }
 
-struct Kind {
-    std::string_view name;
-    Json (*item)();
-    Members (*extra)();
-    Members (*whole)() = nullptr;  // the document has no envelope, and these members
-};
-
-Members none() {
-    return {};
-}
 Json instance_item() {
     return ref("Instance");
 }
 
-constexpr std::array<Kind, 62> kKinds{{{"AofRewrite", background_save_item, none},
-                                       {"BackgroundSave", background_save_item, none},
-                                       {"Backup", backup_item, none},
-                                       {"BackupCheck", backup_check_item, none},
-                                       {"BackupList", backup_list_item, none},
-                                       {"BackupPlan", backup_plan_item, none},
-                                       {"BigKeys", big_keys_item, none},
-                                       {"ClientSettings", client_settings_item, none},
-                                       {"Clients", clients_item, none},
-                                       {"Config", config_item, none},
-                                       {"ConfigChange", config_change_item, none},
-                                       {"ConfigDiff", config_item, none},
-                                       {"ConfigOrigin", config_origin_item, none},
-                                       {"ConfigRestore", config_restore_item, none},
-                                       {"DatabaseSizes", database_sizes_item, none},
-                                       {"DeleteCheck", delete_check_item, none},
-                                       {"Doctor", doctor_item, none},
-                                       {"DrillReport", drill_item, none},
-                                       {"Event", nullptr, nullptr, event_members},
-                                       {"Exec", exec_item, none},
-                                       {"Explanation", explanation_item, none},
-                                       {"Flush", flush_item, none},
-                                       {"ForwardEvent", nullptr, nullptr, forward_event_members},
-                                       {"HaproxyCheck", haproxy_check_item, none},
-                                       {"HaproxyConfig", haproxy_config_item, none},
-                                       {"History", history_item, none},
-                                       {"Info", info_item, none},
-                                       {"Keys", keys_item, none},
-                                       {"KubernetesEvent", nullptr, nullptr, kubernetes_event_members},
-                                       {"KubernetesEvents", kubernetes_events_item, none},
-                                       {"Latency", latency_item, latency_extra},
-                                       {"LogLine", nullptr, nullptr, log_line_members},
-                                       {"MakeTargets", make_target_item, none},
-                                       {"ManifestCheck", manifest_check_item, none},
-                                       {"MasterInfo", master_info_item, none},
-                                       {"Memory", memory_item, none},
-                                       {"Metrics", metrics_item, none},
-                                       {"MetricsRules", metrics_rules_item, none},
-                                       {"MigrationStatus", migration_status_item, none},
-                                       {"MonitorLine", nullptr, nullptr, monitor_line_members},
-                                       {"OperationResult", nullptr, nullptr, result_members},
-                                       {"Persistence", persistence_item, none},
-                                       {"Ping", ping_item, none},
-                                       {"Plan", nullptr, nullptr, plan_members},
-                                       {"PodList", pod_list_item, none},
-                                       {"Reach", reach_item, none},
-                                       {"ReplicaLag", replica_lag_item, none},
-                                       {"ReplicationInfo", instance_item, none},
-                                       {"Role", role_item, none},
-                                       {"SentinelView", sentinel_view_item, none},
-                                       {"Services", services_item, none},
-                                       {"Shell", shell_item, none},
-                                       {"SlowLog", slow_log_item, none},
-                                       {"Snapshot", snapshot_item, none},
-                                       {"SnapshotList", snapshot_list_item, none},
-                                       {"Stats", stats_item, none},
-                                       {"Status", status_item, none},
-                                       {"UpgradeCheck", upgrade_item, none},
-                                       {"UpgradeVerify", upgrade_item, none},
-                                       {"Version", version_item, version_extra},
-                                       {"Wait", wait_item, none},
-                                       {"WatchEvent", nullptr, nullptr, watch_event_members}}};
+Kinds all_kinds() {
+    Kinds all{{"Doctor", {doctor_item}},
+              {"Explanation", {explanation_item}},
+              {"ForwardEvent", {.whole = forward_event_members}},
+              {"Info", {info_item}},
+              {"MakeTargets", {make_target_item}},
+              {"MasterInfo", {master_info_item}},
+              {"Ping", {ping_item}},
+              {"PodList", {pod_list_item}},
+              {"ReplicaLag", {replica_lag_item}},
+              {"ReplicationInfo", {instance_item}},
+              {"Role", {role_item}},
+              {"SentinelView", {sentinel_view_item}},
+              {"Services", {services_item}},
+              {"Status", {status_item}},
+              {"UpgradeCheck", {upgrade_item}},
+              {"UpgradeVerify", {upgrade_item}},
+              {"Version", {version_item, version_extra}},
+              {"Wait", {wait_item}},
+              {"WatchEvent", {.whole = watch_event_members}}};
+    for (const auto group : {backup_kinds, changes_kinds, clients_kinds, inspect_kinds, operate_kinds, snapshot_kinds})
+        all.merge(group());
+    return all;
+}
 
 }  // namespace
 
 std::vector<std::string_view> kinds() {
     std::vector<std::string_view> names;
-    for (const Kind& kind : kKinds) names.push_back(kind.name);
+    for (const auto& [name, kind] : all_kinds()) names.push_back(name);
     return names;
 }
 
 std::optional<Json> of(std::string_view name) {
-    auto kind = std::find_if(kKinds.begin(), kKinds.end(), [&](const Kind& k) { return k.name == name; });
-    if (kind == kKinds.end()) return std::nullopt;
+    const Kinds all = all_kinds();
+    if (!all.contains(name)) return std::nullopt;
+    const Kind& kind = all.at(name);
     Members members{{"apiVersion", constant("redisctl/v1")}, {"kind", constant(name)}};
-    if (kind->whole) {
-        for (auto& member : kind->whole()) members.push_back(std::move(member));
+    if (kind.whole) {
+        for (auto& member : kind.whole()) members.push_back(std::move(member));
     } else {
         members.insert(members.end(), {{"context", text_or_null("context of the kubeconfig; null without Kubernetes")},
-                                       {"items", array(kind->item())},
+                                       {"items", array(kind.item())},
                                        {"findings", array(ref("Finding"))},
                                        {"errors", array(ref("Error"))}});
     }
@@ -353,8 +295,8 @@ std::optional<Json> of(std::string_view name) {
     Json result{{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", name}};
     result.update(object(members));
     // Not required: the envelope of a command that failed has only what every kind has.
-    if (!kind->whole)
-        for (auto& [member, part] : kind->extra()) result["properties"][member] = std::move(part);
+    if (kind.extra)
+        for (auto& [member, part] : kind.extra()) result["properties"][member] = std::move(part);
     result["$defs"] = used_definitions(result);
     return result;
 }

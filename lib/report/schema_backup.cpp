@@ -1,10 +1,11 @@
-#include "report/schema_backup.h"
+// The schemas of the documents about backups.
+#include "report/schema_pieces.h"
 
 namespace redisctl::schema {
 
-using namespace pieces;
-
 namespace {
+
+using namespace pieces;
 
 // The manifest, and what more there is to say.
 Json with_manifest(const Members& more) {
@@ -54,8 +55,6 @@ Json with_manifest(const Members& more) {
     return object(members);
 }
 
-}  // namespace
-
 Json backup_item() {
     return with_manifest({{"why", text_or_null("why this node was chosen")},
                           {"path", text("path of the RDB, or of the manifest if there is no RDB")},
@@ -88,6 +87,15 @@ Json backup_check_item() {
                    {"namespace", text_or_null()},
                    {"whole", boolean("whether no check failed")},
                    {"checks", array(check)}});
+}
+
+}  // namespace
+
+Kinds backup_kinds() {
+    return {{"Backup", {backup_item}},
+            {"BackupCheck", {backup_check_item}},
+            {"BackupList", {backup_list_item}},
+            {"BackupPlan", {backup_plan_item}}};
 }
 
 }  // namespace redisctl::schema

@@ -1,18 +1,19 @@
-#include "report/schema_changes.h"
+// The schemas of the documents about changes: plans, events, results and their history.
+#include "report/schema_pieces.h"
 
 namespace redisctl::schema {
 
+namespace {
+
 using namespace pieces;
 
-// What changes says in documents of their own, without the envelope of those that look.
-static Json unshared_item() {
-    const Json counts{{"type", "object"}, {"additionalProperties", integer()}};
+Json unshared_item() {
     return object({{"node", text()},
                    {"versus", text("the node that does not have these writes")},
                    {"bytes", integer_or_null("bytes of its history after the last byte that both nodes have")},
                    {"writes", integer_or_null("null if they could not be read")},
-                   {"commands", counts},
-                   {"prefixes", counts},
+                   {"commands", map_of(integer())},
+                   {"prefixes", map_of(integer())},
                    {"whole", boolean()},
                    {"reason", text("why something is unknown")},
                    {"file", text("file with the saved writes")}});
@@ -61,7 +62,7 @@ Members plan_members() {
             {"master", text("the master; it is the same before and after a change of the Sentinels")},
             {"others", array(text())},
             {"sentinels", array(text())},
-            {"addresses", Json{{"type", "object"}, {"additionalProperties", array(text())}}},
+            {"addresses", map_of(array(text()))},
             {"probeKey", text()},
             {"checks", array(check)},
             {"candidates", array(candidate)},
@@ -74,7 +75,7 @@ Members plan_members() {
             {"steps", array(step)}};
 }
 
-static Json step_status() {
+Json step_status() {
     return one_of({"started", "done", "already", "failed", "undone", "undo-failed", "skipped"});
 }
 
@@ -108,9 +109,7 @@ Members result_members() {
         {"lostIsBound", boolean()},
         {"lostReason", text_or_null()},
         {"proof", or_null(Json{{"type", "object"}})},
-        {"resyncs", Json{{"type", "object"},
-                         {"additionalProperties", one_of({"none", "partial", "full", "unknown"})},
-                         {"description", "type of resync of each replica"}}},
+        {"resyncs", map_of(one_of({"none", "partial", "full", "unknown"}), "type of resync of each replica")},
         {"unshared", array(unshared_item())},
         {"steps", array(step)},
         {"errors", array(ref("Error"))},
@@ -137,6 +136,15 @@ Json history_item() {
                    {"goesOnBy", text_or_null("the command that continues it, if redisctl resume does not")},
                    {"running", boolean("whether its process still runs on this machine")},
                    {"journal", text()}});
+}
+
+}  // namespace
+
+Kinds changes_kinds() {
+    return {{"Event", {.whole = event_members}},
+            {"History", {history_item}},
+            {"OperationResult", {.whole = result_members}},
+            {"Plan", {.whole = plan_members}}};
 }
 
 }  // namespace redisctl::schema

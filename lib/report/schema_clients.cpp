@@ -1,6 +1,9 @@
-#include "report/schema_clients.h"
+// The schemas of the documents about HAProxy and client applications.
+#include "report/schema_pieces.h"
 
 namespace redisctl::schema {
+
+namespace {
 
 using namespace pieces;
 
@@ -71,6 +74,15 @@ Json client_settings_item() {
          {"uris", array(text())},
          {"text", text("the settings, ready to be pasted")},
          {"holdsPassword", boolean("whether the text contains a password")}});
+}
+
+}  // namespace
+
+Kinds clients_kinds() {
+    return {{"ClientSettings", {client_settings_item}},
+            {"HaproxyCheck", {haproxy_check_item}},
+            {"HaproxyConfig", {haproxy_config_item}},
+            {"Reach", {reach_item}}};
 }
 
 }  // namespace redisctl::schema

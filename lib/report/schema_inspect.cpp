@@ -1,16 +1,11 @@
-#include "report/schema_inspect.h"
+// The schemas of the documents about the statistics, keys and settings of each node.
+#include "report/schema_pieces.h"
 
 namespace redisctl::schema {
 
-using namespace pieces;
-
 namespace {
 
-Json counts(std::string_view description = {}) {
-    Json map{{"type", "object"}, {"additionalProperties", integer()}};
-    if (!description.empty()) map["description"] = description;
-    return map;
-}
+using namespace pieces;
 
 // What SCAN went through: one node of an instance.
 Json scanned(Members rest) {
@@ -23,8 +18,6 @@ Json scanned(Members rest) {
     return per_instance(std::move(members));
 }
 
-}  // namespace
-
 Json big_keys_item() {
     Json key = object({{"key", text()}, {"bytes", integer("estimated size of the key with its value (MEMORY USAGE)")}});
     Json type = object(
@@ -35,7 +28,7 @@ Json big_keys_item() {
 Json clients_item() {
     Json group = object({{"value", text("the value that they share")},
                          {"connections", integer()},
-                         {"types", counts("normal, replica, master, pubsub")},
+                         {"types", map_of(integer(), "normal, replica, master, pubsub")},
                          {"blocked", integer()},
                          {"oldestSeconds", integer_or_null("age of the oldest connection")},
                          {"idleSeconds", integer_or_null("time since the last command of any of them")},
@@ -49,7 +42,7 @@ Json clients_item() {
 }
 
 Json config_item() {
-    Json parameters{{"type", "object"}, {"additionalProperties", text("passwords are \"(hidden)\"")}};
+    const Json parameters = map_of(text("passwords are \"(hidden)\""));
     return per_instance({{"nodes", nodes_of({{"parameters", or_null(parameters)}})}});
 }
 
@@ -68,7 +61,7 @@ Json database_sizes_item() {
         {{"nodes",
           nodes_of({{"role", role()},
                     {"keys", integer_or_null()},
-                    {"databases", or_null(counts("db0 and so on; empty ones are not listed"))},
+                    {"databases", or_null(map_of(integer(), "db0 and so on; empty ones are not listed"))},
                     {"missing", integer_or_null("for a replica: how many keys fewer than the master has")}})}});
 }
 
@@ -155,6 +148,23 @@ Json stats_item() {
                              {"clients", integer_or_null()},
                              {"blockedClients", integer_or_null()},
                              {"total", total}})}});
+}
+
+}  // namespace
+
+Kinds inspect_kinds() {
+    return {{"BigKeys", {big_keys_item}},
+            {"Clients", {clients_item}},
+            {"Config", {config_item}},
+            {"ConfigDiff", {config_item}},
+            {"ConfigOrigin", {config_origin_item}},
+            {"DatabaseSizes", {database_sizes_item}},
+            {"Exec", {exec_item}},
+            {"Keys", {keys_item}},
+            {"Memory", {memory_item}},
+            {"Persistence", {persistence_item}},
+            {"SlowLog", {slow_log_item}},
+            {"Stats", {stats_item}}};
 }
 
 }  // namespace redisctl::schema

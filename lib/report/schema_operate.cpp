@@ -1,6 +1,9 @@
-#include "report/schema_operate.h"
+// The schemas of the documents about operations: logs, events, metrics, drills and changes of single nodes.
+#include "report/schema_pieces.h"
 
 namespace redisctl::schema {
+
+namespace {
 
 using namespace pieces;
 
@@ -41,7 +44,7 @@ Json config_restore_item() {
 }
 
 Json flush_item() {
-    Json databases{{"type", "object"}, {"additionalProperties", integer()}};
+    const Json databases = map_of(integer());
     return per_instance(
         {{"master", text()},
          {"command", text("the command as it was sent")},
@@ -102,7 +105,7 @@ Json drill_item() {
          {"acknowledged", integer("writes")},
          {"lost", integer_or_null("acknowledged writes that the master does not have at the end")},
          {"cameBack", boolean("whether it was answered at the end")},
-         {"refusals", {{"type", "object"}, {"additionalProperties", integer("by the first word of the error")}}}});
+         {"refusals", map_of(integer("by the first word of the error"))}});
     const Json problem = object(
         {{"code", text()}, {"message", text()}, {"cause", text_or_null()}, {"hint", text_or_null("what mends it")}});
     return object({{"id", text()},
@@ -129,9 +132,8 @@ Json drill_item() {
 }
 
 Json metrics_item() {
-    Json labels{{"type", "object"}, {"additionalProperties", text()}};
-    Json sample =
-        object({{"name", text("name as in redis_exporter")}, {"labels", labels}, {"value", {{"type", "number"}}}});
+    Json sample = object(
+        {{"name", text("name as in redis_exporter")}, {"labels", map_of(text())}, {"value", {{"type", "number"}}}});
     return per_instance({{"nodes", nodes_of({{"role", role()}, {"metrics", array(sample)}})},
                          {"sentinels", nodes_of({{"metrics", array(sample)}})},
                          {"metrics", array(sample)}});
@@ -165,12 +167,11 @@ Json manifest_check_item() {
 }
 
 Json metrics_rules_item() {
-    const Json texts{{"type", "object"}, {"additionalProperties", text()}};
     const Json rule = object({{"alert", text()},
                               {"expr", text("PromQL")},
                               {"for", text("how long it has to last")},
-                              {"labels", texts},
-                              {"annotations", texts}});
+                              {"labels", map_of(text())},
+                              {"annotations", map_of(text())}});
     return object({{"groups", array(object({{"name", text()}, {"rules", array(rule)}}))}});
 }
 
@@ -222,6 +223,28 @@ Json shell_item() {
                          {"command", array(text())},
                          {"terminal", boolean("whether keys are sent one by one, also Ctrl-C")},
                          {"kubectl", text("the equivalent kubectl command")}});
+}
+
+}  // namespace
+
+Kinds operate_kinds() {
+    return {{"AofRewrite", {background_save_item}},
+            {"BackgroundSave", {background_save_item}},
+            {"ConfigChange", {config_change_item}},
+            {"ConfigRestore", {config_restore_item}},
+            {"DeleteCheck", {delete_check_item}},
+            {"DrillReport", {drill_item}},
+            {"Flush", {flush_item}},
+            {"KubernetesEvent", {.whole = kubernetes_event_members}},
+            {"KubernetesEvents", {kubernetes_events_item}},
+            {"Latency", {latency_item, latency_extra}},
+            {"LogLine", {.whole = log_line_members}},
+            {"ManifestCheck", {manifest_check_item}},
+            {"Metrics", {metrics_item}},
+            {"MetricsRules", {metrics_rules_item}},
+            {"MigrationStatus", {migration_status_item}},
+            {"MonitorLine", {.whole = monitor_line_members}},
+            {"Shell", {shell_item}}};
 }
 
 }  // namespace redisctl::schema

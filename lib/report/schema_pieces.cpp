@@ -93,6 +93,12 @@ Json link_status() {
 Json array(Json items) {
     return Json{{"type", "array"}, {"items", std::move(items)}};
 }
+Json map_of(Json values, std::string_view description) {
+    Json map{{"type", "object"}, {"additionalProperties", std::move(values)}};
+    if (!description.empty()) map["description"] = description;
+    return map;
+}
+
 Json or_null(Json schema) {
     return Json{{"anyOf", Json::array({std::move(schema), Json{{"type", "null"}}})}};
 }

@@ -1,10 +1,10 @@
-// The words that schemas are made of, and the pieces that several kinds share. Included by schema.cpp only: it brings
-// all of nlohmann/json.
+// The building blocks of schemas, and the kinds of documents that each schema_*.cpp describes.
 #pragma once
 
 #include <nlohmann/json.hpp>
 
 #include <initializer_list>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -29,6 +29,7 @@ Json service_type();
 Json service_routes_to();
 Json link_status();
 Json array(Json items);
+Json map_of(Json values, std::string_view description = {});  // an object with any member names
 Json or_null(Json schema);
 Json object(const Members& members);  // all of them required, no others allowed
 // What items of most kinds begin with, and the list of what they are about.
@@ -43,3 +44,21 @@ Json definition(std::string_view name);
 Json used_definitions(const Json& schema);
 
 }  // namespace redisctl::schema::pieces
+
+namespace redisctl::schema {
+
+struct Kind {
+    pieces::Json (*item)() = nullptr;
+    pieces::Members (*extra)() = nullptr;  // optional members of the envelope
+    pieces::Members (*whole)() = nullptr;  // the document has no envelope, and these members
+};
+using Kinds = std::map<std::string_view, Kind>;
+
+Kinds backup_kinds();
+Kinds changes_kinds();
+Kinds clients_kinds();
+Kinds inspect_kinds();
+Kinds operate_kinds();
+Kinds snapshot_kinds();
+
+}  // namespace redisctl::schema

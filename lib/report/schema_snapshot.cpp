@@ -1,16 +1,11 @@
-#include "report/schema_snapshot.h"
+// The schemas of the documents about VolumeSnapshots.
+#include "report/schema_pieces.h"
 
 namespace redisctl::schema {
 
-using namespace pieces;
-
 namespace {
 
-Json keys() {
-    return Json{{"type", "object"}, {"additionalProperties", integer()}, {"description", "by database (db0)"}};
-}
-
-}  // namespace
+using namespace pieces;
 
 Json snapshot_item() {
     return per_instance({{"snapshot", text("name of the VolumeSnapshot")},
@@ -31,7 +26,7 @@ Json snapshot_item() {
                          {"image", text()},
                          {"replid", text_or_null("replication ID")},
                          {"offset", integer_or_null("replication offset right before the snapshot")},
-                         {"keys", keys()},
+                         {"keys", map_of(integer(), "by database (db0)")},
                          {"aof", boolean("whether the server writes an AOF and loads it at startup")},
                          {"saved", text_or_null("RFC 3339; time of its RDB; null in a plan")},
                          {"synced", boolean_or_null("whether all earlier writes are on the disk; null in a plan")},
@@ -63,9 +58,15 @@ Json snapshot_list_item() {
          {"serverVersion", text_or_null()},
          {"replid", text_or_null()},
          {"offset", integer_or_null()},
-         {"keys", or_null(keys())},
+         {"keys", or_null(map_of(integer(), "by database (db0)"))},
          {"aof", boolean_or_null()},
          {"byRedisctl", boolean()}});
+}
+
+}  // namespace
+
+Kinds snapshot_kinds() {
+    return {{"Snapshot", {snapshot_item}}, {"SnapshotList", {snapshot_list_item}}};
 }
 
 }  // namespace redisctl::schema
