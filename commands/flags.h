@@ -33,6 +33,15 @@ Result<void> read_duration(const std::string& text, Duration& value) {
     return {};
 }
 
+// The same for a size in bytes.
+template <class Integer>
+Result<void> read_size(const std::string& text, Integer& value) {
+    if (text.empty()) return {};
+    TRY_ASSIGN(const uint64_t bytes, parse_bytes(text));
+    value = static_cast<Integer>(bytes);
+    return {};
+}
+
 // `end` becomes that long from now; it stays as it is where the flag was not given. Errors: usage.
 template <class End>  // Deadline, or an optional of it
 Result<void> read_deadline(const std::string& text, End& end) {

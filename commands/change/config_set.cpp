@@ -131,7 +131,7 @@ class ConfigSet {
             json["before"] = shown(node.before);
             json["after"] = node.after ? Json(shown(*node.after)) : Json(nullptr);
             json["rewritten"] = value_or_null(rewritten);
-            json["error"] = error ? output::to_json(output::ErrorItem{"", node.node->name, *error}) : Json(nullptr);
+            json["error"] = error_or_null(error, node.node->name);
             item["nodes"].push_back(std::move(json));
             if (error) document.add_error({picture().full_name(), node.node->name, *error});
             const output::Tone tone = error ? output::Tone::bad : output::Tone::plain;

@@ -23,7 +23,7 @@ struct SwitchFlags {
 
 // The flags of a switch but --promote, which is a positional of some.
 std::vector<Option> switch_options(SwitchFlags& flags) {
-    std::vector<Option> options{
+    return {
         {"--avoid",
          "NODE",
          "Never choose this node, or any pod on Kubernetes node k8s-node/NAME (repeatable)",
@@ -53,7 +53,10 @@ std::vector<Option> switch_options(SwitchFlags& flags) {
          "Extra wait after the endpoints changed, so that kube-proxy can catch up (default 1200ms)", &flags.settle},
         {"--keep-services", "", "Do not change Services and labels", &flags.keep_services},
         {"--no-probe", "", "Do not write test keys; the time without writes is then not measured", &flags.no_probe}};
-    return options;
+}
+
+Option promote_option(SwitchFlags& flags) {
+    return {"--promote", "NODE", "Replica to promote (default: the best one)", &flags.options.promote, {}, "node"};
 }
 
 // Those of a command that may promote when the master is dead.
@@ -84,9 +87,7 @@ Result<ExitCode> run(Context& context, const SwitchFlags& flags, const std::stri
 void bind_failover(Spec& spec) {
     auto flags = std::make_shared<SwitchFlags>();
     spec.options = switch_options(*flags);
-    spec.options.insert(
-        spec.options.begin(),
-        {"--promote", "NODE", "Replica to promote (default: the best one)", &flags->options.promote, {}, "node"});
+    spec.options.insert(spec.options.begin(), promote_option(*flags));
     for (Option& option : emergency_options(*flags)) spec.options.push_back(std::move(option));
     spec.examples = {"redisctl failover --dry-run", "redisctl failover --promote redis-1",
                      "redisctl failover --from redis-0 --avoid k8s-node/worker-3 --yes --json",
@@ -98,9 +99,7 @@ void bind_failover(Spec& spec) {
 void bind_switchover(Spec& spec) {
     auto flags = std::make_shared<SwitchFlags>();
     spec.options = switch_options(*flags);
-    spec.options.insert(
-        spec.options.begin(),
-        {"--promote", "NODE", "Replica to promote (default: the best one)", &flags->options.promote, {}, "node"});
+    spec.options.insert(spec.options.begin(), promote_option(*flags));
     spec.examples = {"redisctl switchover --dry-run", "redisctl switchover --promote redis-1 --yes"};
     flags->options.planned_only = true;
     spec.obeys_node = true;

@@ -13,6 +13,7 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -33,7 +34,6 @@ struct FlushOptions {
 // What is known of it by now.
 struct Flushed {
     bool done = false;
-    const FlushedNode* master = nullptr;
     std::optional<Error> unknown = {};  // why nobody knows whether it was done
     std::vector<Error> new_findings = {};
 };
@@ -60,11 +60,10 @@ std::string plan_text(const Context& context, const FlushPlan& plan) {
     return text + fmt::format("  undo      not possible; to save the data first: {}\n", Hint("backup rdb"));
 }
 
-Json node_json(const FlushedNode& node, const Flushed& flushed, std::optional<Error>& error) {
-    const auto& [done, master, unknown, new_findings] = flushed;
+Json node_json(const FlushedNode& node, bool is_master, const Flushed& flushed, std::optional<Error>& error) {
+    const auto& [done, unknown, new_findings] = flushed;
     const auto keys = [](const Result<FlushedNode::Holds>& holds) { return holds ? Json(holds->keys) : Json(nullptr); };
     if (!node.before) error = node.before.error();
-    const bool is_master = &node == master;
     if (done && unknown && is_master)
         error = Error{unknown->code, fmt::format("unknown whether {} was flushed", node.node->name),
                       fmt::format("the connection broke after the command was sent: {}", unknown->message),
@@ -79,18 +78,12 @@ Json node_json(const FlushedNode& node, const Flushed& flushed, std::optional<Er
     Json json{{"name", node.node->name}, {"role", redis::role_name(node.role)}};
     json["keysBefore"] = keys(node.before);
     json["keysAfter"] = done && !unknown ? keys(node.after) : Json(nullptr);
-    json["error"] = error ? output::to_json(output::ErrorItem{"", node.node->name, *error}) : Json(nullptr);
+    json["error"] = error_or_null(error, node.node->name);
     return json;
 }
 
-int64_t count_of_all(const FlushedNode::Holds& holds) {
-    int64_t sum = 0;
-    for (const auto& [name, keys] : holds.keys) sum += keys;
-    return sum;
-}
-
 Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& flushed) {
-    const auto& [done, master, unknown, new_findings] = flushed;
+    const auto& [done, unknown, new_findings] = flushed;
     const topology::Picture& picture = plan.picture();
     output::Document document("Flush", context.kube_context());
     Json item{{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}};
@@ -103,7 +96,7 @@ Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& f
     Answered answered;
     for (const FlushedNode& node : plan.nodes) {
         std::optional<Error> error;
-        item["nodes"].push_back(node_json(node, flushed, error));
+        item["nodes"].push_back(node_json(node, &node == &plan.nodes.front(), flushed, error));
         answered.count(error);
         if (error) document.add_error({picture.full_name(), node.node->name, *error});
         table.rows.push_back(
@@ -118,7 +111,7 @@ Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& f
     TRY(context.output().print(document));
     if (!done) return ExitCode::ok;
     if (!output::is_document(context.output().settings().format) && !unknown && plan.nodes.front().after &&
-        count_of_all(*plan.nodes.front().after) > 0)
+        std::ranges::any_of(plan.nodes.front().after->keys, [](const auto& database) { return database.second > 0; }))
         context.output().note("the remaining keys were written after the flush, or are in other databases");
     return answered.no == 0 && new_findings.empty() ? ExitCode::ok : ExitCode::incomplete;
 }
@@ -144,8 +137,8 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
     std::optional<Error> unknown;
     const std::vector<changes::Task> tasks = flush_tasks(context, plan, unknown);
     TRY_ASSIGN(const changes::Ended ended, console.unless_refused(change.run(change.empty_plan(), proposal, tasks)));
-    if (!ended) return print(context, plan, {false, &plan.nodes.front()});
-    return print(context, plan, {true, &plan.nodes.front(), unknown, ended->new_findings});
+    if (!ended) return print(context, plan, {});
+    return print(context, plan, {true, unknown, ended->new_findings});
 }
 
 void bind_flush(Spec& spec) {

@@ -25,9 +25,7 @@ Result<ExitCode> run(Context& context, const HealFlags& flags) {
         return fail(ErrorCode::usage, "--apply and --dry-run cannot be used together");
     heal::HealRequest request = flags.request;
     request.options.probe = !flags.no_probe;
-    if (!flags.max_saved.empty()) {
-        TRY_ASSIGN(request.options.limits.bytes, parse_bytes(flags.max_saved));
-    }
+    TRY(read_size(flags.max_saved, request.options.limits.bytes));
     TRY(read_duration(flags.read_timeout, request.options.limits.time));
     TRY(read_duration(flags.wait, request.options.timeout));
     output::Output& output = context.output();

@@ -11,17 +11,13 @@ namespace redisctl {
 
 namespace {
 
-struct LabelSyncFlags {
-    std::vector<std::string> overrides;
-};
-
 void bind_label_sync(Spec& spec) {
-    auto flags = std::make_shared<LabelSyncFlags>();
-    spec.options = {override_option(flags->overrides)};
+    auto overrides = std::make_shared<std::vector<std::string>>();
+    spec.options = {override_option(*overrides)};
     spec.examples = {"redisctl label sync --dry-run", "redisctl label sync --instance redis --yes"};
-    spec.run = [flags](Context& context) {
+    spec.run = [overrides](Context& context) {
         Console console(context);
-        return console.ended(heal::sync_labels(context, flags->overrides, console));
+        return console.ended(heal::sync_labels(context, *overrides, console));
     };
 }
 

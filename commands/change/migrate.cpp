@@ -25,10 +25,6 @@ struct MigrateFlags {
     bool no_probe = false, keep_services = false;
 };
 
-void add_override(MigrateFlags& flags, Spec& spec) {
-    spec.options.push_back(override_option(flags.options.of_switch.overrides));
-}
-
 nlohmann::ordered_json side_json(const migrate::SideState& side) {
     return {{"name", side.node},
             {"server", side.server},
@@ -80,8 +76,7 @@ Result<ExitCode> show_progress(Context& context, const MigrateFlags& flags) {
     for (const migrate::NextLine& one : progress.next) next.rows.push_back({one.line, one.why});
     if (!next.rows.empty()) document.add_table(std::move(next));
     for (const Finding& finding : progress.findings) document.add_finding(finding);
-    TRY(context.output().print(document));
-    return judged(count_answers(seen.look), document.findings(), context.globals());
+    return print_judged(context, document, seen.look);
 }
 
 void bind_migrate_status(Spec& spec) {
@@ -102,11 +97,6 @@ Result<ExitCode> run(Context& context, const MigrateFlags& flags, Verb verb) {
     return console.ended(migrate::migrate(context, options, verb, console));
 }
 
-template <Verb verb>
-void run_with(const std::shared_ptr<MigrateFlags>& flags, Spec& spec) {
-    spec.run = [flags](Context& context) { return run(context, *flags, verb); };
-}
-
 void bind_migrate_start(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
     spec.options = other_system_options(flags->options.target);
@@ -123,13 +113,13 @@ void bind_migrate_start(Spec& spec) {
                             "How the new system reaches the old one: itself, or by redisctl migrate relay",
                             &flags->link,
                             {"direct", "relay"}});
-    add_override(*flags, spec);
+    spec.options.push_back(override_option(flags->options.of_switch.overrides));
     spec.options.push_back({"--wait", "DURATION",
                             "Longest time to wait for the copy, which goes on all the same (default: 24h)",
                             &flags->wait});
     spec.examples = {"redisctl migrate start --host old:6379 --to-host new:6379 --dry-run",
                      "redisctl migrate start --host old:6379 --to-host new:6379"};
-    run_with<Verb::start>(flags, spec);
+    spec.run = [flags](Context& context) { return run(context, *flags, Verb::start); };
 }
 
 template <Verb verb>
@@ -141,7 +131,7 @@ void bind_move(Spec& spec) {
                             "How to switch (default: chosen for the versions)",
                             &flags->options.of_switch.engine,
                             {changes::engines::failover_command, changes::engines::fenced}});
-    add_override(*flags, spec);
+    spec.options.push_back(override_option(flags->options.of_switch.overrides));
     spec.options.push_back(
         {"--handover-timeout", "DURATION", "Longest time that writes may wait (default 3s)", &flags->handover_timeout});
     spec.options.push_back(
@@ -150,7 +140,7 @@ void bind_move(Spec& spec) {
         {"--keep-services", "", "Do not change the selectors of the old system's Services", &flags->keep_services});
     const std::string name = verb == Verb::back ? "back" : "switch";
     spec.examples = {"redisctl migrate " + name + " --host old:6379 --to-host new:6379"};
-    run_with<verb>(flags, spec);
+    spec.run = [flags](Context& context) { return run(context, *flags, verb); };
 }
 
 template <Verb verb>
@@ -159,7 +149,7 @@ void bind_parting(Spec& spec) {
     spec.options = other_system_options(flags->options.target);
     const std::string name = verb == Verb::cancel ? "cancel" : "finish";
     spec.examples = {"redisctl migrate " + name + " --host old:6379 --to-host new:6379"};
-    run_with<verb>(flags, spec);
+    spec.run = [flags](Context& context) { return run(context, *flags, verb); };
 }
 
 }  // namespace

@@ -15,11 +15,6 @@ struct PasswordChangeFlags {
     bool finish = false;
 };
 
-Result<ExitCode> run_password(Context& context, PasswordChangeFlags& flags, auto change) {
-    Console console(context);
-    return console.ended(change(context, flags.options, console));
-}
-
 void bind_password_rotate(Spec& spec) {
     auto flags = std::make_shared<PasswordChangeFlags>();
     spec.options = {{"--new-password-file",
@@ -38,15 +33,19 @@ void bind_password_rotate(Spec& spec) {
                      "redisctl password rotate --host db1:6379 --password-file FILE --new-password-file NEW-FILE",
                      "redisctl password rotate --finish"};
     spec.run = [flags](Context& context) {
-        return run_password(context, *flags, flags->finish ? password::finish_rotation : password::rotate_password);
+        const auto change = flags->finish ? password::finish_rotation : password::rotate_password;
+        Console console(context);
+        return console.ended(change(context, flags->options, console));
     };
 }
 
 void bind_password_sync(Spec& spec) {
-    auto flags = std::make_shared<PasswordChangeFlags>();
     spec.examples = {"redisctl password sync --to-password-file FILE --dry-run",
                      "redisctl password sync --host db1:6379 --host db2:6379 --to-password-file FILE"};
-    spec.run = [flags](Context& context) { return run_password(context, *flags, password::sync_passwords); };
+    spec.run = [](Context& context) {
+        Console console(context);
+        return console.ended(password::sync_passwords(context, {}, console));
+    };
 }
 
 }  // namespace

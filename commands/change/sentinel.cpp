@@ -3,7 +3,8 @@
 #include "report/answer.h"
 #include "session/command.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -25,18 +26,12 @@ using topology::Recalled;
 using topology::SentinelPicture;
 using topology::Standing;
 
-struct SentinelOptions {
-    std::vector<std::string> what;
-};
-
 std::string council_heading(const Picture& picture, const Council& council) {
     std::string text = fmt::format("{}  {}  {}\n", picture.full_name(), picture.system,
                                    council.master.empty() ? "master unknown" : "master " + council.master);
     if (!council.can_fail_over) return text + "unknown whether Sentinel can fail over: no Sentinel answers";
     if (*council.can_fail_over) return text + "Sentinel can fail over";
-    text += "Sentinel cannot fail over right now: ";
-    for (size_t i = 0; i < council.obstacles.size(); i++) text += (i == 0 ? "" : "; ") + council.obstacles[i];
-    return text;
+    return text + fmt::format("Sentinel cannot fail over right now: {}", fmt::join(council.obstacles, "; "));
 }
 
 Cell unanswered(const SentinelPicture& sentinel) {
@@ -90,11 +85,9 @@ Table masters_table(const Picture& picture, const Council& council) {
     for (size_t i = 0; i < picture.sentinels.size(); i++) {
         const SentinelPicture& sentinel = picture.sentinels[i];
         const CouncilMember& member = council.members[i];
-        std::vector<Cell> row{sentinel.name};
         if (!sentinel.master) {
-            row.push_back(unanswered(sentinel));
-            row.resize(table.columns.size());
-            table.rows.push_back(std::move(row));
+            table.rows.push_back({sentinel.name, unanswered(sentinel)});
+            table.rows.back().resize(table.columns.size());
             continue;
         }
         const redis::SentinelMaster& master = *sentinel.master;
@@ -239,7 +232,7 @@ Json view_json(const SentinelPicture& sentinel, const CouncilMember& member) {
     for (const Recalled& one : member.replicas) json["replicas"].push_back(view_json(one, true));
     for (const Recalled& one : member.sentinels) json["sentinels"].push_back(view_json(one, false));
     const std::optional<Error>& error = sentinel.master ? member.error : sentinel.error;
-    json["error"] = error ? output::to_json(output::ErrorItem{"", sentinel.name, *error}) : Json(nullptr);
+    json["error"] = error_or_null(error, sentinel.name);
     return json;
 }
 
@@ -279,11 +272,11 @@ output::Document document_of(const Context& context, const SentinelLook& seen, A
     return document;
 }
 
-Result<ExitCode> run_view(Context& context, const SentinelOptions& options) {
+Result<ExitCode> run_view(Context& context, const std::vector<std::string>& arguments) {
     TRY_ASSIGN(const SentinelLook seen, look_at_sentinels(context));
     Answered answered;
     output::Document document = document_of(context, seen, answered);
-    const std::string what = options.what.empty() ? "masters" : options.what.front();
+    const std::string what = arguments.empty() ? "masters" : arguments.front();
     for (size_t i = 0; i < seen.look.pictures.size(); i++) {
         const Picture& picture = seen.look.pictures[i];
         const Council& council = seen.councils[i];
@@ -291,8 +284,7 @@ Result<ExitCode> run_view(Context& context, const SentinelOptions& options) {
                            : what == "sentinels" ? memory_table(picture, council, "SENTINEL", &CouncilMember::sentinels)
                                                  : masters_table(picture, council));
     }
-    TRY(context.output().print(document));
-    return shown(answered);
+    return print_shown(context, document, answered);
 }
 
 Result<ExitCode> run_check(Context& context) {
@@ -308,14 +300,14 @@ Result<ExitCode> run_check(Context& context) {
 }
 
 void bind_view(Spec& spec) {
-    auto options = std::make_shared<SentinelOptions>();
-    Positional what{"WHAT", "What to compare: masters (default), replicas or sentinels", &options->what};
+    auto arguments = std::make_shared<std::vector<std::string>>();
+    Positional what{"WHAT", "What to compare: masters (default), replicas or sentinels", arguments.get()};
     what.choices = {"masters", "replicas", "sentinels"};
     spec.positionals = {std::move(what)};
     spec.examples = {"redisctl sentinel", "redisctl sentinel sentinels --instance redis",
                      "redisctl sentinel replicas --sentinel db1:26379 --master-name mymaster",
                      "redisctl sentinel --json"};
-    spec.run = [options](Context& context) { return run_view(context, *options); };
+    spec.run = [arguments](Context& context) { return run_view(context, *arguments); };
 }
 
 void bind_sentinel_check(Spec& spec) {

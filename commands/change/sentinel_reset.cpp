@@ -57,21 +57,15 @@ void bind_sync(Spec& spec) {
 }
 
 void bind_set(Spec& spec) {
-    struct SetOptions : SentinelChangeFlags {
-        std::vector<std::string> name, value;
-    };
-    auto options = std::make_shared<SetOptions>();
-    spec.positionals = {{"NAME", "The setting", &options->name, true, false, "", sentinels::sentinel_setting_names()},
-                        {"VALUE", "Its new value; for a time milliseconds, or a duration such as 5s", &options->value,
-                         true, false, ""}};
+    auto name = std::make_shared<std::vector<std::string>>(), value = std::make_shared<std::vector<std::string>>();
+    spec.positionals = {
+        {"NAME", "The setting", name.get(), true, false, "", sentinels::sentinel_setting_names()},
+        {"VALUE", "Its new value; for a time milliseconds, or a duration such as 5s", value.get(), true}};
     spec.examples = {"redisctl sentinel set down-after-milliseconds 5s --dry-run",
                      "redisctl sentinel set quorum 2 --instance redis --yes"};
-    spec.run = [options](Context& context) {
-        return run(context, *options,
-                   [&](Context&, const sentinels::SentinelChangeOptions& how, changes::ChangeObserver& observer) {
-                       return sentinels::set_on_sentinels(context, how, options->name.front(), options->value.front(),
-                                                          observer);
-                   });
+    spec.run = [name, value](Context& context) {
+        Console console(context);
+        return console.ended(sentinels::set_on_sentinels(context, {}, name->front(), value->front(), console));
     };
 }
 

@@ -27,15 +27,9 @@ constexpr Millis kMaxAge = std::chrono::hours(24);
 
 struct UpgradeOptions {
     std::string max_bytes;
-    std::string dir, max_age;        // of check
-    std::string before, fewer_keys;  // of verify
+    std::string dir, max_age;  // of check
+    std::string fewer_keys;    // of verify
 };
-
-Result<int64_t> max_lag_of(const UpgradeOptions& options) {
-    if (options.max_bytes.empty()) return kMaxLag;
-    TRY_ASSIGN(const uint64_t bytes, parse_bytes(options.max_bytes));
-    return static_cast<int64_t>(bytes);
-}
 
 // Adds the instance; true when every gate is open.
 bool add(output::Document& document, const topology::Picture& picture, const UpgradeState& state,
@@ -70,9 +64,10 @@ bool add(output::Document& document, const topology::Picture& picture, const Upg
 Result<ExitCode> judge(
     Context& context, const UpgradeOptions& options, std::string_view kind,
     const std::function<std::vector<changes::Check>(const Look&, size_t, const UpgradeState&)>& more) {
-    TRY_ASSIGN(const int64_t max_lag, max_lag_of(options));
+    int64_t max_lag = kMaxLag;
+    TRY(read_size(options.max_bytes, max_lag));
     TRY_ASSIGN(const Look seen, examine(context));
-    const std::vector<UpgradeState> states = upgrade_states(context, seen);
+    const std::vector<UpgradeState> states = upgrade_states(context, seen.found.inventory.instances, seen.pictures);
     output::Document document(std::string(kind), context.kube_context());
     bool all = true;
     for (size_t i = 0; i < seen.pictures.size(); i++) {
@@ -113,9 +108,9 @@ Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
     });
 }
 
-Result<ExitCode> verify(Context& context, const UpgradeOptions& options) {
+Result<ExitCode> verify(Context& context, const UpgradeOptions& options, const std::string& file) {
     TRY_ASSIGN(const int64_t fewer, number_flag("--fewer-keys", options.fewer_keys, 0, kFewerPercent));
-    TRY_ASSIGN(const auto before, read_upgrade_states(options.before));
+    TRY_ASSIGN(const auto before, read_upgrade_states(file));
     return judge(context, options, "UpgradeVerify", [&](const Look& seen, size_t i, const UpgradeState& now) {
         const topology::Picture& picture = seen.pictures[i];
         auto found = before.find(picture.full_name());
@@ -124,8 +119,7 @@ Result<ExitCode> verify(Context& context, const UpgradeOptions& options) {
             found = before.begin();
         if (found != before.end()) return gates_since(picture, found->second, now, fewer);
         return std::vector<changes::Check>{{"before", changes::Verdict::block, "", "unknown",
-                                            fmt::format("{} in {}", picture.full_name(), options.before),
-                                            save_state_hint()}};
+                                            fmt::format("{} in {}", picture.full_name(), file), save_state_hint()}};
     });
 }
 
@@ -151,10 +145,7 @@ void bind_verify(Spec& spec) {
     spec.positionals = {
         {"FILE", "Output of `upgrade check --json` from before the upgrade", before.get(), true, false, "file"}};
     spec.examples = {"redisctl upgrade verify before.json --instance redis"};
-    spec.run = [options, before](Context& context) {
-        options->before = before->front();
-        return verify(context, *options);
-    };
+    spec.run = [options, before](Context& context) { return verify(context, *options, before->front()); };
 }
 
 }  // namespace

@@ -20,25 +20,20 @@ struct UpgradeFlags {
 
 // All but --image.
 std::vector<Option> upgrade_options(UpgradeFlags& flags) {
-    std::vector<Option> options{
-        {"--container", "NAME", "The container that runs Redis (default: the one that listens on its port)",
-         &flags.options.container},
-        {"--wait", "DURATION", "Longest time for one pod to come back and catch up (default 5m)", &flags.wait},
-        {"--max-bytes", "SIZE", "A replica counts as in sync if it is at most this far behind (default 1MiB)",
-         &flags.max_bytes},
-        {"--override", "CHECK",
-         "Ignore this failed check of the upgrade or the switch (repeatable; not every check can be ignored)",
-         &flags.options.overrides}};
-    return options;
+    return {{"--container", "NAME", "The container that runs Redis (default: the one that listens on its port)",
+             &flags.options.container},
+            {"--wait", "DURATION", "Longest time for one pod to come back and catch up (default 5m)", &flags.wait},
+            {"--max-bytes", "SIZE", "A replica counts as in sync if it is at most this far behind (default 1MiB)",
+             &flags.max_bytes},
+            {"--override", "CHECK",
+             "Ignore this failed check of the upgrade or the switch (repeatable; not every check can be ignored)",
+             &flags.options.overrides}};
 }
 
 Result<ExitCode> run(Context& context, const UpgradeFlags& flags) {
     RollOptions options = flags.options;
     TRY(read_duration(flags.wait, options.patience));
-    if (!flags.max_bytes.empty()) {
-        TRY_ASSIGN(const uint64_t bytes, parse_bytes(flags.max_bytes));
-        options.max_lag = static_cast<int64_t>(bytes);
-    }
+    TRY(read_size(flags.max_bytes, options.max_lag));
     Console console(context);
     return console.ended(change_image(context, std::move(options), console));
 }

@@ -120,8 +120,7 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
         document.add_table(table_of(fmt::format("{}  {}  {} keys", name, scanned.node_name(), found.looked), found));
     }
     if (!scan.pattern.empty()) document.set_if_empty(fmt::format("no key matches '{}'", printable(scan.pattern)));
-    TRY(context.output().print(document));
-    return shown(answered);
+    return print_shown(context, document, answered);
 }
 
 void bind_bigkeys(Spec& spec) {

@@ -89,7 +89,17 @@ Result<ExitCode> run(Context& context, const ClientsOptions& options) {
                ask_each(context, options.nodes, {{"INFO", "replication"}, {"CLIENT", "LIST"}, {"CLIENT", "ID"}},
                         Sentinels::left_out));
     output::Document document("Clients", context.kube_context());
-    std::map<const fleet::Instance*, output::Table> tables;
+    constexpr auto wide = output::Show::wide_only;
+    const std::vector<output::Column> columns{{"NODE"},
+                                              {"ROLE"},
+                                              {upper(options.by)},
+                                              output::numbers("CONNECTIONS"),
+                                              {"TYPES"},
+                                              output::numbers("OLDEST"),
+                                              output::numbers("IDLE"),
+                                              output::numbers("BLOCKED", wide),
+                                              output::numbers("OUTPUT", wide)};
+    std::map<const fleet::Instance*, std::vector<std::vector<output::Cell>>> rows_of;
     const auto fill = [&](const AskedNode& node, Row row) -> std::optional<Error> {
         const Result<redis::InfoFields> info = info_of(node.replies, {});
         const auto clients = info ? others(*node.replies) : Result<std::vector<ConnectedClient>>(fail(info.error()));
@@ -100,12 +110,12 @@ Result<ExitCode> run(Context& context, const ClientsOptions& options) {
         row.json["groups"] = clients ? Json(Json::array()) : Json(nullptr);
         row.json["more"] = false;
         if (!clients) return clients.error();
-        output::Table& table = tables[node.instance];
+        auto& rows = rows_of[node.instance];
         int64_t shown_groups = 0;
         for (const Crowd& crowd : crowds_of(*clients, options.by)) {
             if (top > 0 && ++shown_groups > top) {
                 row.json["more"] = true;
-                table.rows.push_back({node.node->name, role_word(role), "…", {}, {}, {}, {}, {}, {}});
+                rows.push_back({node.node->name, role_word(role), "…", {}, {}, {}, {}, {}, {}});
                 break;
             }
             row.json["groups"].push_back({{"value", crowd.value},
@@ -115,33 +125,18 @@ Result<ExitCode> run(Context& context, const ClientsOptions& options) {
                                           {"oldestSeconds", value_or_null(crowd.oldest_seconds)},
                                           {"idleSeconds", value_or_null(crowd.idle_seconds)},
                                           {"outputBytes", crowd.output_bytes}});
-            table.rows.push_back({node.node->name, role_word(role), crowd.value, crowd.connections, types_text(crowd),
-                                  seconds_cell(crowd.oldest_seconds), seconds_cell(crowd.idle_seconds), crowd.blocked,
-                                  bytes_cell(crowd.output_bytes)});
+            rows.push_back({node.node->name, role_word(role), crowd.value, crowd.connections, types_text(crowd),
+                            seconds_cell(crowd.oldest_seconds), seconds_cell(crowd.idle_seconds), crowd.blocked,
+                            bytes_cell(crowd.output_bytes)});
         }
         return std::nullopt;
     };
     const Answered answered = fill_rows(document, asked, {}, fill);
-    const std::string title = upper(options.by);
-    constexpr auto wide = output::Show::wide_only;
-    for (const fleet::Instance& instance : asked.found.inventory.instances) {
-        if (!tables.contains(&instance)) continue;
-        output::Table& table = tables.at(&instance);
-        table.heading = instance.full_name();
-        table.columns = {{"NODE"},
-                         {"ROLE"},
-                         {title},
-                         output::numbers("CONNECTIONS"),
-                         {"TYPES"},
-                         output::numbers("OLDEST"),
-                         output::numbers("IDLE"),
-                         output::numbers("BLOCKED", wide),
-                         output::numbers("OUTPUT", wide)};
-        document.add_table(std::move(table));
-    }
+    for (const fleet::Instance& instance : asked.found.inventory.instances)
+        if (rows_of.contains(&instance))
+            document.add_table({instance.full_name(), columns, std::move(rows_of.at(&instance))});
     document.set_if_empty("no client is connected");
-    TRY(context.output().print(document));
-    return shown(answered);
+    return print_shown(context, document, answered);
 }
 
 void bind_clients(Spec& spec) {

@@ -19,10 +19,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-struct ConfigOriginOptions {
-    std::vector<std::string> patterns;
-};
-
 struct Origin {
     ConfigSource::Kind kind;
     std::string where, value;
@@ -63,13 +59,13 @@ output::Cell after_cell(AfterRestart after) {
 
 class Origins {
   public:
-    Origins(Context& context, const ConfigOriginOptions& options) : context_(context), options_(options) {}
+    Origins(Context& context, const std::vector<std::string>& patterns) : context_(context), patterns_(patterns) {}
 
     Result<ExitCode> run() {
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "plain hosts have no Kubernetes objects with settings",
                         "--host and --sentinel do not use Kubernetes", Hint("config get"));
-        TRY_ASSIGN(const Asked asked, ask_each(context_, {}, parameter_requests(options_.patterns), Sentinels::left_out));
+        TRY_ASSIGN(const Asked asked, ask_each(context_, {}, parameter_requests(patterns_), Sentinels::left_out));
         for (const fleet::Instance& instance : asked.found.inventory.instances) {
             TRY_ASSIGN(ConfigSources sources, read_config_sources(context_, instance));
             sources_.emplace(&instance, std::move(sources));
@@ -87,7 +83,7 @@ class Origins {
         }
         const ExitCode code = shown(answered);
         return print_known(context_, std::move(document), asked,
-                           {"parameter", "parameters", options_.patterns, Hint("config get")},
+                           {"parameter", "parameters", patterns_, Hint("config get")},
                            code == ExitCode::ok && !all_read ? ExitCode::partial : code);
     }
 
@@ -106,7 +102,7 @@ class Origins {
         for (const auto& [name, value] : *parameters) {
             const std::vector<Origin> origins = origins_of(sources, name);
             // Hundreds have their default, and nothing is to be said of them.
-            if (options_.patterns.empty() && origins.empty()) continue;
+            if (patterns_.empty() && origins.empty()) continue;
             const AfterRestart after = after_restart(name, value, origins);
             Json list = Json::array();
             std::string named;
@@ -125,19 +121,19 @@ class Origins {
     }
 
     Context& context_;
-    const ConfigOriginOptions& options_;
+    const std::vector<std::string>& patterns_;
     std::map<const fleet::Instance*, ConfigSources> sources_;
     std::map<const fleet::Instance*, output::Table> tables_;
 };
 
 void bind_config_origin(Spec& spec) {
-    auto options = std::make_shared<ConfigOriginOptions>();
+    auto patterns = std::make_shared<std::vector<std::string>>();
     spec.positionals = {{"PARAMETER",
                          "Parameters or patterns, such as maxmemory* (default: those that are set somewhere)",
-                         &options->patterns, false, true, ""}};
+                         patterns.get(), false, true, ""}};
     spec.examples = {"redisctl config origin", "redisctl config origin maxmemory 'repl*' --node redis-0",
                      "redisctl config origin --json"};
-    spec.run = [options](Context& context) { return Origins(context, *options).run(); };
+    spec.run = [patterns](Context& context) { return Origins(context, *patterns).run(); };
 }
 
 }  // namespace

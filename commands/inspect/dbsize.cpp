@@ -17,10 +17,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-struct DbsizeOptions {
-    std::vector<std::string> nodes;
-};
-
 // The keys of each instance's only master; nothing where there is none, or more than one.
 std::map<const fleet::Instance*, int64_t> keys_of_masters(const Asked& asked) {
     std::map<const fleet::Instance*, std::vector<int64_t>> masters;
@@ -33,8 +29,8 @@ std::map<const fleet::Instance*, int64_t> keys_of_masters(const Asked& asked) {
     return keys;
 }
 
-Result<ExitCode> run(Context& context, const DbsizeOptions& options) {
-    TRY_ASSIGN(const Asked asked, ask_each(context, options.nodes, info_requests({"keyspace"}), Sentinels::left_out));
+Result<ExitCode> run_dbsize(Context& context, const std::vector<std::string>& nodes) {
+    TRY_ASSIGN(const Asked asked, ask_each(context, nodes, info_requests({"keyspace"}), Sentinels::left_out));
     const std::map<const fleet::Instance*, int64_t> masters = keys_of_masters(asked);
     const auto fill = [&](const AskedNode& node, Row row) -> std::optional<Error> {
         const Result<redis::InfoFields> info = info_of(node.replies, {"keyspace"});
@@ -70,10 +66,10 @@ Result<ExitCode> run(Context& context, const DbsizeOptions& options) {
 }
 
 void bind_dbsize(Spec& spec) {
-    auto options = std::make_shared<DbsizeOptions>();
-    spec.positionals = {nodes_to_show(options->nodes)};
+    auto nodes = std::make_shared<std::vector<std::string>>();
+    spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl dbsize", "redisctl dbsize redis-0 redis-1", "redisctl dbsize -A --json"};
-    spec.run = [options](Context& context) { return run(context, *options); };
+    spec.run = [nodes](Context& context) { return run_dbsize(context, *nodes); };
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include "changes/runner/read_only.h"
 #include "commands/flags.h"
 #include "commands/inspect/reply_text.h"
-#include "commands/inspect/sentinel_command.h"
 #include "redis/command_facts.h"
 #include "redis/reply_error.h"
 #include "redis/sensitive.h"
@@ -17,6 +16,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 
 namespace redisctl {
@@ -99,6 +99,51 @@ Result<std::vector<Target>> targets_of(const Look& seen, const ExecOptions& opti
     if (targets.empty())
         return fail(Error{ErrorCode::not_found, "no matching node to send the command to", {}, Hint("role"), {}});
     return targets;
+}
+
+// Redis 8 and Valkey 9, src/sentinel.c: sentinelcmds and sentinelCommand.
+constexpr std::array<std::string_view, 10> reading{"acl whoami", "acl list", "client id", "client info", "client list",
+                                                   "command",    "hello",    "info",      "ping",        "role"};
+constexpr std::array<std::string_view, 13> reading_sentinel{"ckquorum",
+                                                            "config get",
+                                                            "get-master-addr-by-name",
+                                                            "get-primary-addr-by-name",
+                                                            "help",
+                                                            "info-cache",
+                                                            "master",
+                                                            "masters",
+                                                            "myid",
+                                                            "pending-scripts",
+                                                            "primaries",
+                                                            "replicas",
+                                                            "sentinels"};
+
+std::optional<Hint> command_replacing(std::string_view subcommand) {
+    if (subcommand == "failover") return Hint("failover");
+    if (subcommand == "reset") return Hint("sentinel reset");
+    if (subcommand == "set" || subcommand == "flushconfig") return Hint("sentinel set", "NAME", "VALUE");
+    if (subcommand == "monitor" || subcommand == "remove") return Hint("sentinel sync");
+    return std::nullopt;
+}
+
+template <size_t size>
+bool has(const std::array<std::string_view, size>& names, const redis::Request& command, size_t from) {
+    const std::string first = command.size() > from ? lower(command[from]) : std::string();
+    const std::string both = command.size() > from + 1 ? first + ' ' + lower(command[from + 1]) : first;
+    return std::ranges::find(names, first) != names.end() || std::ranges::find(names, both) != names.end();
+}
+
+// A Sentinel gets only commands that read. Errors: refused, with the redisctl command to use instead.
+Result<void> allowed_on_sentinel(const redis::Request& command) {
+    const bool is_sentinel = lower(command.front()) == "sentinel";
+    const std::string word = is_sentinel && command.size() > 1 ? lower(command[1]) : std::string();
+    if (is_sentinel ? word == "slaves" || has(reading_sentinel, command, 1) : has(reading, command, 0)) return {};
+    const std::optional<Hint> ours = command_replacing(word);
+    return fail(Error{ErrorCode::refused,
+                      fmt::format("{}{} is not sent to a Sentinel", printable(command.front()),
+                                  word.empty() ? "" : ' ' + printable(command[1])),
+                      ours ? "redisctl has its own command for this, with checks" : "only commands that read are",
+                      ours.value_or(Hint("sentinel")), "CHANGES_SENTINEL"});
 }
 
 // By the node's own table of commands: what writes does not go to a replica, and nowhere when nothing may be changed.
@@ -194,12 +239,11 @@ Result<ExitCode> run(Context& context, const ExecOptions& options) {
         Json& item = items[target.instance];
         if (item.is_null())
             item = {{"instance", picture.name}, {"namespace", text_or_null(picture.ns)}, {"nodes", Json::array()}};
-        item["nodes"].push_back(
-            {{"name", target.node->name},
-             {"kind", target.is_sentinel() ? "sentinel" : "redis"},
-             {"role", redis::role_name(target.role())},
-             {"reply", reply ? reply_json(*reply) : Json(nullptr)},
-             {"error", error ? output::to_json(output::ErrorItem{"", target.node->name, *error}) : Json(nullptr)}});
+        item["nodes"].push_back({{"name", target.node->name},
+                                 {"kind", target.is_sentinel() ? "sentinel" : "redis"},
+                                 {"role", redis::role_name(target.role())},
+                                 {"reply", reply ? reply_json(*reply) : Json(nullptr)},
+                                 {"error", error_or_null(error, target.node->name)}});
         document.add_name(target.node->name);
         if (!reply) continue;
         if (targets.size() > 1) text += fmt::format("# {} ({})\n", target.node->name, target.role_word());
@@ -208,8 +252,7 @@ Result<ExitCode> run(Context& context, const ExecOptions& options) {
     for (Json& item : items)
         if (!item.is_null()) document.add_item(std::move(item));
     document.set_text(std::move(text));
-    TRY(context.output().print(document));
-    return shown(answered);
+    return print_shown(context, document, answered);
 }
 
 void bind_exec(Spec& spec) {

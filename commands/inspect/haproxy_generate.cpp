@@ -113,8 +113,7 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     for (Finding& finding : file.findings) document.add_finding(std::move(finding));
     for (const clients::UpstreamNode& node : upstream.nodes) document.add_name(clients::haproxy_server_name(node.name));
     document.set_text(std::move(file.text));
-    TRY(context.output().print(document));
-    return shown(count_answers(seen));
+    return print_shown(context, document, count_answers(seen));
 }
 
 void bind_haproxy_generate(Spec& spec) {

@@ -17,10 +17,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-struct InfoOptions {
-    std::vector<std::string> sections;
-};
-
 // "# Server" starts a section; fields before any heading (INFO of a proxy, say) go into one called "info".
 void add_sections(std::string_view text, Json& sections) {
     std::string section = "info";
@@ -48,10 +44,10 @@ Result<Json> sections_of(const AskedNode& node) {
     return sections;
 }
 
-Result<ExitCode> run(Context& context, const InfoOptions& options) {
+Result<ExitCode> run_info(Context& context, const std::vector<std::string>& section_names) {
     std::vector<redis::Request> requests;
     // Several sections in one INFO exist only from 7.0 on.
-    for (const std::string& section : options.sections) requests.push_back({"INFO", section});
+    for (const std::string& section : section_names) requests.push_back({"INFO", section});
     if (requests.empty()) requests.push_back({"INFO"});
     TRY_ASSIGN(const Asked asked, ask_each(context, {}, requests, Sentinels::asked));
 
@@ -71,15 +67,15 @@ Result<ExitCode> run(Context& context, const InfoOptions& options) {
     for (const fleet::Instance& instance : asked.found.inventory.instances)
         if (tables.contains(&instance)) document.add_table(tables.at(&instance).table(instance.full_name()));
     return print_known(context, std::move(document), asked,
-                       {"section", "sections", options.sections, Hint("info", "everything")}, shown(answered));
+                       {"section", "sections", section_names, Hint("info", "everything")}, shown(answered));
 }
 
 void bind_info(Spec& spec) {
-    auto options = std::make_shared<InfoOptions>();
+    auto section_names = std::make_shared<std::vector<std::string>>();
     spec.positionals = {{"SECTION", "Sections of INFO: server, memory, replication … (default: those of Redis)",
-                         &options->sections, false, true, ""}};
+                         section_names.get(), false, true, ""}};
     spec.examples = {"redisctl info memory", "redisctl info replication --node redis-0", "redisctl info --json"};
-    spec.run = [options](Context& context) { return run(context, *options); };
+    spec.run = [section_names](Context& context) { return run_info(context, *section_names); };
 }
 
 }  // namespace

@@ -28,12 +28,8 @@ Result<std::vector<redis::Value>> ask_in_database(Context& context, const fleet:
 
 namespace {
 
-struct Choice {
-    const fleet::Node* node;
-    redis::Role role;
-};
-
-Result<Choice> choose(const Look& seen, size_t instance, const NodeNames& wanted) {
+// Sets the node and the role of `scanned`.
+Result<void> choose(const Look& seen, size_t instance, const NodeNames& wanted, Scanned& scanned) {
     const topology::Picture& picture = seen.pictures[instance];
     const std::vector<fleet::Node>& nodes = seen.found.inventory.instances[instance].nodes;
     const topology::NodePicture* best = nullptr;
@@ -48,14 +44,13 @@ Result<Choice> choose(const Look& seen, size_t instance, const NodeNames& wanted
         if (best == nullptr || rank(node) > rank(*best)) best = &node;
     }
     if (best == nullptr)
-        return fail(Error{ErrorCode::unreachable,
-                          fmt::format("no node of {} answered", picture.full_name()),
-                          {},
-                          Hint("status"),
-                          {}});
+        return fail(ErrorCode::unreachable, fmt::format("no node of {} answered", picture.full_name()), {},
+                    Hint("status"));
     const auto found = std::ranges::find(nodes, best->name, &fleet::Node::name);
     if (found == nodes.end()) return fail(ErrorCode::internal, fmt::format("{} is not in the inventory", best->name));
-    return Choice{&*found, best->view->role};
+    scanned.node = &*found;
+    scanned.role = best->view->role;
+    return {};
 }
 
 // True when it came to the end.
@@ -92,14 +87,8 @@ Result<bool> scan_node(Context& context, const fleet::Node& node, const KeyScan&
 Scanned scan_instance(Context& context, const Look& seen, size_t instance, const NodeNames& wanted, const KeyScan& scan,
                       const TakeKeys& take) {
     Scanned scanned{seen.pictures[instance], nullptr, redis::Role::unknown, false, {}};
-    const Result<Choice> choice = choose(seen, instance, wanted);
-    if (!choice) {
-        scanned.error = choice.error();
-        return scanned;
-    }
-    scanned.node = choice->node;
-    scanned.role = choice->role;
-    const Result<bool> ended = scan_node(context, *choice->node, scan, take);
+    const Result<bool> ended =
+        choose(seen, instance, wanted, scanned).and_then([&] { return scan_node(context, *scanned.node, scan, take); });
     scanned.all = ended && *ended;
     if (!ended) scanned.error = ended.error();
     return scanned;
@@ -117,7 +106,7 @@ void add_item(output::Document& document, Answered& answered, const Scanned& sca
               {"database", database}};
     item.update(found);
     item["all"] = scanned.all;
-    item["error"] = scanned.error ? output::to_json(output::ErrorItem{"", node, *scanned.error}) : Json(nullptr);
+    item["error"] = error_or_null(scanned.error, node);
     document.add_item(std::move(item));
 }
 

@@ -61,8 +61,7 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
                                               keys.size(), scanned.node_name()));
     }
     if (!scan.pattern.empty()) document.set_if_empty(fmt::format("no key matches '{}'", printable(scan.pattern)));
-    TRY(context.output().print(document));
-    return shown(answered);
+    return print_shown(context, document, answered);
 }
 
 void bind_keys(Spec& spec) {

@@ -20,10 +20,6 @@ using output::Tone;
 
 constexpr double kNearlyFull = 80, kFull = 95;  // per cent of maxmemory
 
-struct MemoryOptions {
-    std::vector<std::string> nodes;
-};
-
 std::optional<double> number_of(const redis::InfoFields& info, std::string_view key) {
     const std::string text = redis::text_of(info, key);
     char* end = nullptr;
@@ -69,9 +65,8 @@ std::optional<Error> fill_memory(const AskedNode& node, Row row) {
     return info ? std::nullopt : std::optional(info.error());
 }
 
-Result<ExitCode> run(Context& context, const MemoryOptions& options) {
-    TRY_ASSIGN(const Asked asked,
-               ask_each(context, options.nodes, info_requests({"memory", "stats"}), Sentinels::left_out));
+Result<ExitCode> run_memory(Context& context, const std::vector<std::string>& nodes) {
+    TRY_ASSIGN(const Asked asked, ask_each(context, nodes, info_requests({"memory", "stats"}), Sentinels::left_out));
     constexpr auto wide = output::Show::wide_only;
     return show_rows(context, "Memory", asked,
                      {{"NODE"},
@@ -91,10 +86,10 @@ Result<ExitCode> run(Context& context, const MemoryOptions& options) {
 }
 
 void bind_memory(Spec& spec) {
-    auto options = std::make_shared<MemoryOptions>();
-    spec.positionals = {nodes_to_show(options->nodes)};
+    auto nodes = std::make_shared<std::vector<std::string>>();
+    spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl memory", "redisctl memory -o wide", "redisctl memory redis-0 --json"};
-    spec.run = [options](Context& context) { return run(context, *options); };
+    spec.run = [nodes](Context& context) { return run_memory(context, *nodes); };
 }
 
 }  // namespace

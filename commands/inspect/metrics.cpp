@@ -132,10 +132,9 @@ void add_to_item(const InstanceMetrics& instance, Json& item) {
     item["sentinels"] = Json::array();
     for (const SentinelMetrics& one : instance.sentinels) {
         const auto& error = one.sentinel->error;
-        item["sentinels"].push_back(
-            {{"name", one.sentinel->name},
-             {"metrics", samples_json(one.metrics)},
-             {"error", error ? output::to_json(output::ErrorItem{"", one.sentinel->name, *error}) : Json(nullptr)}});
+        item["sentinels"].push_back({{"name", one.sentinel->name},
+                                     {"metrics", samples_json(one.metrics)},
+                                     {"error", error_or_null(error, one.sentinel->name)}});
     }
     item["metrics"] = samples_json(instance.own);
 }
@@ -163,8 +162,7 @@ Result<ExitCode> print(Context& context, const MetricsOptions& options) {
                 document.add_error({collected.pictures[i].full_name(), one.sentinel->name, *one.sentinel->error});
         }
     document.set_text(collected.all.text());
-    TRY(context.output().print(document));
-    return shown(answered);
+    return print_shown(context, document, answered);
 }
 
 Result<net::HostPort> address_of(const std::string& text) {

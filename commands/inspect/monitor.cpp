@@ -1,6 +1,5 @@
 #include "base/json_values.h"
 #include "base/text.h"
-#include "commands/inspect/monitor_targets.h"
 #include "commands/flags.h"
 #include "commands/status/log_merge.h"
 #include "fleet/subscription.h"
@@ -9,6 +8,7 @@
 #include "redis/monitor_line.h"
 #include "report/answer.h"
 #include "session/command.h"
+#include "session/freshest_replica.h"
 #include "session/look.h"
 #include "session/node_names.h"
 
@@ -56,6 +56,47 @@ std::string time_of(const MonitorLine& line) {
     return time.insert(time.size() - 1, fmt::format(".{:06}", line.micros % a_second));
 }
 
+Result<const topology::NodePicture*> freshest_of(const topology::Picture& picture) {
+    std::vector<const topology::NodePicture*> fit;
+    std::string unfit;
+    for (const topology::NodePicture& node : picture.nodes) {
+        if (node.view && node.view->role == redis::Role::master) continue;
+        const std::string why = why_unfit(node);
+        if (why.empty()) fit.push_back(&node);
+        if (!why.empty()) unfit += fmt::format("{}{}: {}", unfit.empty() ? "" : "; ", node.name, why);
+    }
+    if (const topology::NodePicture* best = freshest(fit)) return best;
+    return fail(
+        Error{ErrorCode::refused, fmt::format("{} has no replica that can be monitored", picture.full_name()),
+              unfit.empty() ? "MONITOR slows a server down, so the master is monitored only with --master" : unfit,
+              Hint("monitor", "--master"), "NO_REPLICA"});
+}
+
+// The named nodes, the master, or by default the freshest replica, because MONITOR slows a server down.
+Result<std::vector<const fleet::Node*>> monitor_targets(const Look& seen, const NodeNames& wanted, bool named,
+                                                        bool master) {
+    const topology::Picture& picture = seen.pictures.front();
+    if (master && picture.master.empty())
+        return fail(Error{ErrorCode::refused,
+                          fmt::format("cannot tell which node of {} is the master", picture.full_name()), "",
+                          Hint("master-info") + ", or " + Hint("monitor", "NODE"), "NO_MASTER"});
+    std::string chosen = picture.master;
+    if (!named && !master) {
+        TRY_ASSIGN(const topology::NodePicture* replica, freshest_of(picture));
+        chosen = replica->name;
+    }
+    const std::vector<fleet::Node>& nodes = seen.found.inventory.instances.front().nodes;
+    std::vector<const fleet::Node*> targets;
+    for (const topology::NodePicture& node : picture.nodes) {
+        const auto found = std::ranges::find(nodes, node.name, &fleet::Node::name);
+        if (found != nodes.end() && (named ? wanted.has(node.name) : node.name == chosen)) targets.push_back(&*found);
+    }
+    if (targets.empty())
+        return fail(ErrorCode::not_found, "no matching node to monitor",
+                    "MONITOR works only on Redis servers; watch shows the events of Sentinels", Hint("watch"));
+    return targets;
+}
+
 class Monitor {
   public:
     Monitor(Context& context, const MonitorOptions& options)
@@ -69,8 +110,7 @@ class Monitor {
         context_.begin_operation("monitor");
         TRY_ASSIGN(const Look seen, look_at_one(context_, "monitor works on one at a time"));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, options_.nodes, context_.globals().nodes));
-        const MonitorOf of = named ? MonitorOf::named : options_.master ? MonitorOf::master : MonitorOf::replica;
-        TRY_ASSIGN(const std::vector<MonitorTarget> targets, monitor_targets(seen, of, wanted));
+        TRY_ASSIGN(const auto targets, monitor_targets(seen, wanted, named, options_.master));
         instance_ = seen.pictures.front().full_name();
         subscribe(targets);
         TRY(follow());
@@ -78,17 +118,17 @@ class Monitor {
     }
 
   private:
-    void subscribe(const std::vector<MonitorTarget>& targets) {
+    void subscribe(const std::vector<const fleet::Node*>& targets) {
         std::vector<std::string> names;
-        for (const MonitorTarget& target : targets) {
+        for (const fleet::Node* target : targets) {
             merge_.add();
-            width_ = std::max(width_, display_width(target.node->name));
-            names.push_back(sources_.emplace_back(Source{target.node->name}).name);
+            width_ = std::max(width_, display_width(target->name));
+            names.push_back(sources_.emplace_back(Source{target->name}).name);
         }
         context_.output().note(fmt::format("MONITOR can halve the throughput of {}, for {} or {} commands",
                                            fmt::join(names, ", "), seconds(duration_), left_));
         for (size_t i = 0; i < targets.size(); i++) {
-            sources_[i].line = context_.fleet().subscribe(*targets[i].node);
+            sources_[i].line = context_.fleet().subscribe(*targets[i]);
             sources_[i].line->set_topic(fleet::Topic::commands);
         }
     }
@@ -100,7 +140,8 @@ class Monitor {
             TRY(show_what_is_read());
             if (left_ == 0) return finish("--max is reached");
             if (end_.passed()) return finish(fmt::format("--duration of {} is over", seconds(duration_)));
-            if (over() == sources_.size()) return finish("no node is left");
+            if (std::ranges::all_of(sources_, [](const Source& source) { return source.error.has_value(); }))
+                return finish("no node is left");
             if (context_.output().closed()) return finish("the output was closed");
             Deadline until = end_.earlier(merge_.next());
             if (!ready_.empty()) until = until.earlier(Deadline::after(reader_check));
@@ -125,11 +166,6 @@ class Monitor {
         while (!interrupted_ && !ready_.empty()) TRY(show_first());
         context_.output().note(fmt::format("ended after {} commands: {}", shown_, why));
         return {};
-    }
-
-    size_t over() const {
-        return static_cast<size_t>(
-            std::ranges::count_if(sources_, [](const Source& source) { return source.error.has_value(); }));
     }
 
     bool has_news() const {

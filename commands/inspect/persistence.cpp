@@ -17,10 +17,6 @@ namespace {
 using Json = nlohmann::ordered_json;
 using output::Tone;
 
-struct PersistenceOptions {
-    std::vector<std::string> nodes;
-};
-
 // The value of one parameter of CONFIG GET; nullopt where CONFIG is denied or renamed.
 std::optional<std::string> parameter(const redis::Value& reply, std::string_view name) {
     const Result<redis::InfoFields> pairs = redis::read_pairs(reply, "CONFIG GET");
@@ -79,11 +75,11 @@ std::optional<Error> fill_persistence(const AskedNode& node, Row row) {
     return info ? std::nullopt : std::optional(info.error());
 }
 
-Result<ExitCode> run(Context& context, const PersistenceOptions& options) {
+Result<ExitCode> run_persistence(Context& context, const std::vector<std::string>& nodes) {
     std::vector<redis::Request> requests = info_requests({"persistence"});
     requests.push_back({"TIME"});
     requests.push_back({"CONFIG", "GET", "save"});
-    TRY_ASSIGN(const Asked asked, ask_each(context, options.nodes, requests, Sentinels::left_out));
+    TRY_ASSIGN(const Asked asked, ask_each(context, nodes, requests, Sentinels::left_out));
     constexpr auto wide = output::Show::wide_only;
     return show_rows(context, "Persistence", asked,
                      {{"NODE"},
@@ -102,10 +98,10 @@ Result<ExitCode> run(Context& context, const PersistenceOptions& options) {
 }
 
 void bind_persistence(Spec& spec) {
-    auto options = std::make_shared<PersistenceOptions>();
-    spec.positionals = {nodes_to_show(options->nodes)};
+    auto nodes = std::make_shared<std::vector<std::string>>();
+    spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl persistence", "redisctl persistence -o wide", "redisctl persistence redis-0 --json"};
-    spec.run = [options](Context& context) { return run(context, *options); };
+    spec.run = [nodes](Context& context) { return run_persistence(context, *nodes); };
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ class Shell {
         TRY(console.agree(instance_.substr(instance_.find('/') + 1), {.is_implied = true}));
         TRY(console.may_continue(kubectl_exec(question)));
         context_.output().detail(kubectl_exec(question));
-        Result<int> ended = ShellSession(context_.loop(), *context_.client(), context_.output(), question).run();
+        Result<int> ended = run_shell_session(context_.loop(), *context_.client(), context_.output(), question);
         if (ended) return static_cast<ExitCode>(*ended);
         Error error = std::move(ended).error();
         if (error.reason == reasons::no_such_program)

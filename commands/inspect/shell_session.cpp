@@ -1,9 +1,11 @@
 #include "commands/inspect/shell_session.h"
 
+#include "commands/inspect/raw_terminal.h"
 #include "output/write.h"
 
 #include <array>
 #include <cerrno>
+#include <optional>
 
 #include <poll.h>
 #include <unistd.h>
@@ -20,92 +22,98 @@ bool has_input(int fd) {
     return ::poll(&wait, 1, 0) > 0;
 }
 
-}  // namespace
+// stdin, read only as fast as it goes out.
+class Keyboard final : public net::Task {
+  public:
+    Keyboard(net::Loop& loop, kube::PodExec& exec) : loop_(loop), exec_(exec) { loop_.add(*this); }
+    ~Keyboard() override { loop_.remove(*this); }
+    bool ended() const { return ended_; }
 
-ShellSession::Keyboard::Keyboard(net::Loop& loop, kube::PodExec& exec) : loop_(loop), exec_(exec) {
-    loop_.add(*this);
-}
+  private:
+    net::Interest interest() const override {
+        const bool wanted = !ended_ && exec_.connected() && exec_.unsent() < most_unsent;
+        return wanted ? net::Interest{STDIN_FILENO, true, false} : net::Interest{};
+    }
 
-ShellSession::Keyboard::~Keyboard() {
-    loop_.remove(*this);
-}
+    void advance() override {
+        // Woken by more than stdin: a read that would wait is left alone.
+        if (interest().fd < 0 || !has_input(STDIN_FILENO)) return;
+        std::array<char, 65536> bytes;
+        const ssize_t got = ::read(STDIN_FILENO, bytes.data(), bytes.size());
+        if (got > 0) return exec_.write({bytes.data(), static_cast<size_t>(got)});
+        if (got < 0 && (errno == EINTR || errno == EAGAIN)) return;
+        ended_ = true;
+        exec_.close_input();
+    }
 
-net::Interest ShellSession::Keyboard::interest() const {
-    const bool wanted = !ended_ && exec_.connected() && exec_.unsent() < most_unsent;
-    return wanted ? net::Interest{STDIN_FILENO, true, false} : net::Interest{};
-}
+    net::Loop& loop_;
+    kube::PodExec& exec_;
+    bool ended_ = false;
+};
 
-void ShellSession::Keyboard::advance() {
-    // Woken by more than stdin: a read that would wait is left alone.
-    if (interest().fd < 0 || !has_input(STDIN_FILENO)) return;
-    std::array<char, 65536> bytes;
-    const ssize_t got = ::read(STDIN_FILENO, bytes.data(), bytes.size());
-    if (got > 0) return exec_.write({bytes.data(), static_cast<size_t>(got)});
-    if (got < 0 && (errno == EINTR || errno == EAGAIN)) return;
-    ended_ = true;
-    exec_.close_input();
-}
+// Sends the terminal's size whenever it changes.
+class Window final : public net::Task {
+  public:
+    Window(net::Loop& loop, kube::PodExec& exec) : loop_(loop), exec_(exec) { loop_.add(*this); }
+    ~Window() override { loop_.remove(*this); }
 
-ShellSession::Window::Window(net::Loop& loop, kube::PodExec& exec) : loop_(loop), exec_(exec) {
-    loop_.add(*this);
-}
+  private:
+    net::Interest interest() const override { return {resize_.fd(), true, false}; }
 
-ShellSession::Window::~Window() {
-    loop_.remove(*this);
-}
+    void advance() override {
+        resize_.drain();
+        const std::optional<TerminalSize> size = terminal_size(STDIN_FILENO);
+        if (!size || size == told_) return;
+        told_ = size;
+        exec_.resize(size->columns, size->rows);
+    }
 
-void ShellSession::Window::advance() {
-    resize_.drain();
-    const std::optional<TerminalSize> size = terminal_size(STDIN_FILENO);
-    if (!size || size == told_) return;
-    told_ = size;
-    exec_.resize(size->columns, size->rows);
-}
+    net::Loop& loop_;
+    kube::PodExec& exec_;
+    ResizeSignal resize_;
+    std::optional<TerminalSize> told_;
+};
 
-ShellSession::ShellSession(net::Loop& loop, kube::Client& client, output::Output& output, kube::ExecQuestion question)
-    : loop_(loop), client_(client), output_(output), question_(std::move(question)) {}
-
-Result<int> ShellSession::run() {
-    const Millis limit = client_.request_timeout();
-    kube::PodExec exec(client_, question_, limit.count() > 0 ? Deadline::after(limit) : Deadline::never());
-    // Until somebody answers Ctrl-C is ours.
-    TRY(loop_.run([&] { return exec.connected() || exec.ended(); }, Deadline::never()));
-    if (exec.ended() || !question_.terminal) return carry(exec);
-    TRY_ASSIGN(const RawTerminal raw, RawTerminal::of(STDIN_FILENO));
-    const Window window(loop_, exec);
-    return carry(exec);
-}
-
-Result<int> ShellSession::carry(kube::PodExec& exec) {
+Result<int> relay_streams(net::Loop& loop, kube::PodExec& exec, output::Output& output,
+                          const kube::ExecQuestion& question) {
     std::optional<Keyboard> keyboard;
-    if (question_.input) keyboard.emplace(loop_, exec);
-    bool told = !question_.input;
-    while (!output_.closed()) {
+    if (question.input) keyboard.emplace(loop, exec);
+    bool told = !question.input;
+    while (!output.closed()) {
         const auto news = [&] { return exec.has_output() || exec.ended() || (!told && keyboard->ended()); };
-        if (const Result<void> waited = loop_.run(news, Deadline::never()); !waited) {
+        if (const Result<void> waited = loop.run(news, Deadline::never()); !waited) {
             Error error = waited.error();
             error.hint = "the command may still run in the pod";
             return fail(std::move(error));
         }
-        TRY(show(exec));
+        if (const std::string text = exec.take_output(); !text.empty()) TRY(output.write(text));
+        if (const std::string text = exec.take_error_output(); !text.empty())
+            TRY(output::write_all(output.settings().err_fd, text));
         if (exec.ended()) return exec.result();
         if (told || !keyboard->ended()) continue;
         told = true;
         // The terminal is gone: nobody sees or types anything any more.
-        if (question_.terminal) return fail(ErrorCode::interrupted, "the terminal was closed");
+        if (question.terminal) return fail(ErrorCode::interrupted, "the terminal was closed");
         if (!exec.closes_input())
-            output_.note(
+            output.note(
                 "the API server cannot tell the command that its input ended (it speaks v4.channel.k8s.io; v5 needs "
                 "Kubernetes 1.30); if the command waits for more input, press Ctrl-C");
     }
     return 0;
 }
 
-Result<void> ShellSession::show(kube::PodExec& exec) {
-    if (const std::string text = exec.take_output(); !text.empty()) TRY(output_.write(text));
-    if (const std::string text = exec.take_error_output(); !text.empty())
-        TRY(output::write_all(output_.settings().err_fd, text));
-    return {};
+}  // namespace
+
+Result<int> run_shell_session(net::Loop& loop, kube::Client& client, output::Output& output,
+                              const kube::ExecQuestion& question) {
+    const Millis limit = client.request_timeout();
+    kube::PodExec exec(client, question, limit.count() > 0 ? Deadline::after(limit) : Deadline::never());
+    // Until somebody answers Ctrl-C is ours.
+    TRY(loop.run([&] { return exec.connected() || exec.ended(); }, Deadline::never()));
+    if (exec.ended() || !question.terminal) return relay_streams(loop, exec, output, question);
+    TRY_ASSIGN(const RawTerminal raw, RawTerminal::of(STDIN_FILENO));
+    const Window window(loop, exec);
+    return relay_streams(loop, exec, output, question);
 }
 
 }  // namespace redisctl

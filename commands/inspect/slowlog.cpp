@@ -132,8 +132,7 @@ Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
         document.add_table(std::move(table));
     }
     document.set_if_empty("no command is in the slow log");
-    TRY(context.output().print(document));
-    return shown(answered);
+    return print_shown(context, document, answered);
 }
 
 void bind_slowlog(Spec& spec) {

@@ -198,8 +198,7 @@ class Stats {
             return fail(ErrorCode::usage, "--duration works only with --watch",
                         "without --watch, stats measures only once", Hint::again("--watch"));
         TRY(read_deadline(options_.duration, end_));
-        if (options_.over.empty()) return {};
-        TRY_ASSIGN(over_, parse_duration(options_.over));
+        TRY(read_duration(options_.over, over_));
         if (over_.count() > 0) return {};
         return fail(ErrorCode::usage, "--over must be more than 0", "a rate is measured over a time",
                     Hint::again("--over", "1s"));

@@ -100,8 +100,7 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
         all += settings.text;
     }
     document.set_text(std::move(all));
-    TRY(context.output().print(document));
-    return shown(count_answers(seen));
+    return print_shown(context, document, count_answers(seen));
 }
 
 void bind_uri(Spec& spec) {

@@ -21,10 +21,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-struct VersionOptions {
-    bool client = false;
-};
-
 Json client_json() {
     Json libraries = Json::object();
     for (const auto& [name, version] : kLibraries) libraries[name] = version;
@@ -37,9 +33,8 @@ output::Table client_table() {
     return table;
 }
 
-Result<ExitCode> run(Context& context, const VersionOptions& options) {
+Result<ExitCode> run_version(Context& context, bool client_only) {
     Asked asked;
-    bool client_only = options.client;
     if (!client_only) {
         Result<Asked> servers = ask_each(context, {}, {{"INFO", "server"}}, Sentinels::asked);
         // It is what people type first, on a machine that has no kubeconfig yet.
@@ -80,15 +75,14 @@ Result<ExitCode> run(Context& context, const VersionOptions& options) {
                                   "finish the upgrade: replicas first, the master last"});
     };
     const Answered answered = fill_rows(document, asked, {{"NODE"}, {"SERVER"}, {"VERSION"}}, fill, finish);
-    TRY(context.output().print(document));
-    return client_only ? ExitCode::ok : shown(answered);
+    return print_shown(context, document, answered);
 }
 
 void bind_version(Spec& spec) {
-    auto options = std::make_shared<VersionOptions>();
-    spec.options = {{"--client", "", "Show only redisctl and its libraries; connect to nothing", &options->client}};
+    auto client_only = std::make_shared<bool>(false);
+    spec.options = {{"--client", "", "Show only redisctl and its libraries; connect to nothing", client_only.get()}};
     spec.examples = {"redisctl version --client", "redisctl version", "redisctl version -A --json"};
-    spec.run = [options](Context& context) { return run(context, *options); };
+    spec.run = [client_only](Context& context) { return run_version(context, *client_only); };
 }
 
 }  // namespace

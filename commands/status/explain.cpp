@@ -18,10 +18,6 @@ namespace {
 using Json = nlohmann::ordered_json;
 using topology::FindingCode;
 
-struct ExplainOptions {
-    std::vector<std::string> code;
-};
-
 std::string severity_text(const FindingCode& code) {
     return fmt::format("{}{}{}", severity_name(code.severity), code.except.empty() ? "" : "; ", code.except);
 }
@@ -47,9 +43,7 @@ std::string in_words(const FindingCode& code) {
 }
 
 Result<const FindingCode*> named(const std::string& word) {
-    std::string code = word;
-    std::transform(code.begin(), code.end(), code.begin(),
-                   [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c; });
+    std::string code = upper(word);
     std::replace(code.begin(), code.end(), '-', '_');
     if (const FindingCode* found = topology::find_explanation(code)) return found;
     std::vector<std::string> known;
@@ -80,36 +74,32 @@ void add_list(output::Document& document) {
     close();
 }
 
-Result<ExitCode> run(Context& context, const ExplainOptions& options) {
+Result<ExitCode> run_explain(Context& context, const std::vector<std::string>& codes) {
     output::Document document("Explanation", "");
     const auto add = [&](const FindingCode& code) {
         document.add_item(code_json(code));
         document.add_name(std::string(code.code));
     };
-    if (options.code.empty()) {
+    if (codes.empty()) {
         for (const FindingCode& code : topology::explanations()) add(code);
         add_list(document);
-        TRY(context.output().print(document));
-        return ExitCode::ok;
+    } else {
+        TRY_ASSIGN(const FindingCode* code, named(codes.front()));
+        add(*code);
+        document.set_text(in_words(*code));
     }
-    TRY_ASSIGN(const FindingCode* code, named(options.code.front()));
-    add(*code);
-    const output::Format format = context.output().settings().format;
-    if (output::is_document(format) || format == output::Format::name)
-        TRY(context.output().print(document));
-    else
-        TRY(context.output().write(in_words(*code)));
+    TRY(context.output().print(document));
     return ExitCode::ok;
 }
 
 void bind_explain(Spec& spec) {
-    auto options = std::make_shared<ExplainOptions>();
+    auto codes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {{"CODE",
                          "Code of a finding, or the first word of a Redis error, such as READONLY (default: list all)",
-                         &options->code, false, false, "finding"}};
+                         codes.get(), false, false, "finding"}};
     spec.examples = {"redisctl explain", "redisctl explain REPLICA_LINK_DOWN", "redisctl explain READONLY",
                      "redisctl explain split-brain --json"};
-    spec.run = [options](Context& context) { return run(context, *options); };
+    spec.run = [codes](Context& context) { return run_explain(context, *codes); };
 }
 
 }  // namespace

@@ -25,14 +25,14 @@ constexpr Millis logs_looks_again{3'000};
 
 struct LogsOptions {
     std::vector<std::string> nodes;
-    bool follow = false, previous = false, sentinels = false, operators = false;
-    std::string since, tail, container;
+    LogOptions log;
+    bool operators = false;
+    std::string since, tail;
 };
 
 Result<LogOptions> wish_of(const LogsOptions& options) {
-    LogOptions wish{options.follow,   options.previous, options.sentinels, !options.nodes.empty(), {}, {},
-                    options.container};
-    if (options.follow && options.previous)
+    LogOptions wish = options.log;
+    if (wish.follow && wish.previous)
         return fail(ErrorCode::usage, "--follow and --previous cannot be used together",
                     "a container that has ended writes no more logs");
     if (!options.tail.empty()) {
@@ -52,7 +52,7 @@ class Logs {
 
     Result<ExitCode> run() {
         TRY_ASSIGN(LogOptions wish, wish_of(options_));
-        wish.by_name = wish.by_name || !context_.globals().nodes.empty();
+        wish.by_name = !options_.nodes.empty() || !context_.globals().nodes.empty();
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "plain hosts have no logs that redisctl can read",
                         "redisctl reads the logs of pods, and --host and --sentinel do not use Kubernetes",
@@ -144,12 +144,12 @@ class Logs {
 void bind_logs(Spec& spec) {
     auto options = std::make_shared<LogsOptions>();
     spec.options = {
-        {"-f,--follow", "", "Follow the logs, also across restarts, until Ctrl-C", &options->follow},
+        {"-f,--follow", "", "Follow the logs, also across restarts, until Ctrl-C", &options->log.follow},
         {"--since", "DURATION", "Show only lines newer than this (5m, 1h)", &options->since},
         {"--tail", "N", "Show only the last N lines of each container", &options->tail},
-        {"--previous", "", "Show the logs of the container before the last restart", &options->previous},
-        {"-c,--container", "NAME", "Container of the pods (default: the one with Redis)", &options->container},
-        {"--sentinels", "", "Include the Sentinels", &options->sentinels},
+        {"--previous", "", "Show the logs of the container before the last restart", &options->log.previous},
+        {"-c,--container", "NAME", "Container of the pods (default: the one with Redis)", &options->log.container},
+        {"--sentinels", "", "Include the Sentinels", &options->log.sentinels},
         {"--operator", "", "Include the Spotahome operator", &options->operators}};
     spec.positionals = {{"NODE", "Nodes to show (default: every Redis)", &options->nodes, false, true, "node"}};
     spec.examples = {"redisctl logs --since 1h", "redisctl logs -f --sentinels --tail 20",

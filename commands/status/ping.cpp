@@ -12,10 +12,6 @@ namespace redisctl {
 
 namespace {
 
-struct PingOptions {
-    std::vector<std::string> nodes;
-};
-
 std::optional<Error> fill_ping(const AskedNode& node, Row row) {
     row.json["kind"] = node.node->kind == fleet::NodeKind::sentinel ? "sentinel" : "redis";
     std::optional<Error> error;
@@ -39,8 +35,8 @@ std::optional<Error> fill_ping(const AskedNode& node, Row row) {
     return error;
 }
 
-Result<ExitCode> run(Context& context, const PingOptions& options) {
-    TRY_ASSIGN(const Asked asked, ask_each(context, options.nodes, {{"PING"}}, Sentinels::asked));
+Result<ExitCode> run_ping(Context& context, const std::vector<std::string>& nodes) {
+    TRY_ASSIGN(const Asked asked, ask_each(context, nodes, {{"PING"}}, Sentinels::asked));
     output::Document document("Ping", context.kube_context());
     const Answered answered =
         fill_rows(document, asked, {{"NODE"}, {"REPLY"}, output::numbers("TOOK"), {"ADDRESS"}}, fill_ping);
@@ -50,10 +46,10 @@ Result<ExitCode> run(Context& context, const PingOptions& options) {
 }
 
 void bind_ping(Spec& spec) {
-    auto options = std::make_shared<PingOptions>();
-    spec.positionals = {{"NODE", "Nodes to ping (default: all)", &options->nodes, false, true, "node"}};
+    auto nodes = std::make_shared<std::vector<std::string>>();
+    spec.positionals = {{"NODE", "Nodes to ping (default: all)", nodes.get(), false, true, "node"}};
     spec.examples = {"redisctl ping", "redisctl ping redis-0", "redisctl ping -A --json"};
-    spec.run = [options](Context& context) { return run(context, *options); };
+    spec.run = [nodes](Context& context) { return run_ping(context, *nodes); };
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 #include "base/json_values.h"
+#include "report/answer.h"
 #include "session/command.h"
 #include "session/look.h"
 #include "session/node_container.h"
@@ -33,8 +34,7 @@ Json node_json(const Context& context, const fleet::Node& node, const kube::Pod*
     json["passwordSource"] = context.password_source(node);
     json["ownerKind"] = text_or_null(owner.kind);
     json["owner"] = text_or_null(owner.name);
-    json["error"] =
-        node.not_running ? output::to_json(output::ErrorItem{"", node.name, *node.not_running}) : Json(nullptr);
+    json["error"] = error_or_null(node.not_running, node.name);
     return json;
 }
 

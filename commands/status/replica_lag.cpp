@@ -63,8 +63,7 @@ std::optional<bool> within(const topology::NodePicture& node, const Limits& limi
 
 Json replica_json(const topology::NodePicture& node, const Limits& limits) {
     Json json = to_json(node, {"name", "role", "linkStatus", "offset", "lagBytes", "lagSeconds", "lastIoSeconds"});
-    const std::optional<bool> good = within(node, limits);
-    json["withinLimits"] = good ? Json(*good) : Json(nullptr);
+    json["withinLimits"] = value_or_null(within(node, limits));
     json.update(to_json(node, {"error"}));
     return json;
 }

@@ -29,8 +29,7 @@ Result<ExitCode> run_replication_info(Context& context) {
         document.add_table(nodes_table(picture));
         for (const topology::NodePicture& node : picture.nodes) document.add_name(node.name);
     }
-    TRY(context.output().print(document));
-    return shown(count_answers(seen));
+    return print_shown(context, document, count_answers(seen));
 }
 
 void bind_replication_info(Spec& spec) {

@@ -17,10 +17,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-struct RoleOptions {
-    std::vector<std::string> nodes;
-};
-
 Json node_json(const topology::NodePicture& node) {
     Json json = to_json(node, {"name", "role", "masterHost", "masterPort", "masterNode", "linkStatus", "offset"});
     json["replicas"] = to_json(node, {"connectedReplicas"}).front();
@@ -28,9 +24,9 @@ Json node_json(const topology::NodePicture& node) {
     return json;
 }
 
-Result<ExitCode> run(Context& context, const RoleOptions& options) {
+Result<ExitCode> run_role(Context& context, const std::vector<std::string>& nodes) {
     TRY_ASSIGN(const Look seen, look(context));
-    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, options.nodes, context.globals().nodes));
+    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, nodes, context.globals().nodes));
     output::Document document("Role", context.kube_context());
     const std::vector<NodeColumn> columns = node_columns({"NODE", "ROLE", "MASTER", "LINK", "OFFSET", "REPLICAS"});
     Answered answered;
@@ -49,15 +45,14 @@ Result<ExitCode> run(Context& context, const RoleOptions& options) {
         document.add_item(std::move(item));
         document.add_table(std::move(table));
     }
-    TRY(context.output().print(document));
-    return shown(answered);
+    return print_shown(context, document, answered);
 }
 
 void bind_role(Spec& spec) {
-    auto options = std::make_shared<RoleOptions>();
-    spec.positionals = {nodes_to_show(options->nodes)};
+    auto nodes = std::make_shared<std::vector<std::string>>();
+    spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl role", "redisctl role redis-0 redis-1", "redisctl role --host 10.0.0.5:6379"};
-    spec.run = [options](Context& context) { return run(context, *options); };
+    spec.run = [nodes](Context& context) { return run_role(context, *nodes); };
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include "commands/status/status_tables.h"
 
 #include "base/text.h"
-#include "commands/status/replication_tree.h"
 #include "report/node_columns.h"
 #include "topology/lag.h"
 
@@ -10,6 +9,8 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
+#include <set>
 #include <utility>
 
 namespace redisctl {
@@ -45,6 +46,29 @@ output::Tone tone_of(topology::Health health) {
     return health == topology::Health::healthy ? output::Tone::good : output::Tone::warn;
 }
 
+// Adds a row for each node, replicas below their master. Nodes that replicate in a cycle come last, as roots.
+void add_tree_rows(output::Table& table, const std::vector<NodeColumn>& columns, const topology::Picture& picture) {
+    using Node = const topology::NodePicture*;
+    std::map<std::string, std::vector<Node>> replicas_of;
+    for (const topology::NodePicture& node : picture.nodes)
+        if (!node.master_node.empty()) replicas_of[node.master_node].push_back(&node);
+    std::set<Node> drawn;
+    const auto draw = [&](const auto& self, Node node, const std::string& branch, const std::string& indent) -> void {
+        if (!drawn.insert(node).second) return;
+        table.rows.push_back(row_of(columns, *node));
+        table.rows.back().front().text.insert(0, branch);
+        std::vector<Node> replicas = replicas_of[node->name];
+        std::erase_if(replicas, [&](Node replica) { return drawn.contains(replica); });
+        for (const Node replica : replicas) {
+            const bool last = replica == replicas.back();
+            self(self, replica, indent + (last ? "└─ " : "├─ "), indent + (last ? "   " : "│  "));
+        }
+    };
+    for (const topology::NodePicture& node : picture.nodes)
+        if (node.master_node.empty()) draw(draw, &node, "", "");
+    for (const topology::NodePicture& node : picture.nodes) draw(draw, &node, "", "");
+}
+
 output::Table node_table(const topology::Picture& picture, std::string_view context) {
     const std::string where = context.empty() ? "" : fmt::format("context {}, ", context);
     static const std::vector<NodeColumn> columns =
@@ -53,11 +77,7 @@ output::Table node_table(const topology::Picture& picture, std::string_view cont
                                                picture.full_name(), sentence(picture), where, picture.system),
                                    columns);
     table.tone = tone_of(picture.health);
-    for (const TreeLine& line : replication_tree(picture)) {
-        table.rows.push_back(row_of(columns, *line.node));
-        output::Cell& name = table.rows.back().front();
-        name.text = line.prefix + name.text;
-    }
+    add_tree_rows(table, columns, picture);
     return table;
 }
 

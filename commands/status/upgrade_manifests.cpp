@@ -20,10 +20,6 @@ using Json = nlohmann::ordered_json;
 constexpr size_t most_of_manifests = 16 << 20;
 constexpr Millis tried_in{30'000}, compared_in{5'000};
 
-struct ManifestOptions {
-    std::vector<std::string> file;
-};
-
 // Words of the API server that mean: this field never changes, the object has to be made anew.
 bool is_immutable(const Error& error) {
     for (const char* words : {"Forbidden: updates to", "field is immutable", "may not change once set"})
@@ -51,8 +47,8 @@ Finding refused(Context& context, const kube::Manifest& manifest, const std::str
             std::move(hint)};
 }
 
-Result<ExitCode> run(Context& context, const ManifestOptions& options) {
-    const std::string& file = options.file.front();
+Result<ExitCode> run_upgrade_manifests(Context& context, const std::vector<std::string>& files) {
+    const std::string& file = files.front();
     if (context.globals().without_kubernetes())
         return fail(ErrorCode::usage, "manifests are for Kubernetes", "--host and --sentinel name plain hosts",
                     Hint("upgrade check", "--host", "HOST:PORT"));
@@ -110,11 +106,11 @@ Result<ExitCode> run(Context& context, const ManifestOptions& options) {
 }
 
 void bind_upgrade_manifests(Spec& spec) {
-    auto options = std::make_shared<ManifestOptions>();
-    spec.positionals = {{"FILE", "Manifests for kubectl apply; - reads what `helm template` prints", &options->file,
-                         true, false, "file"}};
+    auto files = std::make_shared<std::vector<std::string>>();
+    spec.positionals = {
+        {"FILE", "Manifests for kubectl apply; - reads what `helm template` prints", files.get(), true, false, "file"}};
     spec.examples = {"redisctl upgrade manifests redis.yaml", "redisctl upgrade manifests redis.yaml -n shop"};
-    spec.run = [options](Context& context) { return run(context, *options); };
+    spec.run = [files](Context& context) { return run_upgrade_manifests(context, *files); };
 }
 
 }  // namespace

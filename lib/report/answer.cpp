@@ -3,6 +3,7 @@
 #include "output/output.h"
 
 #include <fmt/core.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
@@ -29,11 +30,12 @@ output::Document begin_document(std::string_view kind, const Context& context, c
     return document;
 }
 
+nlohmann::ordered_json error_or_null(const std::optional<Error>& error, const std::string& node) {
+    return error ? output::to_json(output::ErrorItem{"", node, *error}) : nlohmann::ordered_json(nullptr);
+}
+
 void Answered::count(const std::optional<Error>& error) {
-    if (!error)
-        yes++;
-    else
-        no++;
+    (error ? no : yes)++;
     if (!error) return;
     denied += error->code == ErrorCode::unauthenticated || error->code == ErrorCode::forbidden;
     spoke += error->code == ErrorCode::server;
@@ -63,6 +65,11 @@ ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, 
     const bool bad = std::any_of(findings.begin(), findings.end(),
                                  [&](const Finding& finding) { return finding.severity >= limit; });
     return bad ? ExitCode::bad_answer : shown(answered);
+}
+
+Result<ExitCode> print_shown(Context& context, output::Document& document, const Answered& answered) {
+    TRY(context.output().print(document));
+    return shown(answered);
 }
 
 Result<ExitCode> print_judged(Context& context, output::Document& document, const Look& look) {

@@ -19,6 +19,9 @@ output::Document begin_document(std::string_view kind, const Context& context, c
 // The errors of the Redis nodes that did not answer; not those of Sentinels.
 void add_node_errors(output::Document& document, const topology::Picture& picture);
 
+// The "error" member of a node in a document.
+nlohmann::ordered_json error_or_null(const std::optional<Error>& error, const std::string& node);
+
 // How many of the nodes (Sentinels included) answered, for the exit code.
 struct Answered {
     size_t yes = 0, no = 0;
@@ -34,6 +37,8 @@ Answered count_answers(const Look& look);
 ExitCode shown(const Answered& answered);
 // For commands that judge: 1 on a critical finding (on a warning too with --fail-on warning), else as shown().
 ExitCode judged(const Answered& answered, const std::vector<Finding>& findings, const Globals& globals);
+// Prints the document, and returns shown().
+Result<ExitCode> print_shown(Context& context, output::Document& document, const Answered& answered);
 // Prints the document, and judges it and the answers of `look`.
 Result<ExitCode> print_judged(Context& context, output::Document& document, const Look& look);
 

@@ -2,7 +2,7 @@
 
 #include "base/json_values.h"
 #include "base/text.h"
-#include "output/document.h"
+#include "report/answer.h"
 
 #include <nlohmann/json.hpp>
 
@@ -16,8 +16,7 @@ nlohmann::ordered_json to_json(const ForwardEvent& event) {
     line["node"] = text_or_null(event.node);
     line["role"] = redis::role_name(event.role);
     line["closed"] = event.closed;
-    line["error"] = event.error ? output::to_json(output::ErrorItem{"", event.node, *event.error})
-                                : nlohmann::ordered_json(nullptr);
+    line["error"] = error_or_null(event.error, event.node);
     return line;
 }
 

@@ -1,7 +1,7 @@
 #include "report/instance_fields.h"
 
 #include "base/json_values.h"
-#include "output/document.h"
+#include "report/answer.h"
 #include "report/schema_pieces.h"
 #include "topology/system_traits.h"
 
@@ -42,10 +42,6 @@ Json schema_of(const Fields<T>& fields) {
     is::Members members;
     for (const Field<T>& field : fields) members.emplace_back(field.name, field.schema);
     return is::object(members);
-}
-
-Json error_of(const std::optional<Error>& error, const std::string& node) {
-    return error ? output::to_json(output::ErrorItem{"", node, *error}) : Json(nullptr);
 }
 
 template <class T>
@@ -100,7 +96,7 @@ const Fields<NodePicture>& node_fields() {
         {"connectedReplicas", is::integer_or_null(), [](Node n) { return value_or_null(of(n).connected_replicas); }},
         {"priority", is::integer_or_null(), [](Node n) { return value_or_null(of(n).priority); }},
         {"replid", is::text_or_null(), [](Node n) { return text_or_null(of(n).replid); }},
-        {"error", is::or_null(is::ref("Error")), [](Node n) { return error_of(n.error, n.name); }}};
+        {"error", is::or_null(is::ref("Error")), [](Node n) { return error_or_null(n.error, n.name); }}};
     return fields;
 }
 
@@ -126,7 +122,7 @@ const Fields<SentinelPicture>& sentinel_fields() {
          [](Sentinel s) { return value_or_null(master_of(s).known_sentinels); }},
         {"tilt", is::boolean_or_null(), [](Sentinel s) { return value_or_null(of(s).tilt); }},
         {"flags", is::text_or_null(), [](Sentinel s) { return text_or_null(master_of(s).flags); }},
-        {"error", is::or_null(is::ref("Error")), [](Sentinel s) { return error_of(s.error, s.name); }}};
+        {"error", is::or_null(is::ref("Error")), [](Sentinel s) { return error_or_null(s.error, s.name); }}};
     return fields;
 }
 

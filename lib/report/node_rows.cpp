@@ -26,7 +26,7 @@ Answered fill_rows(output::Document& document, const Asked& asked, const std::ve
             std::vector<output::Cell> cells{node.node->name};
             const std::optional<Error> error = fill(node, {json, cells});
             answered.count(error);
-            json["error"] = error ? output::to_json(output::ErrorItem{"", node.node->name, *error}) : Json(nullptr);
+            json["error"] = error_or_null(error, node.node->name);
             if (error) document.add_error({instance.full_name(), node.node->name, *error});
             item["nodes"].push_back(std::move(json));
             cells.resize(columns.size());
@@ -43,9 +43,7 @@ Answered fill_rows(output::Document& document, const Asked& asked, const std::ve
 Result<ExitCode> show_rows(Context& context, const char* kind, const Asked& asked,
                            const std::vector<output::Column>& columns, const FillRow& fill) {
     output::Document document(kind, context.kube_context());
-    const Answered answered = fill_rows(document, asked, columns, fill);
-    TRY(context.output().print(document));
-    return shown(answered);
+    return print_shown(context, document, fill_rows(document, asked, columns, fill));
 }
 
 output::Cell role_word(redis::Role role) {

@@ -38,7 +38,8 @@ Tone tone_of(Verdict verdict) {
 
 std::string plan_heading(const changes::ShownPlan& shown) {
     const Plan& plan = shown.plan;
-    std::string text = fmt::format("{} of {} ({})", plan.command, place_text(plan), plan.system);
+    std::string text =
+        fmt::format("{} of {} ({})", plan.command, place_text(plan.full_name(), plan.context), plan.system);
     if (!shown.about.empty()) return text + ": " + shown.about;
     if (!plan.from.empty())
         text += fmt::format(": {} -> {}", plan.from, plan.to);
@@ -159,10 +160,6 @@ Result<void> print_plan(output::Output& output, const changes::ShownPlan& shown,
 std::string place_text(const std::string& full_name, const std::string& kube_context) {
     const std::string name = printable(full_name);
     return kube_context.empty() ? name : fmt::format("{} in context {}", name, printable(kube_context));
-}
-
-std::string place_text(const Plan& plan) {
-    return place_text(plan.full_name(), plan.context);
 }
 
 Result<void> show_checks(output::Output& output, const Plan& plan) {

@@ -16,7 +16,6 @@ Result<void> show_plan(output::Output& output, const changes::ShownPlan& plan, b
 
 // What a plan is of, which every plan says first: "default/redis in context staging".
 std::string place_text(const std::string& full_name, const std::string& kube_context);
-std::string place_text(const changes::Plan& plan);
 
 // How many of its checks are ok; each of the others (with -o wide all) in a row, and below the table what to do about
 // it: a command is longer than a column.
