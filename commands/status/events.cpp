@@ -79,8 +79,9 @@ class Events {
 
   private:
     Result<void> find() {
-        TRY_ASSIGN(found_, context_.find(Context::Services::listed));
-        TRY_ASSIGN(const NodeNames wanted, NodeNames::among(found_, options_.nodes, context_.globals().nodes));
+        TRY_ASSIGN(fleet::Found found, context_.find(Context::Services::listed));
+        TRY_ASSIGN(const NodeNames wanted, NodeNames::among(found, options_.nodes, context_.globals().nodes));
+        found_ = std::move(found);  // only now: after an error it must still match objects_
         objects_.clear();
         const bool by_name = !options_.nodes.empty() || !context_.globals().nodes.empty();
         for (const fleet::Instance& instance : found_.inventory.instances)

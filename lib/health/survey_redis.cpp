@@ -254,7 +254,7 @@ class Survey {
             TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
             bool may_leave = false;
             for (size_t i = 0; i < outcomes.size(); i++) {
-                if (!outcomes[i].replies) continue;
+                if (!outcomes[i].replies || outcomes[i].replies->front().is_error()) continue;
                 TRY_ASSIGN(const auto connected, redis::read_client_list(outcomes[i].replies->front()));
                 std::erase_if(companies[i]->operations, [&](const std::string& name) {
                     return std::ranges::find(connected, name, &redis::ConnectedClient::name) == connected.end();

@@ -135,7 +135,7 @@ Json stats_item() {
                          {"evictedKeys", integer_or_null()},
                          {"hits", integer_or_null()},
                          {"misses", integer_or_null()},
-                         {"fullSyncs", integer_or_null("number of connected replicas")},
+                         {"fullSyncs", integer_or_null("number of full resyncs")},
                          {"partialSyncs", integer_or_null()},
                          {"partialSyncsRefused", integer_or_null()}});
     return per_instance(

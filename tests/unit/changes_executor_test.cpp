@@ -216,8 +216,8 @@ TEST_CASE("A wait that times out reports the unmet condition, because its last p
 TEST_CASE("A stored leadOperator action runs as the merge patch that its dry run shows") {
     Bench bench;
     bench.plan = *plan_from_json(nlohmann::ordered_json::parse(R"({"command":"migrate","instance":"cache","steps":[
-        {"action":{"type":"leadOperator","namespace":"shop","failover":"cache","host":"db","port":6379}},
-        {"action":{"type":"leadOperator","namespace":"shop","failover":"cache"}}]})"));
+        {"id":"a","action":{"type":"leadOperator","namespace":"shop","failover":"cache","host":"db","port":6379}},
+        {"id":"b","action":{"type":"leadOperator","namespace":"shop","failover":"cache"}}]})"));
     const std::string set = R"({"spec":{"bootstrapNode":{"host":"db","port":"6379","allowSentinels":false}}})";
     CHECK(lines_of(bench.plan.steps[0].action) ==
           Lines{"kubectl patch redisfailover cache -n shop --type=merge -p '" + set + "'"});
