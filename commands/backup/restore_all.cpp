@@ -88,7 +88,7 @@ class RestoreAll {
         if (chosen_.manifest && chosen_.manifest->has_rdb()) return {};
         return fail(ErrorCode::not_found, fmt::format("{} has no data", printable(options_.what.front())),
                     chosen_.manifest ? "it contains " + chosen_.manifest->contents() : "it was not made by backup all",
-                    Hint("restore config") + ", or " + Hint("backup list"));
+                    Hint("restore config", options_.what.front()) + ", or " + Hint("backup list"));
     }
 
     // The RDB is read to its end by its own restore.

@@ -54,7 +54,7 @@ Result<void> check_words(const ExecOptions& options) {
         case Danger::changes_roles:
             return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}", name),
                               "it changes replication without any checks",
-                              fmt::format("{}, {}, or {}", Hint("failover"), Hint("resync-replica"), Hint("heal")),
+                              fmt::format("{}, {}, or {}", Hint("failover"), Hint("resync-replica", "NODE"), Hint("heal")),
                               "CHANGES_ROLES"});
         case Danger::session:
             return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}", name),

@@ -160,7 +160,7 @@ class Judgement {
                      fmt::format("the Sentinels have different configuration epochs ({}); they agree within seconds if "
                                  "they can reach each other",
                                  text_of(epochs)),
-                     out_.command("sentinel sentinels"));
+                     out_.command("sentinel", "sentinels"));
         if (down)
             out_.add(Severity::critical, "SENTINEL_MASTER_DOWN", "", "the Sentinels agree that the master is down",
                      out_.command("sentinel check"));
@@ -279,7 +279,7 @@ class Judgement {
                 fmt::format(
                     "Sentinel {} does not know {}; they find each other within seconds if both can reach the master",
                     picture_.sentinels[i].name, some_of(unknown)),
-                out_.command("sentinel sentinels"));
+                out_.command("sentinel", "sentinels"));
     }
 
     void about_failover() {

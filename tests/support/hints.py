@@ -19,7 +19,7 @@ JSON_MEMBERS = ("hint", "hints", "notes", "achieved")
 LABELLED = re.compile(r"^(?:redisctl: )? *(?:hint|note|next): .*(?:\n {6,}.*)*", re.MULTILINE)
 # A command runs to the end of its line or clause; quotes are the shell's.
 COMMAND = re.compile(r"""(?<![\w/.:-])(redisctl|redis-cli) ((?:'[^']*'|\\.|[,)](?=[^\s,;.])|[^'\n;,)|<>`])+)""")
-PLACEHOLDERS = {"HOST:PORT": "db:6379", "N": "1", "DURATION": "1s", "SIZE": "1MiB"}
+PLACEHOLDERS = {"HOST:PORT": "db:6379", "N": "1", "NAME": "quorum", "VALUE": "1", "NAMESPACE": "shop", "DURATION": "1s", "SIZE": "1MiB"}
 
 
 def hint_members(value: object, is_hint: bool = False) -> Iterator[str]:
