@@ -121,6 +121,10 @@ std::string render_kubernetes_tool(const Hint& hint, const Globals& globals) {
     return (helm ? "helm " : "kubectl ") + shell_line(words);
 }
 
+bool knows_migrations(std::string_view command) {
+    return command.starts_with("migrate ") || command == "resume" || command == "abort";
+}
+
 std::string render_redisctl(const Hint& hint, const Globals& globals, std::string_view program) {
     const Command* command = find_command(all_commands(), hint.command());
     std::vector<TargetFlag> flags;
@@ -129,6 +133,12 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
         flags.push_back({"--dir", dir[1]});
     if (command != nullptr && command->uses == Uses::target)
         std::ranges::move(target_flags(globals), std::back_inserter(flags));
+    // Given both systems of a migration, heal or failover would make one follow the other.
+    if (command != nullptr && command->group == Group::change && !knows_migrations(command->name))
+        for (const net::HostPort& host : globals.other_system)
+            std::erase_if(flags, [&](const TargetFlag& flag) {
+                return flag.where == TargetFlag::Where::hosts && flag.value == net::to_string(host);
+            });
     Hint::Words words = hint.arguments();
     if (std::erase(words, not_repeatable) > 0)
         return words.empty() ? "run it again" : "run it again with " + shell_line(words);

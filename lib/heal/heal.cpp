@@ -49,6 +49,10 @@ class Heal {
             check_routes(facts, diagnosis);
         }
         change_.result().to = diagnosis.survivor;
+        if (diagnosis.healthy() && !request_.keep.empty() && request_.keep != diagnosis.survivor)
+            return fail(ErrorCode::refused, fmt::format("--keep {}: it is not the master", request_.keep),
+                        "nothing needs repair, and heal does not switch a healthy instance",
+                        Hint("failover", "--promote", request_.keep));
         if (diagnosis.healthy()) return Healed{change_.nothing_to_do(), {}};
         Proposal proposal{.supersedes = std::move(superseded_)};
         if (diagnosis.loses()) proposal.consent.warning = "Recent writes can be lost. ";

@@ -226,7 +226,9 @@ std::vector<Check> start_checks(const StartFacts& start) {
     Checks out;
     const failover::Facts& facts = start.facts;
     const NodeFacts &source = *facts.find(start.sides.source), &target = *facts.find(start.sides.target);
-    Verdicts(out, "source-master", start.sides.source, "the master of its system", Hint("heal"))
+    const std::string& master = facts.picture.nodes[*facts.index_of(start.sides.source)].master_node;
+    Verdicts(out, "source-master", start.sides.source, "the master of its system",
+             start.sides.from_hosts && !master.empty() ? Hint::again("--host", master) : Hint("heal"))
         .good_if(source.view->role == redis::Role::master, std::string(redis::role_name(source.view->role)));
     check_loading("source-loading", start.sides.source, source, out);
     check_cluster_mode(facts, out);

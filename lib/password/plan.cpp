@@ -1,5 +1,6 @@
 #include "password/plan.h"
 
+#include "base/shell_words.h"
 #include "changes/plan/steps.h"
 #include "failover/switch_input.h"
 #include "topology/system_traits.h"
@@ -278,7 +279,7 @@ void add_notes(Plan& plan, const PasswordFacts& state, const PasswordAt& new_pas
             "back");
     }
     if (!new_password.file.empty())
-        plan.notes.push_back(fmt::format("from then on log in with --password-file {}", new_password.file));
+        plan.notes.push_back(fmt::format("from then on log in with --password-file {}", shell_word(new_password.file)));
     if (std::ranges::any_of(state.nodes, [](const NodePasswords& node) { return node.count.value_or(1) == 0; }))
         plan.notes.emplace_back("clients without a password are refused at their next connect");
     else

@@ -318,12 +318,15 @@ void Context::add_system(fleet::OtherSystem other) {
 }
 
 void Context::add_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels) {
-    for (const net::HostPort& sentinel : sentinels)
-        if (std::ranges::find(globals_.sentinels, sentinel) == globals_.sentinels.end())
-            globals_.sentinels.push_back(sentinel);
+    for (const net::HostPort& sentinel : sentinels) {
+        if (std::ranges::find(globals_.sentinels, sentinel) != globals_.sentinels.end()) continue;
+        globals_.sentinels.push_back(sentinel);
+        globals_.other_system.push_back(sentinel);
+    }
     for (const net::HostPort& host : hosts) {
         if (std::ranges::find(globals_.hosts, host) != globals_.hosts.end()) continue;
         globals_.hosts.push_back(host);
+        globals_.other_system.push_back(host);
         globals_.typed.insert(globals_.typed.end(), {"--host", net::to_string(host)});
     }
 }

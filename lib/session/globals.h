@@ -42,6 +42,7 @@ struct Globals {
     bool part_of_name = false;  // a part of the instance's name is enough where only one has it: nothing is changed
     std::vector<std::string> nodes;
     std::vector<net::HostPort> hosts, sentinels;
+    std::vector<net::HostPort> other_system;  // those of them that Context::add_hosts() added
     fleet::Via via = fleet::Via::automatic;
     bool without_kubernetes() const { return !hosts.empty() || !sentinels.empty(); }
 

@@ -216,6 +216,12 @@ class Leftovers(Healing):
                 self.assert_one_master(nodes, master)
                 self.assert_healthy(nodes, master)
 
+    def test_keep_is_not_ignored_in_a_healthy_system(self):
+        master, replica, _ = nodes = self.system()
+        self.heal("--keep", master.address, nodes=nodes, outcome="noop")
+        change = self.heal("--keep", replica.address, nodes=nodes, code=6, outcome="refused")
+        self.assert_says(change, "REFUSED", "it is not the master", hint=f"^redisctl failover --promote {replica.address} --host ")
+
     def test_a_healthy_system(self):
         master, *_ = nodes = self.system()
         self.assert_healthy(nodes, master)

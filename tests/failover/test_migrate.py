@@ -416,6 +416,13 @@ class Refused(Migrating):
         self.assert_says(change, "CHECK_FAILED", f"the start is refused by: .*{check}", cause)
         self.assert_apart(*pair, keys=keys)
 
+    def test_a_source_that_is_a_replica(self):
+        source, target = self.pair()
+        replica = self.enterContext(Server(replica_of=source)).wait_linked()
+        change = self.migrate("start", (replica, target), code=6, outcome="refused")
+        self.assert_says(change, "CHECK_FAILED", "source-master", hint=f"^redisctl migrate start --host {source.address} .*--to-host {target.address}")
+        self.assertNotIn(replica.address, change.result["errors"][0]["hint"])
+
     def test_a_target_with_keys(self):
         source, target = pair = self.pair()
         target.command("SET", "own", "1")

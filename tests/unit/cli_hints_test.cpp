@@ -62,6 +62,13 @@ TEST_CASE("a hint that names a target keeps it") {
           "redisctl migrate switch --to-host db2:6380 --host db1:6379 --password-file '/run/my secrets/redis'");
 }
 
+TEST_CASE("a change of one system does not get the other system of a migration") {
+    Globals globals = hosts();
+    globals.other_system = {globals.hosts.back()};
+    CHECK(rendered(Hint("heal"), globals) == "redisctl heal --host db1:6379 --password-file '/run/my secrets/redis'");
+    CHECK(rendered(Hint("resume"), globals) == "redisctl resume" + to_hosts);
+}
+
 TEST_CASE("--dir goes to the commands that have it") {
     const Globals globals = typed({"--dir", "my backups"});
     CHECK(rendered(Hint("backup list"), globals) == "redisctl backup list --dir 'my backups'");
