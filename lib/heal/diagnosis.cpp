@@ -278,12 +278,11 @@ class Diagnoser {
     // of this instance, or a new one that the user did not name, looks the same, so the user must decide.
     void check_ownership(size_t i) {
         const fleet::Stranger* foreign = facts_.instance.stranger_over(name_of(i));
-        // The command is for the other system, so it is not a Hint: it must not get this run's target.
         if (foreign && foreign->certain)
             result_.notes.push_back(
                 fmt::format("the Sentinels of the other system will take {} back until they forget it: the owner of "
-                            "that system should run redisctl sentinel reset",
-                            name_of(i)));
+                            "that system should run {}",
+                            name_of(i), Hint("sentinel reset", "--host", foreign->node.name)));
         if (!foreign || foreign->certain || !input_.keep.empty()) return;
         const std::string& other = foreign->node.name;
         const std::string& survivor = result_.survivor;

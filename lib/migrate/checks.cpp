@@ -101,9 +101,9 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
 void check_lacking(const StartFacts& start, Checks& out) {
     const std::string& name = start.sides.target;
     Verdicts modules(out, "modules", name, "those of the source", "load them in the target first");
-    Verdicts commands(out, "commands", name, "all writes that the source has run",
-                      "the target would drop them, and lack their data; check whether clients still use them: redisctl "
-                      "stats");
+    Verdicts commands(
+        out, "commands", name, "all writes that the source has run",
+        "the target would drop them, and lack their data; check whether clients still use them: " + Hint("stats"));
     if (!start.lacking) {
         modules.warn("unknown: " + failover::shown(start.lacking.error()));
         commands.warn("unknown: " + failover::shown(start.lacking.error()));
