@@ -32,8 +32,8 @@ struct SnapshotPlan {
 
     const topology::Picture& picture() const { return seen.pictures.front(); }
     const fleet::Instance& instance() const { return seen.found.inventory.instances.front(); }
-    std::string name() const;     // of the snapshot
-    Hint removal() const;         // the line that removes it
+    std::string name() const;  // of the snapshot
+    Hint removal() const;      // the line that removes it
 };
 
 struct SnapshotMade {

@@ -157,8 +157,8 @@ class SentinelPlanner : SwitchSteps {
         preferred_by_all(changed);
     }
 
-    // Should another Sentinel begin a failover of its own in the middle of this one, it chooses by what it knows, and two
-    // would be promoted.
+    // Should another Sentinel begin a failover of its own in the middle of this one, it chooses by what it knows, and
+    // two would be promoted.
     void preferred_by_all(const std::vector<Borrowed>& changed) {
         if (plan_.mode != Mode::planned || watch_.sentinels.size() < 2) return;
         Step& all =

@@ -17,7 +17,7 @@ struct HealRequest {
 };
 
 struct Healed {
-    changes::Ended change;  // nullopt: a dry run found problems
+    changes::Ended change;     // nullopt: a dry run found problems
     std::string next_command;  // after such a dry run: the command that applies the plan, or what to do first
 };
 

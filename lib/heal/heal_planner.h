@@ -17,8 +17,8 @@ struct HealOptions {
     std::string directory;             // for lost writes: <directory>/<operation>-lost-<node>.resp, or an RDB
     std::vector<std::string> give_up;  // nodes whose divergent writes are discarded if they cannot be saved
     ReadLimits limits;
-    Millis timeout{60'000};   // timeout until the replicas are in sync
-    bool probe = true;        // write a key at the end
+    Millis timeout{60'000};  // timeout until the replicas are in sync
+    bool probe = true;       // write a key at the end
 };
 
 // facts.master must be the survivor. Without a survivor the plan has no steps.

@@ -74,12 +74,9 @@ Table candidate_table(const Plan& plan) {
 std::optional<Table> keys_table(const Json& baseline) {
     const auto databases = baseline.find("databases");
     if (databases == baseline.end()) return std::nullopt;
-    Table table{"",
-                {{"DB"}, output::numbers("NOW"), output::numbers("IN FILE"), output::numbers("EXPIRED")},
-                {}};
+    Table table{"", {{"DB"}, output::numbers("NOW"), output::numbers("IN FILE"), output::numbers("EXPIRED")}, {}};
     for (const auto& [name, keys] : databases->items())
-        table.rows.push_back(
-            {name, integer_at(keys, "now"), integer_at(keys, "inFile"), integer_at(keys, "expired")});
+        table.rows.push_back({name, integer_at(keys, "now"), integer_at(keys, "inFile"), integer_at(keys, "expired")});
     return table;
 }
 
@@ -147,8 +144,7 @@ Result<void> print_plan(output::Output& output, const changes::ShownPlan& shown,
     TRY(output.write(plan_heading(shown) + "\n"));
     if (std::optional<Table> keys = keys_table(shown.baseline)) TRY(print_table(output, std::move(*keys)));
     TRY(show_checks(output, plan));
-    if (detail == PlanDetail::everything && !plan.candidates.empty())
-        TRY(print_table(output, candidate_table(plan)));
+    if (detail == PlanDetail::everything && !plan.candidates.empty()) TRY(print_table(output, candidate_table(plan)));
     std::string text = "\n";
     text += shown.steps.empty() ? text_of_steps(plan, detail) : text_of_listed(shown.steps, detail);
     for (const std::string& note : plan.notes) text += fmt::format("note: {}\n", note);

@@ -27,7 +27,8 @@ std::vector<PodState> pods_of(const RollJob& job) {
     const topology::Picture& picture = job.seen->pictures.front();
     for (const topology::NodePicture& node : picture.nodes) {
         const kube::Pod* pod = pod_of(instance, node.name);
-        PodState state{node.name, {}, node.view ? node.view->version : "", {}, node.name == picture.master, false, false};
+        PodState state{node.name, {},   node.view ? node.view->version : "", {}, node.name == picture.master,
+                       false,     false};
         if (pod != nullptr) {
             state.image = image_of(job.sets, *pod);
             state.upgraded = is_upgraded(job.sets, *pod);

@@ -53,7 +53,7 @@ class Setting(Changing):
         council = self.council()
         change = self.set(council, "quorum", "4", "--yes", code=6, outcome="refused")
         self.assert_says(change, "CHECK_FAILED", "refused by: quorum", cause="4 of 3 Sentinels")
-        self.assertRegex(change.answer.err, r"hint:  redisctl sentinel set .*quorum 2\n")
+        self.assertRegex(change.answer.err, r"hint:  redisctl sentinel set quorum 2 --sentinel ")
         for words, said in ((("quorum", "many"), "invalid value 'many' for quorum"), (("down-after-milliseconds", "0"), "invalid value '0'"),
                             (("down-afer-milliseconds", "5s"), "down-after-milliseconds")):
             answer = self.start("sentinel set", *words, *council.flags(), "--yes").finish()

@@ -86,8 +86,9 @@ TEST_CASE("In Kubernetes each system's own nodes tell which one is its top") {
 TEST_CASE("The lines to paste name both systems") {
     CHECK(migrate::Sides{"db:1", "db:3", Stage::apart, true, {}}.line("start").text() ==
           "redisctl migrate start --host db:1 --to-host db:3");
-    CHECK(migrate::Sides{"redis-0", "new/redis-0", Stage::apart, false, {"--to-namespace", "new"}}.line("start").text() ==
-          "redisctl migrate start --to-namespace new");
+    CHECK(
+        migrate::Sides{"redis-0", "new/redis-0", Stage::apart, false, {"--to-namespace", "new"}}.line("start").text() ==
+        "redisctl migrate start --to-namespace new");
 }
 
 TEST_CASE("An address that two clusters have means the node of the speaker's own") {

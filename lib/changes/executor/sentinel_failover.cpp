@@ -270,7 +270,7 @@ class SentinelFailoverSupervisor {
     Readings& readings_;
     TimePoint started_{};
     std::optional<TimePoint> refused_since_, idle_since_;
-    bool unanswered_ = false;                 // SENTINEL FAILOVER itself
+    bool unanswered_ = false;                                  // SENTINEL FAILOVER itself
     Millis limit_ = Millis(180'000) + failover_timeout_grace;  // failover-timeout's default
     Millis target_timeout_ = sentinel_request_timeout;         // until the target's latency is known
     bool promoted_ = false, begun_ = false, silent_ = false, fenced_ = false, started_late_ = false;

@@ -170,11 +170,11 @@ struct Send {
 struct HandOver {
     std::string from, to, host;  // host, port: the replica as the master lists it
     int64_t port = 0, timeout_ms = 3'000;
-    std::string probe_key;  // written on the new master as soon as it takes writes; empty: none
+    std::string probe_key;      // written on the new master as soon as it takes writes; empty: none
     Send after_promotion = {};  // sent right after the promotion: hellos for the Sentinels, REPLICAOF for old replicas
-    int64_t pause_ms = 0;   // 0: FAILOVER alone, and later steps close the clients
-    int64_t drain_ms = 0;   // longest wait, before FAILOVER, until the pause holds every active client
-    int64_t proxy_ms = 0;   // longest wait, after FAILOVER, until a proxy has closed its sessions to the old master
+    int64_t pause_ms = 0;       // 0: FAILOVER alone, and later steps close the clients
+    int64_t drain_ms = 0;       // longest wait, before FAILOVER, until the pause holds every active client
+    int64_t proxy_ms = 0;       // longest wait, after FAILOVER, until a proxy has closed its sessions to the old master
 };
 // Closes the connections of applications to a node, after a delay.
 struct CloseClients {
@@ -371,11 +371,11 @@ struct Step {
     std::vector<Condition> undone;  // hold again after the undo
     // If these hold, the step is skipped: it is unnecessary, or was done earlier.
     std::vector<Condition> already;
-    int64_t timeout_ms = 5'000;   // timeout for `after`
-    bool opens_window = false;    // from here on writers wait or are refused
-    bool commits = false;         // the point of no return: later failures never cause an undo
-    std::string achieved;         // a sentence that is true once it is done: "s1 forgot 10.0.0.7:26379"; may be empty
-    bool essential = true;        // false: a failure is only a warning
+    int64_t timeout_ms = 5'000;  // timeout for `after`
+    bool opens_window = false;   // from here on writers wait or are refused
+    bool commits = false;        // the point of no return: later failures never cause an undo
+    std::string achieved;        // a sentence that is true once it is done: "s1 forgot 10.0.0.7:26379"; may be empty
+    bool essential = true;       // false: a failure is only a warning
 };
 
 // A replica's rank as a failover candidate, with the reasons.
@@ -409,7 +409,7 @@ struct Plan {
     std::string command;  // failover, return-home, promote-replica …
     std::string instance, ns, system;
     std::string full_name() const { return ns.empty() ? instance : ns + "/" + instance; }
-    std::string context;  // of the kubeconfig; empty without Kubernetes
+    std::string context;                 // of the kubeconfig; empty without Kubernetes
     fleet::OtherSystem other;            // the second instance of a migration, if one of the two is in Kubernetes
     std::vector<std::string> new_nodes;  // the nodes of a migration's new instance
     Mode mode = Mode::planned;
