@@ -226,9 +226,10 @@ std::vector<Check> start_checks(const StartFacts& start) {
     Checks out;
     const failover::Facts& facts = start.facts;
     const NodeFacts &source = *facts.find(start.sides.source), &target = *facts.find(start.sides.target);
-    const std::string& master = facts.picture.nodes[*facts.index_of(start.sides.source)].master_node;
     Verdicts(out, "source-master", start.sides.source, "the master of its system",
-             start.sides.from_hosts && !master.empty() ? Hint::again("--host", master) : Hint("heal"))
+             start.sides.from_hosts
+                 ? "give its master as --host; to find it: " + Hint("master-info", "--host", start.sides.source)
+                 : Hint("heal").text())
         .good_if(source.view->role == redis::Role::master, std::string(redis::role_name(source.view->role)));
     check_loading("source-loading", start.sides.source, source, out);
     check_cluster_mode(facts, out);
