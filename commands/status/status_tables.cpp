@@ -29,7 +29,7 @@ std::string sentence(const topology::Picture& picture) {
     // Of the worst one about all of them, when there is one: "no node is a master", not which link that cost.
     const auto weight = [](const Finding& finding) { return std::pair(finding.severity, finding.node.empty()); };
     const auto worst = std::ranges::max_element(picture.findings, {}, weight);
-    const std::string followers =
+    std::string followers =
         fmt::format("{} is the master, {} of {} replicas follow it", picture.master, linked, replicas);
     if (worst != picture.findings.end() && worst->severity != Severity::info) {
         const auto others = std::count_if(picture.findings.begin(), picture.findings.end(),
@@ -133,6 +133,7 @@ constexpr std::array by_urgency{topology::Health::critical, topology::Health::un
 // A line each, the sick first.
 output::Table overview_table(const std::vector<topology::Picture>& pictures) {
     std::vector<const topology::Picture*> order;
+    order.reserve(pictures.size());
     for (const topology::Picture& picture : pictures) order.push_back(&picture);
     std::ranges::stable_sort(order, {},
                              [](const topology::Picture* one) { return std::ranges::find(by_urgency, one->health); });

@@ -220,6 +220,7 @@ class Diagnoser {
     void report_cycles() {
         for (const std::vector<size_t>& cycle : graph_.loops) {
             std::vector<std::string> names;
+            names.reserve(cycle.size());
             for (const size_t i : cycle) names.push_back(name_of(i));
             if (names.size() == 1)
                 add_problem("{} is configured to follow itself", names.front());

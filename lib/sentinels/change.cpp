@@ -42,6 +42,7 @@ class SentinelChange {
         const auto& instances = state_.look.found.inventory.instances;
         if (instances.size() != 1) {
             std::vector<std::string> names;
+            names.reserve(instances.size());
             for (const fleet::Instance& instance : instances) names.push_back(instance.full_name());
             return fail(ErrorCode::not_found,
                         fmt::format("found {} instances with Sentinels, but this command works on one at a time",
@@ -63,6 +64,7 @@ class SentinelChange {
         for (const std::string& name : options_.sentinels)
             if (!facts.index_of(name)) {
                 std::vector<std::string> names;
+                names.reserve(facts.picture.sentinels.size());
                 for (const auto& sentinel : facts.picture.sentinels) names.push_back(sentinel.name);
                 return fail(ErrorCode::not_found, fmt::format("there is no Sentinel {}", printable(name)),
                             fmt::format("there are: {}", fmt::join(names, ", ")), Hint("sentinel"));

@@ -1,5 +1,6 @@
 #include "sentinels/sync.h"
 
+#include "base/text.h"
 #include "changes/executor/sentinel_conditions.h"
 #include "changes/plan/steps.h"
 #include "failover/pre_checks.h"
@@ -144,11 +145,11 @@ Agreement agreement_of(const GroupFacts& facts, const std::string& like) {
         std::ranges::max_element(addresses, [](const auto& a, const auto& b) { return a.second < b.second; });
     if (most != addresses.end()) {
         agreement.host = most->first.substr(0, most->first.find(' '));
-        agreement.port = std::atoll(most->first.c_str() + most->first.find(' ') + 1);
+        agreement.port = parse_int(most->first.substr(most->first.find(' ') + 1)).value_or(0);
     } else if (const topology::NodePicture* master = facts.master(); master && voters > 0) {
         const size_t colon = master->address.rfind(':');
         agreement.host = master->address.substr(0, colon);
-        agreement.port = std::atoll(master->address.c_str() + colon + 1);
+        agreement.port = parse_int(master->address.substr(colon + 1)).value_or(0);
     }
     for (const auto& [name, votes] : values) {
         const std::string value = majority(votes, voters);

@@ -12,7 +12,7 @@
 #include <string_view>
 
 using namespace redisctl;
-using namespace redisctl::failover;
+using namespace redisctl::changes;
 
 namespace {
 

@@ -60,6 +60,7 @@ class Performer {
 
     Result<void> operator()(const Send& send) {
         std::vector<Ask> asks;
+        asks.reserve(send.to.size());
         for (const Send::To& to : send.to) asks.push_back({to.node, to.commands});
         const std::vector<Answer> answers = client_.ask(asks, Deadline::after(action_timeout));
         std::optional<Error> worst;

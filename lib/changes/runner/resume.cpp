@@ -198,7 +198,10 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
     TRY_ASSIGN(const Recorded recorded, read_damaged_journal(path));
     if (observer.is_dry_run()) {
         const std::vector<Task> steps{{"forget", fmt::format("Close operation {}, and undo nothing.", operation)}};
-        const Plan plan{.command = "abort", .instance = recorded.plan.instance, .ns = recorded.plan.ns};
+        Plan plan;
+        plan.command = "abort";
+        plan.instance = recorded.plan.instance;
+        plan.ns = recorded.plan.ns;
         TRY(observer.planned({plan, steps}));
         return Ended();
     }

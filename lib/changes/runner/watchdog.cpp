@@ -41,7 +41,8 @@ void detach_from_parent(int read_end) {
     ::setsid();
     for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGPIPE}) ::signal(number, SIG_IGN);
     const int null_fd = ::open("/dev/null", O_RDWR);
-    for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) ::dup2(null_fd, fd);
+    for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+        if (null_fd >= 0) ::dup2(null_fd, fd);
     ::dup2(read_end, watchdog_pipe_fd);
     ::close_range(watchdog_pipe_fd + 1, ~0U, 0);
 }
@@ -82,6 +83,7 @@ void put_on_stdin(const Secret& password) {
     for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGPIPE}) ::signal(number, SIG_DFL);
     ::close(watchdog_pipe_fd);
     std::vector<char*> argv;
+    argv.reserve(words.size());
     for (std::string& word : words) argv.push_back(word.data());
     argv.push_back(nullptr);
     ::execv("/proc/self/exe", argv.data());
