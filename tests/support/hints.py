@@ -12,7 +12,7 @@ from pathlib import Path
 
 import results
 
-LOG = "hints.log"
+LOG = "provoked-hints.jsonl"
 USAGE_ERROR = 2
 JSON_MEMBERS = ("hint", "hints", "notes", "achieved")
 # A labelled line of the text output, with the lines that are indented below it.
@@ -85,7 +85,7 @@ def problems(build: Path, entries: set[tuple[str, str, bool]]) -> tuple[int, lis
 def main(build: Path) -> int:
     count, wrong = problems(build, {tuple(json.loads(line)) for line in (results.directory() / LOG).read_text().splitlines()})
     print(*wrong, f"{count - len(wrong)} of {count} commands in hints can be pasted", sep="\n")
-    return int(bool(wrong))
+    return int(bool(wrong) or count == 0)
 
 
 if __name__ == "__main__":

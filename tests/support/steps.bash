@@ -43,7 +43,7 @@ run_label() { # label
 
 summarize() { # options of tests/count…
     [ -n "$outermost" ] || return 0
-    [ ! -e "$REDISCTL_TEST_RESULTS/hints.log" ] || check hints python3 tests/support/hints.py build/release
+    [ ! -e "$REDISCTL_TEST_RESULTS/provoked-hints.jsonl" ] || check hints python3 tests/support/hints.py build/release
     say "finished"
     tests/count "$@" "$REDISCTL_TEST_RESULTS"
 }
