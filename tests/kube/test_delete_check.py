@@ -92,7 +92,7 @@ class Deleting(unittest.TestCase):
     def test_a_redisfailover_takes_its_volumes(self):
         self.failover()
         item, found = self.check("--instance", "cache")
-        self.assertEqual(item["command"], f"kubectl delete redisfailover cache -n {self.ns}")
+        self.assertEqual(item["command"], f"kubectl --kubeconfig {API.kubeconfig} delete redisfailover cache -n {self.ns}")
         self.assertEqual([(volume["claim"], volume["pod"], volume["policy"], volume["data"], volume["why"]) for volume in item["volumes"]],
                          [("data-rfr-cache-0", "rfr-cache-0", "Delete", "lost", "RedisFailover cache owns the claim"),
                           ("data-rfr-cache-1", "rfr-cache-1", "Retain", "kept", "RedisFailover cache owns the claim")])
@@ -125,7 +125,7 @@ class Deleting(unittest.TestCase):
         self.volume("kept-by-helm", "Delete", annotations={**marks, "helm.sh/resource-policy": "keep"})
         self.pods(workload, {"app.kubernetes.io/name": "redis"}, ["redis-data-redis-0", ""])
         item, _ = self.check("--instance", "redis")
-        self.assertEqual(item["command"], f"helm uninstall shop -n {self.ns}")
+        self.assertEqual(item["command"], f"helm --kubeconfig {API.kubeconfig} uninstall shop -n {self.ns}")
         self.assertEqual({volume["claim"] or volume["pod"]: (volume["data"], volume["why"]) for volume in item["volumes"]},
                          {"redis-1": ("lost", "the pod has no volume"), "of-the-chart": ("lost", "the release made the claim"),
                           "redis-data-redis-0": ("kept", "nothing that goes owns the claim")})
@@ -138,12 +138,13 @@ class Deleting(unittest.TestCase):
         self.assertEqual(redisctl("backup", "rdb", *way, "--dir", self.backups).code, 0)
         with SERVERS[0].client():
             item, found = self.check("--instance", "redis", code=0)
-        self.assertEqual((item["command"], item["backups"][0]["ok"]), (f"kubectl delete statefulset/redis -n {self.ns}", True))
+        self.assertEqual((item["command"], item["backups"][0]["ok"]),
+                         (f"kubectl --kubeconfig {API.kubeconfig} delete statefulset/redis -n {self.ns}", True))
         self.assertGreaterEqual(item["clients"], 1)
         self.assertIn("DELETE_HAS_CLIENTS", found)
         self.assertNotIn("DELETE_WITHOUT_BACKUP", found)
         item, _ = self.check("namespace", code=0)
-        self.assertEqual(item["command"], f"kubectl delete namespace {self.ns}")
+        self.assertEqual(item["command"], f"kubectl --kubeconfig {API.kubeconfig} delete namespace {self.ns}")
         self.assertEqual({volume["why"] for volume in item["volumes"]}, {"the namespace goes", "the pod has no volume"})
 
     def test_what_cannot_be_asked(self):
