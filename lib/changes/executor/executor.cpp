@@ -93,7 +93,7 @@ class PlanExecution {
                 if (Result<void> seen = observe_promotion(); !seen) return unknown(std::move(seen).error());
                 if (!report_.committed) return roll_back(std::move(done).error());
                 i = index_after_commit() - 1;
-                notify(plan_.steps[i], StepStatus::done, Micros(0), {});
+                notify(plan_.steps[i], StepStatus::done, reported_time(plan_.steps[i]) + lap(), {});
                 continue;
             }
             // One replica that fails to follow must not keep the others, or the clients, from the new master.
@@ -204,7 +204,10 @@ class PlanExecution {
     }
 
     std::optional<Error> asked_to_stop(const Step& step) {
-        if (interrupt::count() == 0 && observer_.may_continue(step)) return std::nullopt;
+        const TimePoint asked = SteadyClock::now();
+        const bool may_continue = interrupt::count() == 0 && observer_.may_continue(step);
+        lap_started_ += SteadyClock::now() - asked;  // the time at a prompt belongs to no step
+        if (may_continue) return std::nullopt;
         return Error{ErrorCode::interrupted, fmt::format("stopped before {}", step.id), {}, {}, {}};
     }
 
@@ -220,9 +223,20 @@ class PlanExecution {
             *same = std::move(report);
     }
 
+    // The time since the previous call. Steps are timed this way so that their times add up to that of the run.
+    Micros lap() {
+        const TimePoint now = SteadyClock::now();
+        return std::chrono::duration_cast<Micros>(now - std::exchange(lap_started_, now));
+    }
+
+    // The time of an earlier, failed attempt.
+    Micros reported_time(const Step& step) const {
+        const auto report = std::ranges::find(report_.steps, step.id, &StepReport::id);
+        return report == report_.steps.end() ? Micros(0) : report->took;
+    }
+
     Result<void> run(const Step& step) {
-        const TimePoint began = SteadyClock::now();
-        const auto took = [&] { return std::chrono::duration_cast<Micros>(SteadyClock::now() - began); };
+        const auto took = [&] { return reported_time(step) + lap(); };
         if (!step.already.empty() && all_hold(client_, plan_, step.already, poll_deadline()).truth == Truth::yes) {
             report_.committed = report_.committed || step.commits;
             notify(step, StepStatus::already, took(), {});
@@ -470,6 +484,7 @@ class PlanExecution {
     bool new_master_died_ = false, undo_unanswered_ = false;
     std::optional<Deadline> network_deadline_;
     Report report_;
+    TimePoint lap_started_ = SteadyClock::now();
 };
 
 }  // namespace
