@@ -217,7 +217,7 @@ class Terminal(Shell):
             self.ends(shell, 5)
 
     def test_signals_leave_the_terminal_as_it_was(self):
-        for name, code in (("SIGTERM", 143), ("SIGINT", 130), ("SIGHUP", -signal.SIGHUP), ("SIGQUIT", -signal.SIGQUIT), ("SIGSEGV", -signal.SIGSEGV)):
+        for name, code in (("SIGTERM", 143), ("SIGINT", 130), ("SIGHUP", 129), ("SIGQUIT", -signal.SIGQUIT), ("SIGSEGV", -signal.SIGSEGV)):
             with self.subTest(signal=name), OnATerminal() as shell:
                 shell.ready()
                 shell.process.send_signal(getattr(signal, name))

@@ -218,6 +218,8 @@ class Restoring(Keeping):
         with Running(start(*self.restoring(made["snapshot"], "--replace-all"), XDG_STATE_HOME=self.state)) as running:
             eventually("all three are there", self.all_three_made, 30, 0.1)
             running.send(signal.SIGKILL)
+        # The next test must not have to wait until the killed run's lock expires.
+        self.addCleanup(kubectl, "delete", "leases", "--all", "-n", self.redis.namespace)
         (pod,), (claim,), (secret,) = (self.new()[kind] for kind in ("pods", "persistentvolumeclaims", "secrets"))
         self.assertEqual({pod, claim, secret}, {pod})
         # Nobody takes it for one of the instance.
