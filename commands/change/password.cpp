@@ -39,11 +39,26 @@ void bind_password_rotate(Spec& spec) {
     };
 }
 
+struct UserCopyFlags {
+    std::vector<std::string> users;
+    std::string like;
+};
+
 void bind_password_sync(Spec& spec) {
+    auto flags = std::make_shared<UserCopyFlags>();
+    spec.options = {
+        {"--copy-user", "NAME", "Instead, copy this ACL user with its passwords and rules to the other nodes",
+         &flags->users},
+        {"--like", "NODE", "Copy the user from this node or Sentinel (default: the master)", &flags->like, {}, "node"}};
     spec.examples = {"redisctl password sync --to-password-file FILE --dry-run",
-                     "redisctl password sync --host db1:6379 --host db2:6379 --to-password-file FILE"};
-    spec.run = [](Context& context) {
+                     "redisctl password sync --host db1:6379 --host db2:6379 --to-password-file FILE",
+                     "redisctl password sync --copy-user shop"};
+    spec.run = [flags](Context& context) -> Result<ExitCode> {
+        if (flags->users.empty() && !flags->like.empty())
+            return fail(ErrorCode::usage, "--like needs --copy-user", {}, Hint::again("--copy-user", "NAME"));
         Console console(context);
+        if (!flags->users.empty())
+            return console.ended(password::copy_users(context, flags->users, flags->like, console));
         return console.ended(password::sync_passwords(context, {}, console));
     };
 }

@@ -288,7 +288,8 @@ Result<ExitCode> run_view(Context& context, const std::vector<std::string>& argu
 }
 
 Result<ExitCode> run_check(Context& context) {
-    TRY_ASSIGN(const SentinelLook seen, look_at_sentinels(context));
+    TRY_ASSIGN(SentinelLook seen, look_at_sentinels(context));
+    TRY(seen.inspect(context));
     Answered answered;
     // A finding must not recommend the running command, whatever flags follow its name.
     const std::string own = Hint("sentinel check");

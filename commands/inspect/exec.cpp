@@ -1,3 +1,4 @@
+#include "base/input_text.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "changes/runner/read_only.h"
@@ -29,7 +30,7 @@ using redis::Danger;
 struct ExecOptions {
     std::vector<std::string> command;
     bool master = false, replicas = false, all = false;
-    std::string database, confirm;
+    std::string database, confirm, value_file;
 };
 
 // A node that is to be asked, and what the look learned of it.
@@ -133,8 +134,22 @@ bool has(const std::array<std::string_view, size>& names, const redis::Request& 
     return std::ranges::find(names, first) != names.end() || std::ranges::find(names, both) != names.end();
 }
 
-// A Sentinel gets only commands that read. Errors: refused, with the redisctl command to use instead.
+// Its logins and addresses, for which redisctl has no command. These need --confirm.
+bool repairs_sentinel_links(const redis::Request& command) {
+    const auto word = [&](size_t i) { return i < command.size() ? lower(command[i]) : std::string(); };
+    if (word(0) == "acl") return word(1) == "setuser";
+    if (word(0) != "sentinel") return false;
+    return (word(1) == "config" && word(2) == "set") ||
+           (word(1) == "set" && command.size() == 5 && (word(3) == "auth-user" || word(3) == "auth-pass"));
+}
+
+Danger danger_to(const redis::Request& command) {
+    return repairs_sentinel_links(command) ? Danger::destroys : redis::danger_of(command);
+}
+
+// Otherwise a Sentinel gets only commands that read. Errors: refused, with the redisctl command to use instead.
 Result<void> allowed_on_sentinel(const redis::Request& command) {
+    if (repairs_sentinel_links(command)) return {};
     const bool is_sentinel = lower(command.front()) == "sentinel";
     const std::string word = is_sentinel && command.size() > 1 ? lower(command[1]) : std::string();
     if (is_sentinel ? word == "slaves" || has(reading_sentinel, command, 1) : has(reading, command, 0)) return {};
@@ -151,7 +166,7 @@ Result<void> refuse_writes(Context& context, const std::vector<Target>& targets,
     for (const Target& target : targets)
         if (target.is_sentinel()) TRY(allowed_on_sentinel(command));
     const Result<void> allowed = changes::changes_allowed(context.environment());
-    if (!allowed && redis::danger_of(command) != Danger::none) return allowed;
+    if (!allowed && danger_to(command) != Danger::none) return allowed;
     std::vector<fleet::Call> calls;
     for (const Target& target : targets)
         if (!target.is_sentinel() && (!allowed || target.role() == redis::Role::replica))
@@ -172,7 +187,7 @@ Result<void> refuse_writes(Context& context, const std::vector<Target>& targets,
 }
 
 Result<void> consent_to(const Look& seen, const std::vector<Target>& targets, const ExecOptions& options) {
-    const Danger danger = redis::danger_of(options.command);
+    const Danger danger = danger_to(options.command);
     if (danger == Danger::none) return {};
     const topology::Picture& picture = seen.pictures[targets.front().instance];
     std::string names;
@@ -195,7 +210,8 @@ Result<void> consent_to(const Look& seen, const std::vector<Target>& targets, co
 
 // What CONFIG GET says of a password stays hidden here too.
 redis::Value without_secrets(redis::Value reply, const redis::Request& command) {
-    if (command.size() < 2 || lower(command[0]) != "config" || lower(command[1]) != "get") return reply;
+    const size_t at = lower(command[0]) == "sentinel" ? 1 : 0;
+    if (command.size() < at + 2 || lower(command[at]) != "config" || lower(command[at + 1]) != "get") return reply;
     for (size_t i = 0; i + 1 < reply.elements.size(); i += 2)
         if (redis::is_secret_parameter(reply.elements[i].text) && !reply.elements[i + 1].text.empty())
             reply.elements[i + 1].text = redis::hidden;
@@ -210,8 +226,13 @@ Result<redis::Value> reply_of(const fleet::Outcome& outcome, const redis::Reques
     return without_secrets(outcome.replies->back(), command);
 }
 
-Result<ExitCode> run(Context& context, const ExecOptions& options) {
+Result<ExitCode> run(Context& context, ExecOptions options) {
     TRY(check_words(options));
+    if (!options.value_file.empty()) {
+        TRY_ASSIGN(std::string value, text_of_file(options.value_file));
+        options.command.push_back(without_line_end(std::move(value)));
+        TRY(check_words(options));
+    }
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     TRY_ASSIGN(const Look seen, look(context));
     TRY_ASSIGN(const std::vector<Target> targets, targets_of(seen, options, context.globals()));
@@ -261,6 +282,12 @@ void bind_exec(Spec& spec) {
                     {"--replicas", "", "Send it to all replicas", &options->replicas},
                     {"--all", "", "Send it to all nodes", &options->all},
                     {"--db", "N", "Database number (default: 0)", &options->database},
+                    {"--value-file",
+                     "FILE",
+                     "Append the content of FILE as the last argument (for passwords)",
+                     &options->value_file,
+                     {},
+                     "file"},
                     {"--confirm",
                      "NAME",
                      "Instance name; confirms a dangerous command, instead of typing it",

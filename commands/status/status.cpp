@@ -1,5 +1,6 @@
 #include "commands/status/mermaid.h"
 #include "commands/status/status_tables.h"
+#include "health/examine.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "session/command.h"
@@ -20,6 +21,7 @@ using Json = nlohmann::ordered_json;
 Result<ExitCode> run_status(Context& context, bool draw) {
     TRY_ASSIGN(Look seen, look(context));
     TRY(look_for_operator(context, seen.pictures));
+    TRY(diagnose_trouble(context, seen));
     add_left_changes(context, seen);
     output::Document document = begin_document("Status", context, seen);
     for (output::Table& table : status_tables(seen.pictures, context.kube_context()))

@@ -3,8 +3,8 @@
 #include "backup/atomic_folder.h"
 #include "backup/backup_receive.h"
 #include "backup/incr_file.h"
-#include "backup/sha256.h"
 #include "backup/transfer_progress.h"
+#include "base/sha256.h"
 #include "base/text.h"
 #include "redis/info_fields.h"
 
@@ -166,7 +166,7 @@ class AofSaving {
         TRY_ASSIGN(AtomicFile list, AtomicFile::create(folder.unfinished(), list_name, text));
         TRY(list.sync());
         TRY(list.keep());
-        add_part("manifest", list_name, text.size(), backup::sha256_of(text));
+        add_part("manifest", list_name, text.size(), sha256_of(text));
         return {};
     }
 

@@ -2,9 +2,9 @@
 
 #include "backup/chunk_reader.h"
 #include "backup/encryption.h"
-#include "backup/sha256.h"
 #include "base/input_text.h"
 #include "base/reasons.h"
+#include "base/sha256.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
@@ -23,7 +23,7 @@ Result<std::string> content_of(const std::string& folder, const backup::Part& pa
         if (text.size() + next.size() > part.bytes) break;
         text += next;
     }
-    if (text.size() != part.bytes || pieces.size() != part.bytes || backup::sha256_of(text) != part.sha256)
+    if (text.size() != part.bytes || pieces.size() != part.bytes || sha256_of(text) != part.sha256)
         return fail(Error{ErrorCode::io, fmt::format("{} is damaged", printable(part.file)),
                           "its content differs from its manifest", Hint("backup verify"), reasons::damaged});
     return text;

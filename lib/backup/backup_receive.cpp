@@ -1,8 +1,8 @@
 #include "backup/backup_receive.h"
 
-#include "backup/sha256.h"
 #include "backup/transfer_progress.h"
 #include "base/interrupt.h"
+#include "base/sha256.h"
 #include "base/text.h"
 #include "redis/rdb_reader.h"
 
@@ -52,7 +52,7 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
     for (const auto& [database, count] : start.keys) keys += static_cast<uint64_t>(std::max<int64_t>(count, 0));
     TransferProgress progress(context.messages(), source.node->name, start.length, keys);
     redis::RdbReader reader;
-    backup::Sha256 sha256;
+    Sha256 sha256;
     std::string bytes;
     while (true) {
         TRY(snapshot.next(bytes));

@@ -1,6 +1,7 @@
 #include "backup/backup_source.h"
 
 #include "session/freshest_replica.h"
+#include "topology/data_difference.h"
 
 #include <fmt/core.h>
 
@@ -34,7 +35,9 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
     std::string unfit;
     size_t passed_over = 0;
     for (const NodePicture& node : picture.nodes) {
-        const std::string why = why_unfit(node);
+        std::string why = why_unfit(node);
+        // A replica's own data may be just what the user wants to save.
+        if (why.empty() && !named) why = topology::doubt_about_data(picture, node);
         const bool is_master = node.view && node.view->role == Role::master;
         if (is_master && why.empty()) masters.push_back(&node);
         if (!wanted.has(node.name)) continue;

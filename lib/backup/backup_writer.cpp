@@ -1,6 +1,6 @@
 #include "backup/backup_writer.h"
 
-#include "backup/sha256.h"
+#include "base/sha256.h"
 #include "base/text.h"
 
 #include <fmt/core.h>

@@ -1,8 +1,8 @@
 #include "backup/check.h"
 
 #include "backup/chunk_reader.h"
-#include "backup/sha256.h"
 #include "base/reasons.h"
+#include "base/sha256.h"
 #include "base/shell_words.h"
 #include "redis/command_stream.h"
 #include "redis/rdb_reader.h"

@@ -4,8 +4,8 @@
 
 #include "backup/atomic_file.h"
 #include "backup/manifest.h"
-#include "backup/sha256.h"
 #include "base/result.h"
+#include "base/sha256.h"
 #include "redis/command_stream.h"
 
 #include <cstdint>

@@ -4,6 +4,7 @@
 namespace redisctl::reasons {
 
 inline constexpr const char* busy = "BUSY";
+inline constexpr const char* certificate = "CERTIFICATE";
 inline constexpr const char* closed = "CLOSED";
 inline constexpr const char* connect_timeout = "CONNECT_TIMEOUT";
 inline constexpr const char* damaged = "DAMAGED";

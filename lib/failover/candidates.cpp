@@ -3,6 +3,8 @@
 #include "base/text.h"
 #include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
+#include "health/comparison.h"
+#include "topology/data_difference.h"
 #include "topology/lag.h"
 
 #include <fmt/format.h>
@@ -182,6 +184,20 @@ class Scores {
         const bool same_version = master != nullptr && master->version == view.version;
         give(score, same_version ? 50 : 0, same_version ? "same version" : fmt::format("version {}", view.version));
         count_place(i, score);
+        // More than all other points together: such a replica is chosen last, and the checks then refuse it.
+        for (const health::Difference& difference : health::compare_with_master(facts_, facts_.master, score.node))
+            if (difference.harm != health::Difference::Harm::possible) return give(score, -2000, difference.what);
+    }
+
+    // Without the master, the other replicas show what this one should have.
+    std::string doubt_in_emergency(size_t i) const {
+        if (!view(i).data) return {};
+        for (const NodeFacts& other : facts_.nodes)
+            if (other.view && other.view->data && on_history(*other.view) && other.view->read_only != false)
+                if (const auto keys = topology::compare_keys(*other.view->data, *view(i).data);
+                    keys && keys->is_certain && keys->lacks_keys && other.view->data->failed_commands == 0)
+                    return "it has fewer keys than another replica at the same offset";
+        return topology::replication_errors(*view(i).data);
     }
 
     void count_place(size_t i, Score& score) const {
@@ -207,6 +223,10 @@ class Scores {
         score.points = -behind;
         score.reasons.push_back(behind == 0 ? fmt::format("it has the most data (offset {})", *view.applied_offset)
                                             : fmt::format("{} behind the replica with the most data", bytes(behind)));
+        if (std::string doubt = doubt_in_emergency(i); !doubt.empty()) {
+            score.points -= furthest_ + 1;
+            score.reasons.front() = std::move(doubt);
+        }
         if (const int64_t read = read_of(i) - *view.applied_offset; view.read_offset && read > 0)
             score.reasons.push_back(fmt::format("{} received but not yet applied", bytes(read)));
         score.reasons.push_back(fmt::format("priority {}", view.priority.value_or(default_priority)));

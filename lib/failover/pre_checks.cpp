@@ -26,6 +26,10 @@ const std::vector<std::string_view>& overridable_checks() {
         "k8s-node",
         "sentinels-silent",
         "sentinel-rights",
+        check_names::data,
+        check_names::replication_errors,
+        check_names::features,
+        check_names::users,
     };
     return names;
 }
@@ -61,6 +65,7 @@ Result<std::vector<Check>> pre_checks(const Facts& facts, const SwitchOptions& o
     check_master(pair, checks);
     check_target(pair, checks);
     check_pair(pair, checks);
+    check_differences(pair, checks);
     check_surroundings(pair, checks);
     if (facts.kubernetes) check_kubernetes(pair, checks);
     TRY(apply_overrides(checks, options.overrides));

@@ -1,5 +1,6 @@
 #include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
+#include "health/comparison.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -153,8 +154,15 @@ void check_capacity(const Pair& pair, Checks& out) {
 void check_settings(const Pair& pair, Checks& out) {
     Verdicts same(out, check_names::settings, pair.target_name, "same as on the master",
                   "clients will get the target's values: if that is not intended, run CONFIG SET there");
-    const auto found = differences(
+    auto found = differences(
         pair, {"maxmemory", "notify-keyspace-events", "timeout", "client-output-buffer-limit", "databases"});
+    const health::Inspection *master = pair.facts.inspection_of(pair.master_name()),
+                             *target = pair.facts.inspection_of(pair.target_name);
+    if (found && master != nullptr && target != nullptr)
+        for (const char* name : health::noticed_settings())
+            if (setting(pair.master, name) == nullptr && master->settings.contains(name) &&
+                target->settings.contains(name) && master->setting(name) != target->setting(name))
+                found->push_back(fmt::format("{} {} → {}", name, master->setting(name), target->setting(name)));
     // Shown so that nobody is surprised; not to know it is no reason to stay.
     if (!found) return same.warn(fmt::format("unknown: {}", why_not_compared(pair)));
     same.warn_unless(found->empty(), found->empty() ? "the same" : fmt::format("{}", fmt::join(*found, "; ")));

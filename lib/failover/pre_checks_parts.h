@@ -67,6 +67,7 @@ std::string millis(Micros time);
 void check_master(const Pair& pair, Checks& out);
 void check_target(const Pair& pair, Checks& out);
 void check_pair(const Pair& pair, Checks& out);
+void check_differences(const Pair& pair, Checks& out);
 void check_surroundings(const Pair& pair, Checks& out);
 void check_kubernetes(const Pair& pair, Checks& out);
 

@@ -3,12 +3,14 @@
 #include "base/reasons.h"
 #include "fleet/link.h"
 #include "fleet/subscription.h"
+#include "redis/reply_error.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <iterator>
 #include <set>
 
 namespace redisctl::fleet {
@@ -33,6 +35,14 @@ Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
     return {ErrorCode::timeout, fmt::format("no answer from {} before the deadline", address),
             "connected, but the node does not answer: frozen, or busy with a long command",
             "raise --timeout, or look at the node's load", reasons::no_answer};
+}
+
+bool ask_follow_up(const Call& call, const Outcome& outcome, Link& link) {
+    if (!call.follow_up || !outcome.replies) return false;
+    const std::vector<redis::Request> requests = call.follow_up(*outcome.replies);
+    if (requests.empty() || !link.usable()) return false;
+    link.ask(requests, false);
+    return true;
 }
 
 std::string key_of(const Node& node) {
@@ -156,8 +166,14 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
     const auto progress = [&] {
         std::erase_if(active, [&](size_t i) {
             if (!links[i]->done()) return false;
-            outcomes[i] = conclude(*calls[i].node, links[i].get(), kills[i],
-                                   {links[i]->take(), links[i]->took(), links[i]->sent()});
+            if (outcomes[i]) {
+                if (Result<std::vector<redis::Value>> more = links[i]->take())
+                    std::ranges::move(*more, std::back_inserter(*outcomes[i]->replies));
+            } else {
+                outcomes[i] = conclude(*calls[i].node, links[i].get(), kills[i],
+                                       {links[i]->take(), links[i]->took(), links[i]->sent()});
+                if (ask_follow_up(calls[i], *outcomes[i], *links[i])) return false;
+            }
             put_away(calls[i], std::move(links[i]));
             return true;
         });
@@ -191,6 +207,8 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
                                : Outcome{fail(unfinished(run, link, *calls[i].node)), {}, link != nullptr && link->sent()};
             outcomes[i] = conclude(*calls[i].node, link, kills[i], std::move(*outcomes[i]));
         }
+        if (auto& replies = outcomes[i]->replies; !replies && calls[i].node->kind == NodeKind::sentinel)
+            replies.error() = redis::as_sentinel_error(std::move(replies.error()));
         result.push_back(std::move(*outcomes[i]));
     }
     return result;

@@ -9,9 +9,11 @@
 #include "fleet/node.h"
 #include "fleet/replication_stream.h"
 #include "fleet/snapshot.h"
+#include "net/certificate.h"
 #include "redis/codec.h"
 #include "redis/value.h"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -31,6 +33,8 @@ struct Call {
     std::optional<redis::Login> login = {};
     bool alone =
         false;  // with the node's own login, and also on a connection that is made for this and closed behind it
+    // Requests that depend on the replies. They use the same connection, and their replies are appended if they come.
+    std::function<std::vector<redis::Request>(const std::vector<redis::Value>&)> follow_up = {};
 };
 
 struct Outcome {
@@ -70,6 +74,10 @@ class Fleet {
     // How it logs in at this node; nullopt: without a password. Errors: those of a Secret that cannot be read, timeout,
     // interrupted.
     Result<std::optional<redis::Login>> login(const Node& node, Deadline deadline);
+
+    // The validity of the certificate that each node presents; nullopt without TLS, or if it presents none in time.
+    // The certificate is not verified, so nothing is sent but the handshake.
+    std::vector<std::optional<net::Validity>> certificates(std::span<const Node* const> nodes, Deadline deadline);
 
     // Of the cluster that the node's pod is in; nullptr: a plain host.
     kube::Client* client_of(const Node& node) const { return dialer_.client_of(node); }

@@ -10,6 +10,7 @@
 #include "failover/switch_input.h"
 #include "fleet/replication_stream.h"
 #include "heal/diagnosis.h"
+#include "health/links.h"
 #include "health/one_instance.h"
 #include "health/survey_redis.h"
 #include "redis/history.h"
@@ -120,6 +121,18 @@ void check_replica_login(const ReplicaState& state, const std::string& node, Che
         login.block(shown(tried->error()));
 }
 
+// Attaching the replica again does not help against a fault in the configuration.
+void check_replica_link(const Facts& facts, const std::string& node, Checks& out) {
+    for (const health::Link& link : health::links_of(facts)) {
+        if (link.from.name() != node || !link.is_in_trouble() || link.to.node == nullptr ||
+            link.to.name() != facts.master)
+            continue;
+        const std::optional<health::LinkFault> fault = health::diagnose(facts, link);
+        if (fault && fault->layer != health::Layer::unknown && fault->layer != health::Layer::login)
+            Verdicts(out, "link", fault->node, "nothing keeps it down", fault->fix).block(fault->why);
+    }
+}
+
 std::string own_writes_text(const DivergentWrites& own) {
     return own.bytes ? fmt::format("{} bytes", *own.bytes) : "unknown: " + own.reason;
 }
@@ -163,6 +176,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     check_other_operations(facts, out);
     check_sentinels_agree(facts.picture, facts.master, out);
     check_address(facts, facts.master, out);
+    check_replica_link(facts, options.node, out);
     check_no_full_resync(state, options.node, out);
     check_master_has_data(state, out);
     check_replica_login(state, options.node, out);
@@ -252,6 +266,12 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
                  options.node, Wait{});
     linked.after = {Follows{options.node, facts.master}};
     linked.timeout_ms = options.timeout.count();
+    const auto has_counted = [&](const char* field) { return redis::count_of(state.node().info, field) > 0; };
+    if (options.full && (has_counted("unexpected_error_replies") || has_counted("evicted_keys")))
+        add_step(plan, "reset-statistics",
+                 "Reset its statistics, whose errors and evictions are about the replaced data.", options.node,
+                 send_to(options.node, {{"CONFIG", "RESETSTAT"}}))
+            .essential = false;
     if (moves && topology::traits_of(plan.system).config_stays && replica.has_config_file)
         add_step(plan, "persist", "Save the role in the configuration file, so that a restart keeps it.", options.node,
                  send_to(options.node, {{"CONFIG", "REWRITE"}}))

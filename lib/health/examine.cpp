@@ -1,12 +1,15 @@
 #include "health/examine.h"
 
 #include "health/findings.h"
+#include "health/inspect.h"
+#include "health/link_findings.h"
 #include "health/sentinel_look.h"
 #include "health/survey_redis.h"
 #include "health/unfinished_upgrades.h"
 #include "kube/reads.h"
 #include "session/left_changes.h"
 #include "session/operators.h"
+#include "topology/data_difference.h"
 #include "topology/findings.h"
 
 #include <algorithm>
@@ -63,30 +66,49 @@ void add_new(std::vector<Finding>& all, std::vector<Finding> more) {
             all.push_back(std::move(one));
 }
 
-Result<std::map<std::string, std::vector<Finding>>> council_findings(Context& context, const Look& seen) {
-    std::map<std::string, std::vector<Finding>> by_instance;
-    if (std::all_of(seen.pictures.begin(), seen.pictures.end(),
-                    [](const topology::Picture& picture) { return picture.sentinels.empty(); }))
-        return by_instance;
-    TRY_ASSIGN(const SentinelLook council, look_at_sentinels(context));
-    for (size_t i = 0; i < council.look.pictures.size(); i++)
-        by_instance[council.look.pictures[i].full_name()] = council.findings(i);
-    return by_instance;
+// `sentinel check` gives more reasons why no failover is possible than `status` does.
+void add_sentinel_findings(std::vector<Finding>& findings, std::vector<Finding> more) {
+    constexpr std::string_view code = "SENTINEL_CANNOT_FAIL_OVER";
+    if (std::ranges::count(more, code, &Finding::code) > 0)
+        std::erase_if(findings, [&](const Finding& one) { return one.code == code && one.hint_command == "doctor"; });
+    add_new(findings, std::move(more));
+}
+
+// The deep comparison has seen the data again, so its findings replace those of the first observation.
+void replace_data_findings(std::vector<Finding>& findings, std::vector<Finding> deep) {
+    std::erase_if(findings, [](const Finding& finding) { return finding.code == "REPLICA_DATA_DIFFERS"; });
+    add_new(findings, std::move(deep));
 }
 
 // Errors: interrupted.
-Result<std::vector<Finding>> condition_of(Context& context, const fleet::Instance& instance,
-                                          const topology::Picture& picture) {
-    Facts facts;
-    facts.instance = instance;
-    facts.picture = picture;
+Result<void> examine_instance(Context& context, Facts facts, std::vector<Finding>& findings) {
     TRY(failover::survey_redis(context.loop(), context.fleet(), facts, "redisctl:doctor",
                                Deadline::after(examination_in)));
+    TRY(health::inspect(context, facts));
     Surroundings around = look_around(context, facts);
     around.open_nodes = open_nodes(context, facts);
-    std::vector<Finding> found = failover::find_about_condition(facts, around);
-    for (Finding& finding : find_unfinished_upgrades(context, instance, picture)) found.push_back(std::move(finding));
-    return found;
+    replace_data_findings(findings, failover::find_about_condition(facts, around));
+    add_new(findings, find_unfinished_upgrades(context, facts.instance, facts.picture));
+    health::explain_link_findings(facts, findings);
+    add_new(findings, health::find_link_faults(facts, findings));
+    return {};
+}
+
+Facts facts_of(const Look& seen, size_t i) {
+    Facts facts;
+    facts.instance = seen.found.inventory.instances[i];
+    facts.picture = seen.pictures[i];
+    return facts;
+}
+
+bool has_trouble_to_diagnose(const topology::Picture& picture) {
+    const auto asks_for_diagnosis = [](const Finding& finding) {
+        return finding.hint_command == "doctor" || finding.code == "REPLICA_SYNCING";
+    };
+    return std::ranges::any_of(picture.findings, asks_for_diagnosis) ||
+           std::ranges::any_of(picture.nodes, [&](const topology::NodePicture& node) {
+               return !topology::doubt_about_data(picture, node).empty();
+           });
 }
 
 }  // namespace
@@ -96,18 +118,43 @@ Result<Look> examine(Context& context) {
     if (!context.wired()) context.begin_operation("doctor");
     TRY_ASSIGN(Look seen, look(context, LookFor::everything));
     TRY(look_for_operator(context, seen.pictures, OperatorRights::reviewed));
-    TRY_ASSIGN(auto by_council, council_findings(context, seen));
-    const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
-    for (size_t i = 0; i < instances.size(); i++) {
+    SentinelLook sentinels;
+    if (std::ranges::any_of(seen.pictures, [](const topology::Picture& one) { return !one.sentinels.empty(); })) {
+        TRY_ASSIGN(sentinels, look_at_sentinels(context));
+    }
+    for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
-        TRY_ASSIGN(std::vector<Finding> condition, condition_of(context, instances[i], picture));
-        add_new(picture.findings, std::move(by_council[picture.full_name()]));
-        add_new(picture.findings, std::move(condition));
+        const auto& others = sentinels.look.pictures;
+        const auto k = static_cast<size_t>(
+            std::ranges::find(others, picture.full_name(), &topology::Picture::full_name) - others.begin());
+        // On plain hosts that observation has also found the Sentinels and replicas that nobody named.
+        if (k < others.size()) add_sentinel_findings(picture.findings, sentinels.findings(k));
+        TRY(examine_instance(context, k < others.size() ? facts_of(sentinels.look, k) : facts_of(seen, i),
+                             picture.findings));
         critical_first(picture.findings);
         topology::judge(picture);
     }
     add_left_changes(context, seen);
     return seen;
+}
+
+Result<void> diagnose_trouble(Context& context, Look& seen) {
+    for (size_t i = 0; i < seen.pictures.size(); i++) {
+        topology::Picture& picture = seen.pictures[i];
+        if (!has_trouble_to_diagnose(picture)) continue;
+        Facts facts = facts_of(seen, i);
+        TRY(health::inspect(context, facts));
+        topology::Findings deep(facts.instance, facts.picture);
+        health::find_about_candidates(deep, facts);
+        std::vector<Finding> about_data = deep.take();
+        // What else differs is shown only as the possible cause of different data.
+        if (std::ranges::count(about_data, "REPLICA_DATA_DIFFERS", &Finding::code) == 0) about_data.clear();
+        replace_data_findings(picture.findings, std::move(about_data));
+        health::explain_link_findings(facts, picture.findings);
+        critical_first(picture.findings);
+        topology::judge(picture);
+    }
+    return {};
 }
 
 }  // namespace redisctl

@@ -11,4 +11,8 @@ namespace redisctl {
 // questions. Errors: those of look(); interrupted.
 Result<Look> examine(Context& context);
 
+// For `status`: finds the cause of each link in trouble, and checks doubtful key counts again. A healthy instance is
+// asked nothing. Errors: interrupted.
+Result<void> diagnose_trouble(Context& context, Look& seen);
+
 }  // namespace redisctl

@@ -98,6 +98,11 @@ const NodeView* Facts::view_of(std::string_view name) const {
     return node != nullptr && node->view ? &*node->view : nullptr;
 }
 
+const health::Inspection* Facts::inspection_of(std::string_view name) const {
+    const auto found = inspections.find(name);
+    return found == inspections.end() ? nullptr : &found->second;
+}
+
 std::vector<std::string> Facts::names() const {
     std::vector<std::string> result;
     for (const fleet::Node& node : instance.nodes) result.push_back(node.name);
@@ -303,9 +308,13 @@ bool watched_by_sentinels(const Facts& facts) {
 // One transaction: what is refused of it aborts it all (redis src/sentinel.c sentinelSendSlaveOf).
 std::string why_no_orders(const NodeFacts& node) {
     std::vector<std::string_view> missing, denied;
+    bool in_transaction = true;
     for (const std::string_view command : {"multi", "slaveof", "config|rewrite", "client|kill", "exec"}) {
         const auto can = node.sentinel_abilities.find(command);
         if (can == node.sentinel_abilities.end()) continue;
+        // Without MULTI there is no transaction, and SLAVEOF runs by itself.
+        if (command == "multi") in_transaction = can->second != Ability::missing && can->second != Ability::denied;
+        if (!in_transaction && command != "slaveof") continue;
         if (can->second == Ability::missing) missing.push_back(command.substr(0, command.find('|')));
         if (can->second == Ability::denied) denied.push_back(command);
     }

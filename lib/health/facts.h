@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "changes/plan/check.h"
 #include "fleet/node.h"
+#include "health/inspection.h"
 #include "kube/access_review.h"
 #include "kube/objects.h"
 #include "redis/info_fields.h"
@@ -123,7 +124,9 @@ struct Facts {
     // It answers, as a replica of nobody among us or of one that follows it: it was restarted, or told so, and nobody
     // took its place.
     bool lost_role = false;
+    health::Inspections inspections;  // empty in an emergency
 
+    const health::Inspection* inspection_of(std::string_view name) const;  // nullptr: it was not inspected
     std::optional<size_t> index_of(std::string_view name) const;
     const NodeFacts* find(std::string_view name) const;
     // nullptr when the node did not answer the survey, or there is none of this name.

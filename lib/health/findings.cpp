@@ -38,12 +38,12 @@ class Examination {
             about_persistence(i);
             about_memory(i);
             about_refusals(i);
-            about_logins(i);
             about_replica(i);
             about_lag(i);
         }
         about_backlog();
-        about_differences();
+        health::find_about_candidates(out_, facts_);
+        health::find_early_warnings(out_, facts_);
         find_about_risks(out_, facts_, around_);
         find_about_names(out_, facts_);
         find_about_pods(out_, facts_, around_);
@@ -86,7 +86,7 @@ class Examination {
                      fmt::format("the last save of {} failed; a master with stop-writes-on-bgsave-error refuses all "
                                  "writes (MISCONF)",
                                  name(i)),
-                     out_.look_at(facts_.instance.nodes[i]));
+                     out_.read_log(facts_.instance.nodes[i], {}));
         if (text(i, "aof_enabled") == "1" && text(i, "aof_last_write_status") == "err")
             out_.add(Severity::critical, "AOF_WRITE_FAILED", name(i),
                      fmt::format("{} cannot write its AOF, and refuses writes until it can", name(i)),
@@ -165,13 +165,16 @@ class Examination {
         const char* since() const { return grows() ? "since its start, and still does" : "since its start"; }
     };
 
-    // "errorstat_READONLY:count=12", from 6.2 on.
-    Count refused(size_t i, const char* word) const {
-        const auto in = [&](const redis::InfoFields& info) -> int64_t {
-            const std::string stat = redis::text_of(info, std::string("errorstat_") + word);
-            constexpr std::string_view before = "count=";
-            if (!stat.starts_with(before)) return 0;
-            return parse_int(std::string_view(stat).substr(before.size())).value_or(0);
+    // From 6.2 on. redisctl finds a paused master by a SET that it queues and discards; a master that refuses writes
+    // refuses that one too.
+    Count refused(size_t i, std::string_view word) const {
+        const health::Inspection* inspection = facts_.inspection_of(name(i));
+        const int64_t own = inspection == nullptr || word == "READONLY"
+                                ? 0
+                                : std::min(redis::statistic_of(inspection->info, "cmdstat_discard", "calls"),
+                                           redis::statistic_of(inspection->info, "cmdstat_set", "rejected_calls"));
+        const auto in = [&](const redis::InfoFields& info) {
+            return redis::statistic_of(info, fmt::format("errorstat_{}", word), "count") - own;
         };
         return {in(facts_.nodes[i].info), in(facts_.nodes[i].info_before)};
     }
@@ -190,31 +193,6 @@ class Examination {
                          fmt::format("{} refused {} with {} {}: {}", name(i), counted(times.now, "write"), word,
                                      times.since(), why),
                          out_.command("info", "errorstats"));
-    }
-
-    void about_logins(size_t i) {
-        const std::optional<Result<void>>& there = facts_.nodes[i].admitted_by_master;
-        const std::optional<Result<void>>& back = facts_.nodes[i].admits_master;
-        const auto wrong = [](const std::optional<Result<void>>& tried) {
-            return tried && !*tried &&
-                   (tried->error().code == ErrorCode::unauthenticated || tried->error().code == ErrorCode::forbidden);
-        };
-        if (wrong(there))
-            out_.add(Severity::critical, "REPLICA_CANNOT_LOG_IN", name(i),
-                     fmt::format("{} cannot log in to {} with its masterauth ({}): its link stays down, or does not "
-                                 "come back after its next interruption",
-                                 name(i), facts_.master, there->error().message),
-                     login_repair(facts_.nodes[i], name(i)));
-        if (wrong(back))
-            out_.add(Severity::warning, "MASTER_CANNOT_LOG_IN", name(i),
-                     fmt::format("after a switch {} could not follow {}, which refuses its masterauth ({})",
-                                 facts_.master, name(i), back->error().message),
-                     login_repair(*facts_.find(facts_.master), facts_.master));
-    }
-
-    Hint login_repair(const NodeFacts& node, const std::string& node_name) const {
-        const Hint repair = command_that_mends_login(node, node_name);
-        return out_.command(repair.command(), repair.arguments());
     }
 
     void about_replica(size_t i) {
@@ -261,66 +239,13 @@ class Examination {
         const int64_t full = count(*master, "sync_full").value_or(0);
         const Count failed{count(*master, "sync_partial_err").value_or(0),
                            redis::count_of(facts_.nodes[*master].info_before, "sync_partial_err").value_or(0)};
-        const std::string unlinked = unlinked_replica(*master);
-        if (const bool seen = thrown_out(*master); !unlinked.empty() && (seen || full > followers(*master)))
-            out_.add(seen ? Severity::critical : Severity::warning, "FULL_COPIES", name(*master),
-                     fmt::format(
-                         "{} started {} full copies since its start, but {} still has no link: a copy starts again if "
-                         "more is written during it than client-output-buffer-limit allows ({}){}",
-                         name(*master), full, unlinked, output_limit(*master),
-                         seen ? "; connections were closed for this reason" : ""),
-                     out_.look_at(facts_.instance.nodes[*master]));
-        else if (failed.now > 0)
+        if (failed.now > 0)
             out_.add(
                 failed.severity(), "FULL_COPIES", name(*master),
                 fmt::format("{} made {} full copies since its start: {} a replica asked only for the missing bytes, "
                             "but they were no longer in the backlog, or the replica had another history",
                             name(*master), full, counted(failed.now, "time")),
                 out_.command("info", "stats"));
-    }
-
-    bool follows(size_t i, size_t master) const {
-        return facts_.nodes[i].view && !is_master(i) && facts_.picture.nodes[i].master_node == name(master);
-    }
-
-    int64_t followers(size_t master) const {
-        int64_t count = 0;
-        for (size_t i = 0; i < facts_.nodes.size(); i++) count += follows(i, master);
-        return count;
-    }
-
-    std::string unlinked_replica(size_t master) const {
-        for (size_t i = 0; i < facts_.nodes.size(); i++)
-            if (follows(i, master) && facts_.nodes[i].view->link_up != true) return name(i);
-        return {};
-    }
-
-    // Told from 7.2 on, of clients and replicas together.
-    bool thrown_out(size_t master) const {
-        return count(master, "client_output_buffer_limit_disconnections").value_or(0) > 0;
-    }
-
-    std::string output_limit(size_t i) const {
-        const std::string* value = setting(facts_.nodes[i], "client-output-buffer-limit");
-        return value == nullptr ? "unknown" : printable(*value);
-    }
-
-    // After a switch the new master behaves differently.
-    void about_differences() {
-        for (const char* key : {"maxmemory", "maxmemory-policy", "appendonly", "save", "maxclients", "databases"}) {
-            std::map<std::string, std::vector<std::string>> values;
-            for (size_t i = 0; i < facts_.nodes.size(); i++)
-                if (facts_.nodes[i].view)
-                    if (const std::string* value = setting(facts_.nodes[i], key)) values[*value].push_back(name(i));
-            if (values.size() < 2) continue;
-            std::vector<std::string> words;
-            for (const auto& [value, nodes] : values)
-                words.push_back(fmt::format("\"{}\" on {}", printable(value), topology::some_of(nodes)));
-            out_.add(
-                Severity::warning, "SETTINGS_DIFFER", "",
-                fmt::format("{} differs between the nodes, so a switch changes it: {}", key, fmt::join(words, ", ")),
-                out_.command("failover", "--dry-run"));
-        }
     }
 
     const Facts& facts_;

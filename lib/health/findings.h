@@ -47,3 +47,13 @@ void find_about_risks(topology::Findings& out, const Facts& facts, const Surroun
 std::optional<bool> persists(const NodeFacts& node);
 
 }  // namespace redisctl::failover
+
+namespace redisctl::health {
+
+// Each replica compared with the master (health/comparison).
+void find_about_candidates(topology::Findings& out, const failover::Facts& facts);
+
+// Settings that a switch would change, certificates near their end, clients near the limit, unsaved configuration.
+void find_early_warnings(topology::Findings& out, const failover::Facts& facts);
+
+}  // namespace redisctl::health

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "changes/lock/lock.h"
 #include "net/endpoint.h"
+#include "redis/acl.h"
 #include "redis/reply_error.h"
 #include "topology/addresses.h"
 
@@ -219,21 +220,6 @@ bool has_dry_run(const NodeFacts& facts) {
     return at_least(redis::text_of(facts.info, "redis_version"), "7.0") == true;
 }
 
-// The rules of a user, from the left; the last that fits decides. "+client|kill" permits one subcommand of a command
-// (redis src/acl.c ACLSetUser).
-bool permits(std::string_view rules, std::string_view key, const std::vector<std::string>& categories) {
-    bool permitted = false;
-    const std::string command(key.substr(0, key.find('|')));
-    for (const std::string_view rule : split(rules, ' ')) {
-        if (rule.size() < 2) continue;
-        const std::string name = lower(rule.substr(1));
-        const bool fits = name == "@all" || name == command || name == key ||
-                          std::find(categories.begin(), categories.end(), name) != categories.end();
-        if (fits) permitted = rule.front() == '+';
-    }
-    return permitted;
-}
-
 // Of ACL GETUSER: "-@all +info"; nullopt when it was not told.
 std::optional<std::string> rules_of(const Value& user) {
     const auto fields = user.as_array();
@@ -247,7 +233,8 @@ void read_rules(const Value& user, NodeFacts& facts) {
     const std::optional<std::string> rules = rules_of(user);
     if (!rules) return;
     for (auto& [key, can] : facts.abilities)
-        if (can == Ability::unknown) can = permits(*rules, key, facts.categories[key]) ? Ability::yes : Ability::denied;
+        if (can == Ability::unknown)
+            can = redis::rules_permit(*rules, key, facts.categories[key]) ? Ability::yes : Ability::denied;
 }
 
 // All users must be permitted it.
@@ -261,7 +248,8 @@ void read_sentinel_rules(const Value& user, NodeFacts& facts) {
     if (!rules) return;
     for (const Needed& one : needed_by_sentinels()) {
         const auto& categories = facts.categories[of_same_command(facts, one)->first];
-        take_for_sentinels(facts, one, permits(*rules, one.key, categories) ? Ability::yes : Ability::denied);
+        take_for_sentinels(facts, one,
+                           redis::rules_permit(*rules, one.key, categories) ? Ability::yes : Ability::denied);
     }
 }
 

@@ -1,6 +1,7 @@
 #include "health/one_instance.h"
 
 #include "changes/plan/journal.h"
+#include "health/inspect.h"
 #include "health/survey_redis.h"
 #include "health/survey_sentinels.h"
 #include "session/heard_sentinels.h"
@@ -55,6 +56,8 @@ Result<void> survey(Context& context, OneInstance& one, const failover::AccessNe
         }
     }
     TRY(failover::survey_sentinels(context.fleet(), one.facts, deadline));
+    // An emergency has no time for it, and no master to compare with.
+    if (one.facts.master.empty() || one.facts.view_of(one.facts.master)) TRY(health::inspect(context, one.facts));
     if (!context.client()) return {};
     TRY(failover::survey_kubernetes(*context.client(), one.found.inventory.pods, needed, one.facts, deadline));
     Result<std::string>& holder = one.facts.kubernetes->lock_holder;

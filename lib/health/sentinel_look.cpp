@@ -2,6 +2,8 @@
 
 #include "fleet/finder.h"
 #include "health/facts.h"
+#include "health/inspect.h"
+#include "health/link_findings.h"
 #include "health/node_questions.h"
 #include "redis/sentinel_memory.h"
 #include "session/reported_nodes.h"
@@ -252,13 +254,28 @@ std::vector<Finding> SentinelLook::findings(size_t instance) const {
     const topology::Picture& picture = look.pictures[instance];
     std::vector<Finding> findings = topology::find_about_council(look.found.inventory.instances[instance], picture,
                                                                  councils[instance], whose(instance));
-    // That one does not answer is known already.
-    for (const Finding& finding : picture.findings)
-        if (std::any_of(picture.sentinels.begin(), picture.sentinels.end(),
-                        [&](const auto& sentinel) { return sentinel.error && sentinel.name == finding.node; }))
+    // Those of `status` about single Sentinels.
+    for (const Finding& finding : picture.findings) {
+        const auto is_same = [&](const Finding& other) {
+            return other.code == finding.code && other.node == finding.node;
+        };
+        if (std::ranges::count(picture.sentinels, finding.node, &topology::SentinelPicture::name) > 0 &&
+            std::ranges::none_of(findings, is_same))
             findings.push_back(finding);
+    }
+    if (!inspected.empty()) health::explain_link_findings(inspected[instance], findings);
     critical_first(findings);
     return findings;
+}
+
+Result<void> SentinelLook::inspect(Context& context) {
+    for (size_t i = 0; i < look.pictures.size(); i++) {
+        failover::Facts& facts = inspected.emplace_back();
+        facts.instance = look.found.inventory.instances[i];
+        facts.picture = look.pictures[i];
+        TRY(health::inspect(context, facts));
+    }
+    return {};
 }
 
 Result<SentinelLook> look_at_sentinels(Context& context) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "health/facts.h"
 #include "session/context.h"
 #include "session/look.h"
 #include "topology/council.h"
@@ -18,6 +19,10 @@ struct SentinelLook {
     topology::Whose whose(size_t instance) const;
     struct Others;
     std::shared_ptr<const Others> others;
+
+    // Lets findings() name the causes of broken links. Errors: interrupted.
+    Result<void> inspect(Context& context);
+    std::vector<failover::Facts> inspected;
 
     // About the Sentinels; what else is wrong with an instance is for `status`.
     std::vector<Finding> findings(size_t instance) const;

@@ -137,11 +137,13 @@ class Survey {
         }
     }
 
-    // A server that cannot save says MISCONF to a PING as well: who hears that is logged in.
+    // A server that cannot save says MISCONF to a PING as well: who hears that is logged in. A replica needs no
+    // permission for PING (redis src/replication.c syncWithMaster).
     static Result<void> admitted(const Replies& replies) {
         TRY(replies);
         for (const redis::Value& reply : *replies)
-            if (reply.is_error() && reply.error_word() != "MISCONF")
+            if (reply.is_error() && reply.error_word() != "MISCONF" &&
+                (reply.error_word() != "NOPERM" || &reply != &replies->front()))
                 return fail(redis::reply_error(reply, &reply == &replies->front() ? "PING" : "REPLCONF"));
         return {};
     }

@@ -208,7 +208,8 @@ void check_fence(const std::string& source, const NodeFacts& node, Checks& out) 
 // Two systems differ on purpose: what the new one does otherwise is told, and refuses nothing.
 void only_tell(Checks& checks) {
     for (Check& check : checks)
-        if (check.name == failover::check_names::maxmemory_policy || check.name == failover::check_names::persistence)
+        if (check.name == failover::check_names::maxmemory_policy || check.name == failover::check_names::persistence ||
+            check.name == failover::check_names::features || check.name == failover::check_names::users)
             if (refuses(check)) check.verdict = Verdict::warn;
 }
 
@@ -269,9 +270,15 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     std::erase_if(checks, [&](const Check& check) {
         return check.name == failover::check_names::version || check.name == failover::check_names::pod ||
                check.name == failover::check_names::target_priority ||
+               check.name == failover::check_names::replication_errors || check.name == failover::check_names::links ||
                (check.name == failover::check_names::reverse_login && lending != Lending::refused);
     });
     only_tell(checks);
+    for (Check& check : checks)
+        if (check.name == failover::check_names::data && !check.is_ok())
+            check.hint = way_out;
+        else if (check.name == failover::check_names::users)
+            check.hint.clear();
     const NodeFacts *next = facts.find(target), *master = facts.find(facts.master);
     if (next == nullptr || !next->view || master == nullptr || !master->view) return checks;
     const auto refused = refused_commands(next->info);

@@ -1,10 +1,9 @@
-// What the target of a migration does not know: a replica drops such a command from its stream without a word to
-// anybody, and a module's values end the copy. Asked of the servers themselves, so no table of versions is needed.
+// What the target of a migration lacks: a replica skips an unknown command without telling anybody, and a value of an
+// unknown module ends the full resync. Pure.
 #pragma once
 
 #include "base/result.h"
-#include "fleet/node.h"
-#include "session/context.h"
+#include "health/comparison.h"
 
 #include <string>
 #include <vector>
@@ -18,6 +17,15 @@ struct Lacking {
 };
 
 // Errors: why one of the two did not tell.
-Result<Lacking> lacking_in(Context& context, const fleet::Node& source, const fleet::Node& target);
+inline Result<Lacking> lacking_in(const failover::Facts& facts, const std::string& source, const std::string& target) {
+    const health::Inspection *from = facts.inspection_of(source), *to = facts.inspection_of(target);
+    if (from == nullptr || to == nullptr) return fail(ErrorCode::timeout, "one of the two masters did not answer");
+    TRY(from->modules);
+    TRY(to->modules);
+    if (from->commands.empty() || to->commands.empty())
+        return fail(ErrorCode::forbidden, "COMMAND INFO was not answered");
+    return Lacking{health::lacking_commands(*from, *to), health::lacking_modules(*from, *to),
+                   health::lacking_users(*from, *to)};
+}
 
 }  // namespace redisctl::migrate

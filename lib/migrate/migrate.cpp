@@ -136,7 +136,7 @@ class Migration {
         start_.other_password = other_password();
         start_.second_password = start_.other_password && knows_both_passwords();
         start_.copy_settings = options_.copy_settings;
-        Result<Lacking> lacking = lacking_in(context_, node(sides_.source), node(sides_.target));
+        Result<Lacking> lacking = lacking_in(facts, sides_.source, sides_.target);
         // The operator's probes log in as this one (operator/redisfailover/service/generator.go).
         if (lacking && is_led(facts, sides_.source)) std::erase(lacking->users, "pinger");
         if (options_.copy_users) {

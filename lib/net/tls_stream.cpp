@@ -11,6 +11,7 @@
 #include <openssl/x509v3.h>
 
 #include <array>
+#include <ctime>
 
 namespace redisctl::net {
 
@@ -113,6 +114,15 @@ TlsStream::~TlsStream() = default;
 
 bool TlsStream::connected() const {
     return session_->done;
+}
+
+std::optional<Validity> TlsStream::peer_validity() const {
+    const X509* certificate = session_->ssl ? SSL_get0_peer_certificate(session_->ssl.get()) : nullptr;
+    std::tm from{}, until{};
+    if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &from) != 1 ||
+        ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &until) != 1)
+        return std::nullopt;
+    return Validity{timegm(&from), timegm(&until)};
 }
 
 Interest TlsStream::interest(bool) const {

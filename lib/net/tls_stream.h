@@ -2,10 +2,12 @@
 #pragma once
 
 #include "base/result.h"
+#include "net/certificate.h"
 #include "net/endpoint.h"
 #include "net/stream.h"
 
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace redisctl::net {
@@ -22,6 +24,9 @@ class TlsStream final : public Stream {
     bool connected() const override;
     Interest interest(bool sending) const override;
     void set_owner(Task* owner) override { below_->set_owner(owner); }
+
+    // Of the peer's certificate, as soon as the handshake has shown it, also if the handshake then fails.
+    std::optional<Validity> peer_validity() const;
 
   private:
     struct Session;

@@ -25,4 +25,8 @@ Result<changes::Ended> finish_rotation(Context& context, const PasswordOptions& 
 Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions& options,
                                       changes::ChangeObserver& observer);
 
+// Copies ACL users from `like` (empty: the master) to the other nodes, or from a Sentinel to the other Sentinels.
+Result<changes::Ended> copy_users(Context& context, const std::vector<std::string>& users, std::string like,
+                                  changes::ChangeObserver& observer);
+
 }  // namespace redisctl::password

@@ -66,6 +66,28 @@ std::optional<bool> flag_of(const InfoFields& fields, std::string_view key) {
     return std::nullopt;
 }
 
+int64_t statistic_of(const InfoFields& fields, std::string_view key, std::string_view name) {
+    const std::string text = text_of(fields, key);
+    for (const std::string_view part : split(text, ','))
+        if (part.starts_with(name) && part.substr(name.size()).starts_with('='))
+            return parse_int(part.substr(name.size() + 1)).value_or(0);
+    return 0;
+}
+
+std::optional<DataSummary> data_summary(const InfoFields& fields) {
+    const auto offset =
+        count_of(fields, text_of(fields, "role") == "master" ? "master_repl_offset" : "slave_repl_offset");
+    // An empty keyspace section has no field, so another section shows that this is a whole INFO.
+    if (!offset || !fields.contains("keyspace_hits")) return std::nullopt;
+    DataSummary data;
+    data.history = text_of(fields, "master_replid");
+    data.offset = *offset;
+    data.failed_commands = count_of(fields, "unexpected_error_replies").value_or(0);
+    for (const auto& [database, keys] : keys_by_database(fields))
+        data.databases[database] = {keys, statistic_of(fields, database, "expires")};
+    return data;
+}
+
 std::map<std::string, int64_t> keys_by_database(const InfoFields& keyspace) {
     std::map<std::string, int64_t> keys;
     for (const auto& [name, value] : keyspace) {

@@ -26,6 +26,13 @@ std::string text_of(const InfoFields& fields, std::string_view key);            
 std::optional<int64_t> count_of(const InfoFields& fields, std::string_view key);  // -1 is how servers say "none"
 std::optional<bool> flag_of(const InfoFields& fields, std::string_view key);      // 0 or 1
 
+// One number of a field that has several: statistic_of(fields, "cmdstat_set", "calls"). 0 if it is missing, because
+// servers list only what has happened.
+int64_t statistic_of(const InfoFields& fields, std::string_view key, std::string_view name);
+
+// nullopt unless the fields come from an INFO with the keyspace and a replication offset.
+std::optional<DataSummary> data_summary(const InfoFields& fields);
+
 // Keys by database, "db0" → 12, of INFO keyspace, which names only databases that hold some.
 std::map<std::string, int64_t> keys_by_database(const InfoFields& keyspace);
 int64_t count_keys(const InfoFields& keyspace);  // of all of them

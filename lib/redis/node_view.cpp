@@ -154,6 +154,7 @@ Result<NodeView> parse_node_view(const std::vector<Value>& replies) {
         TRY(read_role(view, role));
     }
 
+    view.data = data_summary(persistence);
     view.save_failed = text_of(persistence, "rdb_last_bgsave_status") == "err" ||
                        text_of(persistence, "aof_last_write_status") == "err";
     auto loading = flag_of(persistence, "loading");

@@ -29,6 +29,17 @@ struct AttachedReplica {
     std::optional<int64_t> lag_seconds;  // since its last acknowledgement
 };
 
+// What one INFO reply shows of the data, at one point of the replication history.
+struct DataSummary {
+    struct Database {
+        int64_t keys = 0, with_expiry = 0;
+    };
+    std::string history;
+    int64_t offset = 0;
+    std::map<std::string, Database> databases;  // "db0"; only those with keys
+    int64_t failed_commands = 0;                // of the replication stream, since the statistics were reset
+};
+
 struct NodeView {
     // INFO server
     std::string version;          // redis_version, or valkey_version where there is one
@@ -72,6 +83,8 @@ struct NodeView {
     bool may_be_paused = false;   // clients wait, and it is not known for what
     int64_t wanted_replicas = 0;  // min-replicas-to-write, where that is why
     int64_t larger_maxmemory = 0;  // where its memory is full: a limit that its machine has room for; 0: none
+
+    std::optional<DataSummary> data;  // only if the whole INFO was read
 };
 
 // min-replicas-to-write of a fence: more replicas than any master has.

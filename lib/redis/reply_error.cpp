@@ -75,7 +75,7 @@ constexpr std::array situations{
     Situation{"TRYAGAIN", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
     Situation{"CROSSSLOT", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
     Situation{"ERR max number of clients", ErrorCode::server, "MAX_CLIENTS",
-              "the node has reached its limit of clients",
+              "the node has reached its limit of clients (maxclients)",
               "end some of them, for example by a restart of an application, then: {1}",
               [] { return Hint("config set", "maxclients", "N"); }},
     Situation{"EXECABORT", ErrorCode::server, "EXECABORT", "the node dropped the transaction", ""},
@@ -148,6 +148,14 @@ Error reply_error(const Value& reply, std::string_view command) {
                  quotable(hide_arguments(reply.text, small)),
                  {},
                  is_code ? std::string(word) : std::string()};
+}
+
+Error as_sentinel_error(Error error) {
+    if (error.hint == give_password)
+        error.hint = "use --sentinel-password-file FILE, or a Secret with --sentinel-password-secret NAME:KEY";
+    if (error.reason == "MAX_CLIENTS")
+        error.hint = "close some clients, or raise maxclients in this Sentinel's configuration file and restart it";
+    return error;
 }
 
 }  // namespace redisctl::redis

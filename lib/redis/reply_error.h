@@ -17,4 +17,7 @@ namespace redisctl::redis {
 // the cause. No secret ever appears, not even the user's own arguments that old servers echo.
 Error reply_error(const Value& reply, std::string_view command);
 
+// The same error with a hint that fits a Sentinel, which has its own flags and no CONFIG SET.
+Error as_sentinel_error(Error error);
+
 }  // namespace redisctl::redis

@@ -15,25 +15,30 @@ Result<std::vector<Remembered>> parse_list(const Value& reply, std::string_view 
     std::vector<Remembered> list;
     for (const Value& entry : *entries) {
         TRY_ASSIGN(const InfoFields fields, read_pairs(entry, command));
-        Remembered one;
-        one.host = text_of(fields, "ip");
-        one.port = count_of(fields, "port");
-        one.id = text_of(fields, "runid");
-        one.flags = text_of(fields, "flags");
-        one.silent_ms = count_of(fields, "last-ok-ping-reply");
-        one.hello_ms = count_of(fields, "last-hello-message");
-        if (const std::string link = text_of(fields, "master-link-status"); !link.empty()) one.link_up = link == "ok";
-        one.link_down_ms = count_of(fields, "master-link-down-time");
-        one.priority = count_of(fields, "slave-priority");
-        one.offset = count_of(fields, "slave-repl-offset");
-        one.info_age_ms = count_of(fields, "info-refresh");
-        one.reported_role = text_of(fields, "role-reported");
-        list.push_back(std::move(one));
+        list.push_back(read_remembered(fields));
     }
     return list;
 }
 
 }  // namespace
+
+Remembered read_remembered(const InfoFields& fields) {
+    Remembered one;
+    one.host = text_of(fields, "ip");
+    one.port = count_of(fields, "port");
+    one.id = text_of(fields, "runid");
+    one.flags = text_of(fields, "flags");
+    one.silent_ms = count_of(fields, "last-ok-ping-reply");
+    one.hello_ms = count_of(fields, "last-hello-message");
+    if (const std::string link = text_of(fields, "master-link-status"); !link.empty()) one.link_up = link == "ok";
+    one.link_down_ms = count_of(fields, "master-link-down-time");
+    one.priority = count_of(fields, "slave-priority");
+    one.offset = count_of(fields, "slave-repl-offset");
+    one.info_age_ms = count_of(fields, "info-refresh");
+    one.reported_role = text_of(fields, "role-reported");
+    one.reply_age_ms = count_of(fields, "last-ping-reply");
+    return one;
+}
 
 std::vector<Request> sentinel_memory_requests(const std::string& master) {
     return {{"SENTINEL", "MYID"},

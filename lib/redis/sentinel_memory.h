@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "redis/codec.h"
+#include "redis/info_fields.h"
 #include "redis/value.h"
 
 #include <cstdint>
@@ -29,7 +30,11 @@ struct Remembered {
     std::optional<int64_t> offset = {};       // applied
     std::optional<int64_t> info_age_ms = {};  // since it last answered INFO: all that it says there is as old
     std::string reported_role = {};           // what its process said it is: "slave", "master"
+    std::optional<int64_t> reply_age_ms = {};  // since its last reply to PING, also an error
 };
+
+// One entry of SENTINEL MASTERS, REPLICAS or SENTINELS.
+Remembered read_remembered(const InfoFields& fields);
 
 struct SentinelMemory {
     std::string my_id;  // empty before 6.2, which cannot say it

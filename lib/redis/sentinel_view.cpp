@@ -49,6 +49,7 @@ Result<SentinelMaster> parse_sentinel_master(const Value& reply) {
     master.reported_role = text_of(fields, "role-reported");
     master.reported_role_ms = count_of(fields, "role-reported-time");
     master.failover_state = text_of(fields, "failover-state");
+    master.link = read_remembered(fields);
     return master;
 }
 

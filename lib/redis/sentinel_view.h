@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "redis/codec.h"
+#include "redis/sentinel_memory.h"
 #include "redis/value.h"
 
 #include <cstdint>
@@ -32,6 +33,8 @@ struct SentinelMaster {
     std::optional<int64_t> reported_role_ms = {};
     // Of a failover that it leads: wait_start, select_slave, send_slaveof_noone, wait_promotion, reconf_slaves …
     std::string failover_state = {};
+    Remembered link = {};                       // the Sentinel's connection to the master
+    std::optional<SentinelMemory> memory = {};  // its replicas and the other Sentinels, if they were read
 };
 
 // Is this one of the words of a list of flags? "s_down" is one of "master,s_down"

@@ -6,6 +6,7 @@
 #include "failover/pre_checks.h"
 #include "topology/addresses.h"
 #include "topology/findings.h"
+#include "topology/sentinel_links.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -43,7 +44,8 @@ std::vector<Correction> corrections(const GroupFacts& facts, const Agreement& ag
         if (!sentinel.view) continue;
         Correction fix;
         fix.sentinel = i;
-        if (facts.council.members[i].on_master && sentinel.master->name == agreement.name) {
+        const bool wrong_address = topology::names_loopback(sentinel) && !topology::is_loopback(agreement.host);
+        if (facts.council.members[i].on_master && sentinel.master->name == agreement.name && !wrong_address) {
             fix.set = to_change(*sentinel.master, agreement.settings, fix.before);
             if (!fix.set.empty()) fixes.push_back(std::move(fix));
             continue;
@@ -134,7 +136,8 @@ Agreement agreement_of(const GroupFacts& facts, const std::string& like) {
         voters++;
         if (members[i].on_master) agreement.agreeing++;
         names[master.name]++;
-        if (members[i].on_master) addresses[fmt::format("{} {}", master.host, master.port.value_or(0))]++;
+        if (members[i].on_master && !topology::names_loopback(sentinel))
+            addresses[fmt::format("{} {}", master.host, master.port.value_or(0))]++;
         for (const auto& [name, value] : settings_of(master)) values[name][value]++;
         for (const std::string& script : master.scripts) scripts[script]++;
     }

@@ -5,6 +5,7 @@
 #include "redis/sentinel_view.h"
 #include "session/remembered_nodes.h"
 #include "session/strangers.h"
+#include "topology/addresses.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -141,7 +142,9 @@ void drop_announced(Context& context, fleet::Instance& instance, Views& views, s
 }  // namespace
 
 net::HostPort as_we_see(const std::string& host, std::optional<int64_t> port, const fleet::Node& reporter) {
-    const bool is_own = host == "127.0.0.1" || host == "::1" || host == "localhost";
+    // Debian resolves a machine's own name to 127.0.1.1.
+    const bool is_own = host == "127.0.0.1" || host == "::1" || host == "localhost" ||
+                        (topology::is_loopback(host) && !topology::is_loopback(reporter.address.host));
     return {is_own ? reporter.address.host : host, static_cast<uint16_t>(port.value_or(0))};
 }
 

@@ -3,9 +3,13 @@
 #include "base/reasons.h"
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
+#include "redis/reply_error.h"
 #include "redis/sentinel_view.h"
 
 #include <fmt/core.h>
+
+#include <algorithm>
+#include <iterator>
 
 namespace redisctl {
 
@@ -56,9 +60,47 @@ Result<redis::NodeView> node_view(const fleet::Outcome& outcome, const fleet::No
                       "SENTINEL"});
 }
 
-Result<redis::SentinelView> sentinel_view(const fleet::Outcome& outcome) {
+// The names of the masters whose replicas and Sentinels are read after the first reply.
+std::vector<std::string> other_master_names(const redis::SentinelView& view, const std::string& expected) {
+    constexpr size_t at_most = 16;
+    std::vector<std::string> names;
+    for (const redis::SentinelMaster& master : view.masters)
+        if (master.name != expected && names.size() < at_most) names.push_back(master.name);
+    return names;
+}
+
+Result<redis::SentinelView> first_sentinel_view(const std::vector<redis::Value>& replies) {
+    return redis::parse_sentinel_view({replies.begin(), replies.begin() + std::ssize(redis::sentinel_view_requests())});
+}
+
+// Asking for the expected name at once saves most instances a second round trip.
+fleet::Call sentinel_call(const fleet::Node& sentinel, const std::string& expected) {
+    fleet::Call call{&sentinel, redis::sentinel_view_requests()};
+    std::ranges::move(redis::sentinel_memory_requests(expected), std::back_inserter(call.requests));
+    call.follow_up = [expected](const std::vector<redis::Value>& replies) {
+        std::vector<redis::Request> requests;
+        if (const auto view = first_sentinel_view(replies))
+            for (const std::string& name : other_master_names(*view, expected))
+                std::ranges::move(redis::sentinel_memory_requests(name), std::back_inserter(requests));
+        return requests;
+    };
+    return call;
+}
+
+Result<redis::SentinelView> sentinel_view(const fleet::Outcome& outcome, const std::string& expected) {
     TRY(outcome.replies);
-    return redis::parse_sentinel_view(*outcome.replies);
+    const std::vector<redis::Value>& replies = *outcome.replies;
+    TRY_ASSIGN(redis::SentinelView view, first_sentinel_view(replies).map_error(redis::as_sentinel_error));
+    std::vector<std::string> names = other_master_names(view, expected);
+    names.insert(names.begin(), expected);
+    const auto count = std::ssize(redis::sentinel_memory_requests(expected));
+    auto next = replies.begin() + std::ssize(redis::sentinel_view_requests());
+    for (size_t i = 0; i < names.size() && replies.end() - next >= count; i++, next += count) {
+        const auto master = std::ranges::find(view.masters, names[i], &redis::SentinelMaster::name);
+        if (auto memory = redis::parse_sentinel_memory({next, next + count}); memory && master != view.masters.end())
+            master->memory = std::move(*memory);
+    }
+    return view;
 }
 
 // A switch closes its clients' connections, and ours with them: who was cut off asks once more.
@@ -80,12 +122,13 @@ std::vector<fleet::Outcome> ask_patiently(Context& context, const std::vector<fl
 }  // namespace
 
 void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
+    const std::string expected = context.globals().master_name.empty() ? "mymaster" : context.globals().master_name;
     std::vector<fleet::Call> calls;
     for (size_t i = 0; i < instances.size(); i++) {
         for (size_t n = views[i].nodes.size(); n < instances[i].nodes.size(); n++)
             calls.push_back({&instances[i].nodes[n], questions_to_node()});
         for (size_t n = views[i].sentinels.size(); n < instances[i].sentinels.size(); n++)
-            calls.push_back({&instances[i].sentinels[n], redis::sentinel_view_requests()});
+            calls.push_back(sentinel_call(instances[i].sentinels[n], expected));
     }
     const std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
     size_t next = 0;
@@ -95,7 +138,7 @@ void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::v
             views[i].nodes.push_back(node_view(outcomes[next++], node));
         }
         while (views[i].sentinels.size() < instances[i].sentinels.size())
-            views[i].sentinels.push_back(sentinel_view(outcomes[next++]));
+            views[i].sentinels.push_back(sentinel_view(outcomes[next++], expected));
     }
 }
 

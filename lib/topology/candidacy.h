@@ -13,6 +13,11 @@ namespace redisctl::topology {
 // Why not, by what it remembers of the master and of the replica; empty: it could.
 std::string why_not_promoted(const redis::SentinelMaster& master, const redis::Remembered& replica);
 
+// A Sentinel counts and promotes replicas with replica-announced no, but does not list them.
+inline bool has_hidden_replicas(const redis::SentinelMaster& master, const std::vector<redis::Remembered>& listed) {
+    return master.known_replicas > std::ssize(listed);
+}
+
 // A replica with priority 0, where all have it and a Sentinel could promote none; else nullptr.
 const NodePicture* barred_by_priority(const Picture& picture);
 

@@ -207,6 +207,7 @@ class Comparison {
             member.votes++;
             count(in_tilt(other), other.node);
         }
+        member.has_candidate = has_hidden_replicas(*sentinel.master, memories_[i]->replicas);
         for (const auto& replica : member.replicas) {
             const auto why = why_no_candidate(replica, *sentinel.master);
             member.has_candidate = member.has_candidate || why.empty();

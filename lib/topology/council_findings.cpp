@@ -1,4 +1,3 @@
-#include "topology/addresses.h"
 #include "topology/candidacy.h"
 #include "topology/council.h"
 #include "topology/findings.h"
@@ -19,9 +18,8 @@ using redis::SentinelMaster;
 
 class Judgement {
   public:
-    Judgement(Findings& out, const fleet::Instance& instance, const Picture& picture, const Council& council,
-              const Whose& whose)
-        : out_(out), instance_(instance), picture_(picture), council_(council), whose_(whose) {}
+    Judgement(Findings& out, const Picture& picture, const Council& council, const Whose& whose)
+        : out_(out), picture_(picture), council_(council), whose_(whose) {}
 
     void run() {
         for (size_t i = 0; i < picture_.sentinels.size(); i++) about_one(i);
@@ -66,7 +64,6 @@ class Judgement {
                      fmt::format("Sentinel {} watches no master of this instance", sentinel.name), sync());
             return;
         }
-        const auto& master = *sentinel.master;
         const auto foreign = crossed_master(sentinel);
         if (!foreign.empty())
             out_.add(Severity::critical, "SENTINEL_CROSSED", sentinel.name,
@@ -76,13 +73,6 @@ class Judgement {
                      fmt::format("Sentinel {} names {} as the master, but nothing answers there", sentinel.name,
                                  member.watches),
                      member.on_master ? out_.command("status").text() : sync());
-        // From where it was reached its loopback is ours.
-        if (is_loopback(master.host) && !is_loopback(instance_.sentinels[i].address.host))
-            out_.add(Severity::critical, "SENTINEL_LOOPBACK", sentinel.name,
-                     fmt::format("Sentinel {} names {}:{} as the master: for every client and every other Sentinel "
-                                 "that is its own host",
-                                 sentinel.name, master.host, master.port.value_or(0)),
-                     sync());
         about_crossed(sentinel, member);
     }
 
@@ -198,19 +188,23 @@ class Judgement {
     }
 
     void about_quorum() {
-        int64_t highest = 0, lowest = INT64_MAX, seats = 0;
+        int64_t highest = 0, lowest = INT64_MAX, seats = 0, watching = 0;
         each([&](const auto&, const SentinelMaster& master, const CouncilMember& member) {
             highest = std::max(highest, master.quorum.value_or(0));
             lowest = std::min(lowest, master.quorum.value_or(INT64_MAX));
             seats = std::max(seats, member.voters);
+            watching++;
         });
+        seats = std::max(seats, seats > 0 ? watching : 0);
         const auto majority = seats / 2 + 1;
         if (seats == 0) return;
         if (highest > seats)
             out_.add(
                 Severity::critical, "SENTINEL_QUORUM", "",
                 fmt::format("the quorum is {}, but there are only {} Sentinels: it is never reached", highest, seats),
-                out_.command("sentinel set", "quorum", majority));
+                // Fewer than three Sentinels survive no failure, so there the missing ones are the cause.
+                seats >= 3 ? out_.command("sentinel set", "quorum", majority).text()
+                           : "start the missing Sentinels; they find each other through the master");
         else if (seats > 1 && lowest < majority)
             out_.add(Severity::info, "SENTINEL_QUORUM", "",
                      fmt::format("the quorum is {}, below the majority of {} Sentinels: {} can report the master down, "
@@ -310,7 +304,6 @@ class Judgement {
     std::string reset() const { return out_.command("sentinel reset"); }
 
     Findings& out_;
-    const fleet::Instance& instance_;
     const Picture& picture_;
     const Council& council_;
     const Whose& whose_;
@@ -321,7 +314,7 @@ class Judgement {
 std::vector<Finding> find_about_council(const fleet::Instance& instance, const Picture& picture, const Council& council,
                                         const Whose& whose) {
     Findings out(instance, picture);
-    Judgement(out, instance, picture, council, whose).run();
+    Judgement(out, picture, council, whose).run();
     return out.take();
 }
 

@@ -1,5 +1,6 @@
 #include "topology/findings.h"
 
+#include "base/text.h"
 #include "topology/system.h"
 
 #include <fmt/core.h>
@@ -30,6 +31,12 @@ Hint Findings::cure_or(std::string_view subcommand) const {
 std::string Findings::look_at(const fleet::Node& node) const {
     return node.pod.empty() ? std::string()
                             : Hint::kubectl("logs", "-n", node.ns, node.pod, "--all-containers", "--tail=50").text();
+}
+
+std::string Findings::read_log(const fleet::Node& node, const std::string& logfile) const {
+    if (!node.pod.empty()) return look_at(node);
+    return logfile.empty() ? "read the log of " + node.name
+                           : fmt::format("read the log {} on {}", printable(logfile), node.name);
 }
 
 std::vector<Finding> Findings::take() {

@@ -36,6 +36,9 @@ class Findings {
     std::string kubectl(std::string_view verb, const Arguments&... arguments) const {
         return instance_.ns.empty() ? std::string() : Hint::kubectl(verb, arguments..., "-n", instance_.ns).text();
     }
+    // "read /var/log/redis.log on db1:6379"; in Kubernetes the kubectl command.
+    std::string read_log(const fleet::Node& node, const std::string& logfile) const;
+    bool has(std::string_view code) const { return std::ranges::count(list_, code, &Finding::code) > 0; }
     // Critical first, else as added.
     std::vector<Finding> take();
 

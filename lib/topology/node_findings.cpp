@@ -1,3 +1,5 @@
+#include "base/reasons.h"
+#include "topology/data_difference.h"
 #include "topology/findings.h"
 #include "topology/lag.h"
 #include "topology/role_labels.h"
@@ -52,6 +54,15 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
             fmt::format("{}; start it again, or remove it from the Sentinels if it is gone for good", message),
             out.command("sentinel reset"));
     std::string hint = error.hint.empty() ? out.look_at(node) : error.hint;
+    if (error.reason == reasons::max_clients && node.kind == fleet::NodeKind::redis)
+        hint = "close some clients, for example by restarting an application, then: " +
+               out.command("config set", "maxclients", "N", "--node", name);
+    // It cannot be reached to load the renewed file unless its certificate is ignored once.
+    if (error.reason == reasons::certificate && message.find("expired") != std::string::npos)
+        hint = node.kind == fleet::NodeKind::redis
+                   ? "renew its tls-cert-file, then load it: " +
+                         out.command("config set", "tls-cert-file", "FILE", "--node", name, "--insecure")
+                   : "renew its tls-cert-file, and restart it";
     if (error.reason == "BUSY")
         hint = "wait for it; if it never ends and has written nothing: " +
                out.command("exec", "--node", name, "--", "SCRIPT", "KILL");
@@ -99,7 +110,14 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
         const int64_t follow = node.view->good_replicas.value_or(0);
         why = fmt::format("min-replicas-to-write needs {1} replicas, and only {0} follow closely enough", follow,
                           node.view->wanted_replicas);
-        fix = out.command("config set", "min-replicas-to-write", follow, "--node", node.name);
+        // The setting is the cause only if no replica is missing.
+        const auto missing = std::ranges::find_if(picture.nodes, [&](const NodePicture& other) {
+            return &other != &node && (!other.view || other.view->link_up == false || other.lag_seconds > 1);
+        });
+        if (missing != picture.nodes.end()) why += fmt::format("; bring back {}", missing->name);
+        fix = missing != picture.nodes.end()
+                  ? out.command("doctor")
+                  : out.command("config set", "min-replicas-to-write", follow, "--node", node.name);
     }
     std::string message = fmt::format("{} refuses every write with {}: {}", node.name, word, why);
     if (fix) return out.add(Severity::critical, "WRITES_REFUSED", node.name, std::move(message), *fix);
@@ -120,7 +138,7 @@ void about_link(Findings& out, const fleet::Node& asked, const NodePicture& node
     auto since = view.link_down_seconds ? fmt::format(" for {} s", *view.link_down_seconds) : std::string();
     out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name,
             fmt::format("{} has no link to its master {}{}", node.name, master_text(node), since),
-            master && master->view ? out.command("resync-replica", node.name).text() : out.look_at(asked));
+            master && master->view ? out.command("doctor").text() : out.look_at(asked));
 }
 
 void about_history(Findings& out, const NodePicture& node, const NodePicture* top) {
@@ -139,6 +157,20 @@ void about_history(Findings& out, const NodePicture& node, const NodePicture* to
                 fmt::format("it is not known how far {} is behind {}", node.name, top->name),
                 out.command("replica-lag"));
     }
+}
+
+// Equal offsets do not prove equal data.
+void about_data(Findings& out, const NodePicture& node, const Picture& picture) {
+    const NodePicture* master = linked_master(picture, node);
+    if (master == nullptr) return;
+    const std::optional<KeyDifference> keys = compare_keys(*master->view->data, *node.view->data);
+    const bool differs = keys && keys->is_certain;
+    const std::string why = differs ? keys->text : replication_errors(*node.view->data);
+    if (why.empty()) return;
+    out.add(differs && keys->lacks_keys ? Severity::critical : Severity::warning, "REPLICA_DATA_DIFFERS", node.name,
+            fmt::format("{} {} the data of {}: {}", node.name, differs ? "does not hold" : "may not hold", master->name,
+                        why),
+            out.command("resync-replica", node.name, "--full"));
 }
 
 void about_label(Findings& out, const fleet::Instance& instance, const NodePicture& node,
@@ -220,10 +252,13 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         if (cluster) continue;
         if (view.read_only == false)
             out.add(Severity::warning, "WRITABLE_REPLICA", node.name,
-                    fmt::format("{} is a replica that accepts writes: they are never replicated and are lost with its "
-                                "next full copy",
+                    fmt::format("{} is a replica that accepts writes (replica-read-only no): they are never replicated "
+                                "and are lost with its next full copy",
                                 node.name),
-                    out.command("config set", "replica-read-only", "yes", "--node", node.name));
+                    out.command("config set", "replica-read-only", "yes", "--node", node.name) +
+                        "\nthen check whether it was written to: " +
+                        out.command("data diff", "--all", "--node", node.name));
+        about_data(out, node, picture);
         const auto& followed = graph.master[i];
         if (followed && picture.nodes[*followed].view && picture.nodes[*followed].view->role == Role::replica &&
             circling.count(i) == 0)

@@ -1,6 +1,7 @@
 #include "topology/candidacy.h"
 #include "topology/findings.h"
 #include "topology/role_labels.h"
+#include "topology/sentinel_links.h"
 #include "topology/service_verdict.h"
 
 #include <fmt/core.h>
@@ -91,6 +92,7 @@ std::set<std::string> led_by_wrong_labels(const fleet::Instance& instance, const
 
 void find_about_surroundings(Findings& out, const fleet::Instance& instance, const Picture& picture) {
     about_sentinels(out, picture);
+    find_about_sentinel_links(out, instance, picture);
     const std::set<std::string> led_astray = led_by_wrong_labels(instance, picture);
     for (const auto& service : picture.services) {
         auto fault = fault_of(service, picture);

@@ -1,4 +1,5 @@
 // The replies of a node → its view.
+#include "redis/acl.h"
 #include "redis/node_view.h"
 
 #include <cstdint>
@@ -15,6 +16,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     Value text{Value::Type::string, std::string(bytes), 0, {}}, denied{Value::Type::error, "NOPERM", 0, {}};
     (void)parse_node_view({text, text, text, denied});
 
+    // The same text as a line of ACL LIST.
+    for (const auto& [name, user] : read_acl_users({Value::Type::array, {}, 0, {text}}).value_or(AclUsers())) {
+        (void)user.may_run("config|get", {"@admin"});
+        (void)user.may_use_channel(name);
+    }
+
     // Or the bytes as they come over the wire.
     Decoder decoder;
     decoder.feed(bytes);
@@ -25,5 +32,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         replies.push_back(std::move(**reply));
     }
     (void)parse_node_view(replies);
+    for (const Value& reply : replies) (void)read_acl_log(reply);
     return 0;
 }

@@ -1,7 +1,7 @@
 #include "backup/atomic_file.h"
 #include "backup/catalog.h"
 #include "backup/manifest.h"
-#include "backup/sha256.h"
+#include "base/sha256.h"
 #include "tests/support/temp_dir.h"
 
 #include <doctest/doctest.h>

@@ -56,6 +56,7 @@ class FactsWorld {
         facts.picture = world.look();
         for (const Result<redis::NodeView>& view : world.answers().nodes) {
             if (view) {
+                facts.inspections.try_emplace(facts.instance.nodes[facts.nodes.size()].name);
                 facts.nodes.push_back(healthy_node(*view));
             } else {
                 facts.nodes.emplace_back().view = fail(view.error());

@@ -51,6 +51,14 @@ bool may_be_refused(const std::vector<Words>& commands, size_t index) {
     });
 }
 
+constexpr const char* not_saved_reason = "CONFIG_NOT_SAVED";
+
+// A Sentinel that cannot write its file has made the change all the same (redis src/sentinel.c
+// sentinelFlushConfigAndReply). Undoing it would send clients to the wrong node again.
+bool is_applied_but_not_saved(const redis::Value& reply) {
+    return reply.text.starts_with("ERR Failed to save config file");
+}
+
 class Performer {
   public:
     Performer(InstanceClient& client, Readings& readings) : client_(client), readings_(readings) {}
@@ -64,6 +72,7 @@ class Performer {
         for (const Send::To& to : send.to) asks.push_back({to.node, to.commands});
         const std::vector<Answer> answers = client_.ask(asks, Deadline::after(action_timeout));
         std::optional<Error> worst;
+        std::string not_saved;
         for (size_t i = 0; i < answers.size(); i++) {
             if (!answers[i]) {
                 worst = at_node(send.to[i].node, with_uncertainty(answers[i].error()));
@@ -74,8 +83,22 @@ class Performer {
                 // EXEC carries the errors of its commands inside.
                 const auto inner = std::ranges::find_if(reply->elements, &redis::Value::is_error);
                 if (inner != reply->elements.end()) reply = &*inner;
-                if (!reply->is_error() || worst || may_be_refused(send.to[i].commands, c)) continue;
-                worst = at_node(send.to[i].node, redis::reply_error(*reply, send.to[i].commands[c].front()));
+                if (!reply->is_error() || may_be_refused(send.to[i].commands, c)) continue;
+                if (is_applied_but_not_saved(*reply)) continue;
+                Error error = redis::reply_error(*reply, send.to[i].commands[c].front());
+                if (send.to[i].commands[c] == Words{"CONFIG", "REWRITE"}) {
+                    not_saved += (not_saved.empty() ? "" : ", ") + send.to[i].node;
+                    if (worst && worst->reason != not_saved_reason) continue;
+                    worst = Error{error.code,
+                                  fmt::format("CONFIG REWRITE failed on {} ({}), so a restart undoes the change",
+                                              not_saved, error.cause),
+                                  error.cause,
+                                  "make the configuration file and its directory writable, then: " +
+                                      Hint("exec", "--all", "--", "CONFIG", "REWRITE"),
+                                  not_saved_reason};
+                } else if (!worst) {
+                    worst = at_node(send.to[i].node, std::move(error));
+                }
             }
         }
         if (worst) return fail(std::move(*worst));
@@ -297,7 +320,7 @@ class Performer {
         TRY_ASSIGN(const auto replies, send_change(ask));
         // REMOVE may fail: the Sentinel then did not monitor that name.
         for (size_t i = monitor.forget.size(); i < replies.size(); i++)
-            if (replies[i].is_error())
+            if (replies[i].is_error() && !is_applied_but_not_saved(replies[i]))
                 return fail(at_node(monitor.node, redis::reply_error(replies[i], "SENTINEL " + ask.requests[i][1])));
         return {};
     }
@@ -349,6 +372,12 @@ class Performer {
 
 Error uncertain_error(std::string message, std::string cause) {
     return {ErrorCode::timeout, std::move(message), std::move(cause), Hint("resume"), std::string(uncertain)};
+}
+
+void probe_first_write(InstanceClient& client, const std::string& node, const std::string& key, Readings& readings) {
+    if (key.empty() || readings.first_write) return;
+    const Answer answer = client.ask_one({node, {probe_words(key)}}, promotion_precheck_timeout);
+    if (answer && !answer->front().is_error()) readings.first_write = SteadyClock::now();
 }
 
 bool may_have_arrived(const Error& error) {

@@ -48,4 +48,8 @@ Result<void> notify_sentinels(InstanceClient& client, NotifySentinels notificati
 // Errors: conflict (the replica was promoted nevertheless), UNCERTAIN.
 Result<void> take_back(InstanceClient& client, const TakeBack& back);
 
+// Records the time of the first write on a node that has just reported the role master. A replica is never probed,
+// because its statistics would show the refusal as a client's.
+void probe_first_write(InstanceClient& client, const std::string& node, const std::string& key, Readings& readings);
+
 }  // namespace redisctl::changes

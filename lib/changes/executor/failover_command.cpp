@@ -36,6 +36,7 @@ class HandOverSupervisor {
         TRY(supervise());
         const TimePoint promoted = SteadyClock::now(), pause_ends = started_ + Millis(over_.pause_ms);
         const bool redirected = redirect_clients(client_, over_);
+        if (target_role_ == Role::master) probe_first_write(client_, over_.to, over_.probe_key, readings_);
         if (over_.pause_ms == 0 || !readings_.first_write) return {};
         // Clients can write again when they are closed, or else when the pause ends.
         const TimePoint now = SteadyClock::now();
@@ -88,12 +89,7 @@ class HandOverSupervisor {
 
     static Millis since(TimePoint point) { return std::chrono::duration_cast<Millis>(SteadyClock::now() - point); }
 
-    Ask target_request() const {
-        Ask ask{over_.to, {{"REPLCONF", "GETACK", "*"}, {"ROLE"}}};
-        // Refused with READONLY until the moment of the promotion, so the first OK is the first write.
-        if (!over_.probe_key.empty()) ask.requests.push_back(probe_words(over_.probe_key));
-        return ask;
-    }
+    Ask target_request() const { return {over_.to, {{"REPLCONF", "GETACK", "*"}, {"ROLE"}}}; }
 
     bool follows_target(const NodeView& view) const {
         return view.role == Role::replica && view.master_host == over_.host && view.master_port == over_.port;
@@ -141,9 +137,6 @@ class HandOverSupervisor {
         const Value& role = answer->front();
         if (!role.elements.empty()) target_role_ = role.elements[0].text == "master" ? Role::master : Role::replica;
         promoted_ = target_role_ == Role::master;
-        const bool written = answer->size() > 1 && (*answer)[1].text == "OK" && !(*answer)[1].is_error();
-        if (written && !readings_.first_write) readings_.first_write = SteadyClock::now();
-        promoted_ = promoted_ || written;
     }
 
     // Errors end the supervision.

@@ -131,10 +131,8 @@ class SentinelFailoverSupervisor {
 
     void poll(Millis timeout = sentinel_request_timeout) {
         const TimePoint now = SteadyClock::now();
-        // Refused with READONLY until the moment of the promotion, so the first OK is the first write.
         std::vector<Ask> asks{{failover_.to, {{"ROLE"}}}};
         std::vector<Words>& requests = asks.front().requests;
-        if (!failover_.probe_key.empty()) requests.push_back(probe_words(failover_.probe_key));
         if (failover_.coordinated) {
             requests.push_back({"REPLCONF", "GETACK", "*"});
             asks.push_back({failover_.from, {{"INFO", "replication"}}});
@@ -147,10 +145,8 @@ class SentinelFailoverSupervisor {
         target_timeout_ = target ? std::clamp(10 * took, min_target_timeout, sentinel_request_timeout)
                                  : std::min(2 * target_timeout_, sentinel_request_timeout);
         if (!target) return;
-        const bool written =
-            !failover_.probe_key.empty() && target->size() > 1 && (*target)[1].type == Value::Type::status;
-        if (written && !readings_.first_write) readings_.first_write = SteadyClock::now();
-        promoted_ = is_master(target) || written;
+        promoted_ = is_master(target);
+        if (promoted_) probe_first_write(client_, failover_.to, failover_.probe_key, readings_);
         if (!promoted_) readings_.last_blocked = now;
     }
 

@@ -7,7 +7,7 @@
 
 struct evp_md_ctx_st;
 
-namespace redisctl::backup {
+namespace redisctl {
 
 class Sha256 {
   public:
@@ -24,4 +24,4 @@ class Sha256 {
 
 std::string sha256_of(std::string_view bytes);
 
-}  // namespace redisctl::backup
+}  // namespace redisctl

@@ -1,11 +1,11 @@
-#include "backup/sha256.h"
+#include "base/sha256.h"
 
 #include <fmt/core.h>
 #include <openssl/evp.h>
 
 #include <array>
 
-namespace redisctl::backup {
+namespace redisctl {
 
 Sha256::Sha256() : context_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
     EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr);
@@ -36,4 +36,4 @@ std::string sha256_of(std::string_view bytes) {
     return sha256.hex();
 }
 
-}  // namespace redisctl::backup
+}  // namespace redisctl

@@ -1,0 +1,214 @@
+#include "health/comparison.h"
+
+#include "base/text.h"
+#include "health/fixes.h"
+#include "topology/data_difference.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <iterator>
+
+namespace redisctl::health {
+
+namespace {
+
+using Harm = Difference::Harm;
+using Kind = Difference::Kind;
+
+// The patterns of `needed` that `granted` does not have. `everything`: the pattern that covers all others.
+std::vector<std::string> lacking_patterns(const std::set<std::string>& needed, const std::set<std::string>& granted,
+                                          const char* everything) {
+    std::vector<std::string> lacking;
+    if (!granted.contains(everything)) std::ranges::set_difference(needed, granted, std::back_inserter(lacking));
+    return lacking;
+}
+
+class Comparison {
+  public:
+    Comparison(const failover::Facts& facts, const std::string& master, const std::string& candidate)
+        : facts_(facts),
+          hints_(facts.instance, facts.picture),
+          master_name_(master),
+          name_(candidate),
+          master_(facts.inspection_of(master)),
+          candidate_(facts.inspection_of(candidate)) {}
+
+    std::vector<Difference> run() {
+        compare_data();
+        if (master_ == nullptr || candidate_ == nullptr) return std::move(found_);
+        compare_evictions();
+        compare_features();
+        if (master_->users && candidate_->users)
+            for (const auto& [name, user] : *master_->users)
+                if (user.enabled) compare_user(name, user);
+        return std::move(found_);
+    }
+
+  private:
+    std::string full_resync() const { return hints_.command("resync-replica", name_, "--full"); }
+
+    // Under live writes no two readings have the same offset. A difference then counts if a later pair of readings
+    // shows it too, by which time the replica has applied all that the master had at the first.
+    void compare_data() {
+        const auto replica = std::ranges::find(facts_.picture.nodes, name_, &topology::NodePicture::name);
+        const topology::NodePicture* master =
+            replica == facts_.picture.nodes.end() ? nullptr : topology::linked_master(facts_.picture, *replica);
+        if (master == nullptr || master->name != master_name_) return;
+        std::optional<topology::KeyDifference> keys = topology::compare_keys(*master->view->data, *replica->view->data);
+        if (master_ != nullptr && candidate_ != nullptr)
+            if (const auto theirs = redis::data_summary(master_->info), own = redis::data_summary(candidate_->info);
+                theirs && own && redis::text_of(candidate_->info, "master_link_status") == "up") {
+                const bool seen_before = keys && (keys->is_certain || own->offset >= master->view->data->offset);
+                keys = topology::compare_keys(*theirs, *own);
+                if (keys && seen_before) keys->is_certain = true;
+            }
+        if (keys && keys->is_certain)
+            found_.push_back({Kind::data, keys->lacks_keys ? Harm::certain : Harm::likely, keys->text, full_resync()});
+        if (std::string errors = topology::replication_errors(*replica->view->data); !errors.empty())
+            found_.push_back({Kind::replication_errors, Harm::likely, std::move(errors), full_resync()});
+    }
+
+    void compare_evictions() {
+        if (candidate_->setting("replica-ignore-maxmemory") != "no" || candidate_->number("maxmemory") <= 0) return;
+        const int64_t evicted = candidate_->counter("evicted_keys").value_or(0);
+        found_.push_back({Kind::data, evicted > 0 ? Harm::likely : Harm::possible,
+                          fmt::format("with replica-ignore-maxmemory no it {} keys that the master keeps",
+                                      evicted > 0 ? fmt::format("has evicted {}", evicted) : "can evict"),
+                          hints_.command("config set", "replica-ignore-maxmemory", "yes", "--node", name_) +
+                              (evicted > 0 ? "\n" + full_resync() : "")});
+    }
+
+    void compare_features() {
+        const auto needed = master_->number("databases"), available = candidate_->number("databases");
+        if (needed && available && *available < *needed) {
+            const bool in_use = std::ranges::any_of(redis::keys_by_database(master_->info), [&](const auto& database) {
+                return parse_int(database.first.substr(2)) >= *available;
+            });
+            found_.push_back(
+                {Kind::features, in_use ? Harm::certain : Harm::possible,
+                 fmt::format("it has databases {}, but the master has {}: writes to the higher ones land in "
+                             "another database",
+                             *available, *needed),
+                 set_in_file(facts_, name_, fmt::format("databases {}", *needed)) +
+                     (in_use ? "\n" + full_resync() : "")});
+        }
+        if (const auto modules = lacking_modules(*master_, *candidate_); !modules.empty())
+            found_.push_back({Kind::features, Harm::likely,
+                              printable(fmt::format("it lacks the modules {} (loadmodule)", fmt::join(modules, ", "))),
+                              set_in_file(facts_, name_, "loadmodule PATH")});
+        for (const std::string& command : lacking_commands(*master_, *candidate_))
+            found_.push_back(
+                {Kind::features, Harm::likely,
+                 fmt::format("it does not know {}, which the master has run ({})", printable(upper(command)),
+                             same_version() ? "rename-command" : "another version, or rename-command"),
+                 (same_version() ? remove_from_file(facts_, name_, "rename-command " + printable(upper(command)))
+                                 : "give it the version of the master") +
+                     "\n" + full_resync()});
+    }
+
+    bool same_version() const {
+        const redis::ServerFacts master = redis::server_facts(master_->info),
+                                 candidate = redis::server_facts(candidate_->info);
+        return master.server == candidate.server && master.version == candidate.version;
+    }
+
+    // Versions spell the same rules differently, so commands are compared by what the rules permit.
+    std::vector<std::string> lacking_rules(const redis::AclUser& expected, const redis::AclUser& actual) const {
+        std::vector<std::string> rules = lacking_patterns(expected.keys, actual.keys, "~*");
+        std::ranges::move(lacking_patterns(expected.channels, actual.channels, "&*"), std::back_inserter(rules));
+        for (const auto& [command, entry] : master_->commands)
+            if (const CommandEntry* there = candidate_->command(command);
+                entry.exists && there != nullptr && there->exists && expected.may_run(command, entry.categories) &&
+                !actual.may_run(command, there->categories))
+                rules.push_back("+" + command);
+        return rules;
+    }
+
+    void compare_user(const std::string& name, const redis::AclUser& expected) {
+        const redis::AclUser* actual = candidate_->user(name);
+        if (actual != nullptr && *actual == expected) return;
+        const bool is_connected = std::ranges::any_of(master_->clients, [&](const redis::ConnectedClient& client) {
+            return client.user == name && client.is_application();
+        });
+        const auto add = [&](Harm harm, std::string_view what) {
+            found_.push_back({Kind::users, is_connected ? harm : Harm::possible,
+                              printable(fmt::format("the ACL user {} {}{}", name, what,
+                                                    is_connected ? ", and is connected to the master" : "")),
+                              copy_user(hints_, name, master_name_)});
+        };
+        if (actual == nullptr) return add(Harm::certain, "does not exist");
+        if (!actual->enabled) return add(Harm::certain, "is disabled");
+        const std::set<std::string>&needed = expected.password_hashes, &accepted = actual->password_hashes;
+        if (!actual->no_password && (expected.no_password || !std::ranges::includes(accepted, needed)))
+            return std::ranges::find_first_of(needed, accepted) == needed.end()
+                       ? add(Harm::certain,
+                             name == "default" ? "has another password (requirepass)" : "has another password")
+                       : add(Harm::likely, "lacks one of its passwords");
+        if (const std::vector<std::string> rules = lacking_rules(expected, *actual); !rules.empty())
+            return add(Harm::likely, "lacks " + topology::some_of(rules));
+        if (same_version() && expected.commands != actual->commands)
+            add(Harm::possible, fmt::format("has the rules \"{}\", but \"{}\" on the master",
+                                            trim(actual->commands.front()), trim(expected.commands.front())));
+    }
+
+    const failover::Facts& facts_;
+    const topology::Findings hints_;
+    const std::string &master_name_, &name_;
+    const Inspection *master_, *candidate_;
+    std::vector<Difference> found_;
+};
+
+}  // namespace
+
+std::vector<Difference> compare_with_master(const failover::Facts& facts, const std::string& master,
+                                            const std::string& candidate) {
+    return Comparison(facts, master, candidate).run();
+}
+
+std::vector<std::string> lacking_modules(const Inspection& master, const Inspection& candidate) {
+    std::vector<std::string> names;
+    if (master.modules && candidate.modules)
+        std::ranges::set_difference(*master.modules, *candidate.modules, std::back_inserter(names));
+    return names;
+}
+
+std::vector<std::string> lacking_users(const Inspection& master, const Inspection& candidate) {
+    std::vector<std::string> names;
+    if (!master.users || !candidate.users) return names;
+    for (const auto& [name, user] : *master.users)
+        if (!candidate.users->contains(name)) names.push_back(name);
+    return names;
+}
+
+std::vector<std::string> lacking_commands(const Inspection& master, const Inspection& candidate) {
+    const auto lacks = [&](std::string_view name) {
+        const CommandEntry *here = master.command(name), *there = candidate.command(name);
+        return here != nullptr && here->writes && there != nullptr && !there->exists;
+    };
+    std::vector<std::string> names = master.commands_run();
+    // Redis 8.2 replicates HINCRBYFLOAT as HSETEX (src/t_hash.c hincrbyfloatCommand).
+    std::erase_if(
+        names, [&](const std::string& name) { return !lacks(name) && !(name == "hincrbyfloat" && lacks("hsetex")); });
+    return names;
+}
+
+const std::vector<const char*>& noticed_settings() {
+    static const std::vector<const char*> names{"maxmemory",
+                                                "maxmemory-policy",
+                                                "appendonly",
+                                                "save",
+                                                "maxclients",
+                                                "databases",
+                                                "notify-keyspace-events",
+                                                "timeout",
+                                                "client-output-buffer-limit",
+                                                "proto-max-bulk-len",
+                                                "client-query-buffer-limit",
+                                                "maxmemory-clients",
+                                                "tls-auth-clients"};
+    return names;
+}
+
+}  // namespace redisctl::health

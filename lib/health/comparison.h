@@ -1,0 +1,37 @@
+// How a replica differs from its master, as clients would find it after a failover. Pure.
+#pragma once
+
+#include "health/facts.h"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace redisctl::health {
+
+struct Difference {
+    enum class Kind : uint8_t { data, replication_errors, features, users };
+    enum class Harm : uint8_t {
+        possible,  // only to a client that is not connected now, or to data that does not exist yet
+        likely,    // blocks a planned switch
+        certain,   // blocks it too, and is critical
+    };
+    Kind kind = Kind::data;
+    Harm harm = Harm::possible;
+    std::string what, fix;
+};
+
+// Only what both nodes have shown; without their inspections, only what the instance state shows of their data.
+std::vector<Difference> compare_with_master(const failover::Facts& facts, const std::string& master,
+                                            const std::string& candidate);
+
+// What the master has and the candidate lacks. Empty if one of them does not tell.
+std::vector<std::string> lacking_modules(const Inspection& master, const Inspection& candidate);
+std::vector<std::string> lacking_users(const Inspection& master, const Inspection& candidate);
+// The write commands that the master has run. A replica skips them without telling anybody.
+std::vector<std::string> lacking_commands(const Inspection& master, const Inspection& candidate);
+
+// Settings whose value clients notice.
+const std::vector<const char*>& noticed_settings();
+
+}  // namespace redisctl::health

@@ -1,0 +1,155 @@
+// What would go wrong in a failover, and what will go wrong soon.
+#include "base/text.h"
+#include "health/comparison.h"
+#include "health/findings.h"
+#include "health/fixes.h"
+#include "health/links.h"
+#include "topology/candidacy.h"
+#include "topology/council.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <ctime>
+#include <map>
+
+namespace redisctl::health {
+
+namespace {
+
+// Persistence must not be switched off to make nodes equal. Otherwise the most common value counts, then the master's.
+std::string preferred_value(std::string_view setting, const std::map<std::string, std::vector<std::string>>& values,
+                            const std::string& master) {
+    const auto rank = [&](const auto& entry) {
+        const bool persists =
+            (setting == "save" && !entry.first.empty()) || (setting == "appendonly" && entry.first == "yes");
+        return std::tuple(persists, entry.second.size(), std::ranges::count(entry.second, master));
+    };
+    return std::ranges::max_element(values, {}, rank)->first;
+}
+
+void about_different_settings(topology::Findings& out, const failover::Facts& facts) {
+    for (const std::string setting : noticed_settings()) {
+        std::map<std::string, std::vector<std::string>> values;
+        for (const fleet::Node& node : facts.instance.nodes)
+            if (const Inspection* found = facts.inspection_of(node.name);
+                found != nullptr && found->settings.contains(setting))
+                values[found->setting(setting)].push_back(node.name);
+        if (values.size() < 2) continue;
+        const std::string preferred = preferred_value(setting, values, facts.master);
+        std::vector<std::string> words;
+        words.reserve(values.size());
+        for (const auto& [value, nodes] : values)
+            words.push_back(fmt::format("\"{}\" on {}", printable(value), topology::some_of(nodes)));
+        out.add(
+            Severity::warning, "SETTINGS_DIFFER", "",
+            fmt::format("{} differs between the nodes, so a switch changes it: {}", setting, fmt::join(words, ", ")),
+            setting == "databases" ? "start all nodes with the highest of these values"
+                                   : out.command("config set", setting, preferred).text());
+    }
+}
+
+// The dead master is no replica of the new one.
+void about_required_replicas(topology::Findings& out, const failover::Facts& facts, const std::string& master,
+                             const std::string& candidate) {
+    const Inspection *own = facts.inspection_of(candidate), *theirs = facts.inspection_of(master);
+    if (own == nullptr || theirs == nullptr || own->number("min-replicas-max-lag") == 0) return;
+    const int64_t required = own->number("min-replicas-to-write").value_or(0),
+                  left = std::ssize(facts.instance.nodes) - 2;
+    const int64_t on_master = theirs->number("min-replicas-to-write").value_or(0);
+    if (required <= left) return;
+    out.add(
+        Severity::warning, "CANDIDATE_DIFFERS", candidate,
+        fmt::format("after a failover {} would refuse writes: it has min-replicas-to-write {}, and {} would be left",
+                    candidate, required, counted(left, "replica")),
+        on_master <= left ? out.command("config set", "min-replicas-to-write", on_master, "--node", candidate).text()
+                          : "add a replica, or accept that writes wait until the old master is back");
+}
+
+void about_certificate(topology::Findings& out, const fleet::Node& node, const Inspection& found) {
+    if (!found.certificate) return;
+    constexpr int64_t hour = 3600, two_weeks = hour * 24 * 14;
+    // Short-lived certificates are usually renewed after two thirds of their lifetime.
+    const int64_t notice =
+        std::clamp((found.certificate->not_after - found.certificate->not_before) / 5, hour, two_weeks);
+    const int64_t left = found.certificate->not_after - std::time(nullptr);
+    if (left >= notice) return;
+    out.add(left < 0 ? Severity::critical : Severity::warning, "CERTIFICATE_EXPIRES", node.name,
+            fmt::format("the certificate that {} has loaded (tls-cert-file) {} {}: {} new connections fail", node.name,
+                        left < 0 ? "expired at" : "expires at", rfc3339(found.certificate->not_after),
+                        left < 0 ? "since then" : "in " + topology::rough_time(1000 * left)),
+            reload_certificate(out, node, found));
+}
+
+void about_connections(topology::Findings& out, const failover::Facts& facts, const fleet::Node& node,
+                       const Inspection& found) {
+    const std::optional<int64_t> limit =
+        found.number("maxclients") ? found.number("maxclients") : found.counter("maxclients");
+    const int64_t used =
+        found.counter("connected_clients").value_or(0) + found.counter("connected_slaves").value_or(0) -
+        std::ranges::count_if(found.clients, [](const auto& one) { return one.name.starts_with("redisctl:"); });
+    if (!limit || 10 * used < 9 * *limit) return;
+    const std::string larger = std::to_string(2 * *limit);
+    out.add(Severity::warning, "MAXCLIENTS_NEARLY_REACHED", node.name,
+            fmt::format("{} has {} clients, and maxclients is {}: at the limit it refuses replicas, Sentinels and "
+                        "redisctl too",
+                        node.name, used, *limit),
+            node.kind == fleet::NodeKind::sentinel
+                ? set_in_file(facts, node.name, "maxclients " + larger)
+                : set_on(out, node, "maxclients", larger) +
+                      "\nto find a client that leaks connections: " + out.command("clients", "--node", node.name));
+}
+
+// Statistics do not show the order of calls, so only a file that was never written counts.
+void about_config_file(topology::Findings& out, const failover::Facts& facts, const fleet::Node& node,
+                       const Inspection& found) {
+    const std::string path = printable(redis::text_of(found.info, "config_file"));
+    const int64_t failed = redis::statistic_of(found.info, "cmdstat_config|rewrite", "failed_calls");
+    if (path.empty() || failed == 0 || !facts.picture.traits().config_stays) return;
+    const bool never = failed == redis::statistic_of(found.info, "cmdstat_config|rewrite", "calls");
+    out.add(never ? Severity::warning : Severity::info, "CONFIG_NOT_SAVED", node.name,
+            fmt::format("CONFIG REWRITE has failed {} on {}: a restart undoes a failover that is not saved in its "
+                        "configuration file",
+                        counted(failed, "time"), node.name),
+            fmt::format("make {} writable on {}, and its directory, then: {}", path, node.name,
+                        out.command("exec", "--node", node.name, "--", "CONFIG", "REWRITE")));
+}
+
+}  // namespace
+
+void find_about_candidates(topology::Findings& out, const failover::Facts& facts) {
+    const topology::NodePicture* master = only_master(facts.picture);
+    if (master == nullptr) return;
+    for (const topology::NodePicture& node : facts.picture.nodes) {
+        if (!node.view || node.view->role != redis::Role::replica) continue;
+        const bool is_candidate = node.view->priority != 0;
+        for (const Difference& difference : compare_with_master(facts, master->name, node.name)) {
+            const bool is_data =
+                difference.kind == Difference::Kind::data || difference.kind == Difference::Kind::replication_errors;
+            if (!is_candidate && difference.kind == Difference::Kind::users) continue;
+            out.add(difference.harm == Difference::Harm::certain ? Severity::critical : Severity::warning,
+                    is_data ? "REPLICA_DATA_DIFFERS" : "CANDIDATE_DIFFERS", node.name,
+                    fmt::format("{} differs from {}: {}", node.name, master->name, difference.what), difference.fix);
+        }
+        if (is_candidate) about_required_replicas(out, facts, master->name, node.name);
+    }
+    if (const topology::NodePicture* barred = topology::barred_by_priority(facts.picture);
+        barred && facts.picture.sentinels.empty())
+        out.add(Severity::warning, "CANDIDATE_DIFFERS", barred->name,
+                "no replica can take over when the master fails: all have replica-priority 0",
+                out.command("config set", "replica-priority", 100, "--node", barred->name));
+}
+
+void find_early_warnings(topology::Findings& out, const failover::Facts& facts) {
+    about_different_settings(out, facts);
+    for (const auto* nodes : {&facts.instance.nodes, &facts.instance.sentinels})
+        for (const fleet::Node& node : *nodes)
+            if (const Inspection* found = facts.inspection_of(node.name)) {
+                about_certificate(out, node, *found);
+                about_connections(out, facts, node, *found);
+                about_config_file(out, facts, node, *found);
+            }
+}
+
+}  // namespace redisctl::health

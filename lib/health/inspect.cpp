@@ -1,0 +1,214 @@
+#include "health/inspect.h"
+
+#include "health/links.h"
+#include "kube/pod_log.h"
+#include "redis/command_facts.h"
+#include "redis/reply_error.h"
+#include "redis/sensitive.h"
+#include "session/node_container.h"
+#include "topology/addresses.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace redisctl::health {
+
+namespace {
+
+using redis::Request;
+using redis::Value;
+
+constexpr Millis inspection_round_timeout{3'000}, write_rate_interval{250};
+
+std::vector<Request> inspection_requests(const fleet::Node& node) {
+    const bool is_sentinel = node.kind == fleet::NodeKind::sentinel;
+    return {{"INFO", "all"},    is_sentinel ? Request{"SENTINEL", "CONFIG", "GET", "*"} : Request{"CONFIG", "GET", "*"},
+            {"ACL", "LIST"},    {"ACL", "LOG"},
+            {"CLIENT", "LIST"}, is_sentinel ? Request{"PING"} : Request{"MODULE", "LIST"}};
+}
+
+Result<std::set<std::string>> module_names(const Value& reply) {
+    if (reply.is_error()) return fail(redis::reply_error(reply, "MODULE LIST"));
+    std::set<std::string> names;
+    for (const Value& module : reply.elements)
+        for (size_t i = 0; i + 1 < module.elements.size(); i += 2)
+            if (module.elements[i].text == "name") names.insert(module.elements[i + 1].text);
+    names.erase("lua");  // the script engine of Valkey 9, which has no data
+    return names;
+}
+
+Result<Inspection> read_inspection(const std::vector<Value>& replies) {
+    Inspection found;
+    TRY_ASSIGN(found.info, redis::read_info(replies[0], "server"));
+    found.settings = redis::read_pairs(replies[1], "CONFIG GET").value_or(redis::InfoFields());
+    found.link_password = Secret(found.setting("masterauth") + found.setting("sentinel-pass"));
+    std::erase_if(found.settings, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
+    found.users = redis::read_acl_users(replies[2]);
+    found.denials = redis::read_acl_log(replies[3]);
+    found.clients = redis::read_client_list(replies[4]).value_or(std::vector<redis::ConnectedClient>());
+    found.modules = module_names(replies[5]);
+    return found;
+}
+
+// [name, arity, [flag…], first key, last key, step, [category…], …]
+CommandEntry read_command_entry(const Value& entry) {
+    CommandEntry command;
+    command.exists = redis::is_known(entry);
+    if (entry.elements.size() > 2) {
+        command.writes = std::ranges::count(entry.elements[2].elements, "write", &Value::text) > 0;
+        command.is_admin = std::ranges::count(entry.elements[2].elements, "admin", &Value::text) > 0;
+    }
+    if (entry.elements.size() > 6)
+        for (const Value& category : entry.elements[6].elements) command.categories.push_back(category.text);
+    return command;
+}
+
+class Inspector {
+  public:
+    Inspector(Context& context, failover::Facts& facts) : context_(context), facts_(facts) {}
+
+    Result<void> run() {
+        facts_.inspections.clear();
+        TRY(read_processes());
+        if (std::ranges::any_of(facts_.picture.nodes,
+                                [](const auto& node) { return node.view && node.view->link_up == false; }))
+            TRY(context_.loop().pause(Deadline::after(write_rate_interval)));
+        TRY(read_commands());
+        const auto certificates = context_.fleet().certificates(nodes_, Deadline::after(inspection_round_timeout));
+        for (size_t i = 0; i < nodes_.size(); i++) of(*nodes_[i]).certificate = certificates[i];
+        TRY(probe_announced_addresses());
+        read_logs();
+        return {};
+    }
+
+  private:
+    Inspection& of(const fleet::Node& node) { return facts_.inspections.at(node.name); }
+
+    Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls) {
+        std::vector<fleet::Outcome> outcomes = context_.fleet().exec(calls, Deadline::after(inspection_round_timeout));
+        for (const fleet::Outcome& outcome : outcomes)
+            if (!outcome.replies && outcome.replies.error().code == ErrorCode::interrupted)
+                return fail(outcome.replies.error());
+        return outcomes;
+    }
+
+    bool fell_silent(const fleet::Node& node) const {
+        const failover::NodeFacts* surveyed = facts_.nodes.empty() ? nullptr : facts_.find(node.name);
+        return surveyed != nullptr && !surveyed->view;
+    }
+
+    Result<void> read_processes() {
+        std::vector<fleet::Call> calls;
+        const auto add = [&](const std::vector<fleet::Node>& nodes, const auto& states) {
+            for (size_t i = 0; i < nodes.size(); i++)
+                if (states[i].view && !fell_silent(nodes[i]))
+                    calls.push_back({&nodes[i], inspection_requests(nodes[i])});
+        };
+        add(facts_.instance.nodes, facts_.picture.nodes);
+        add(facts_.instance.sentinels, facts_.picture.sentinels);
+        first_read_ = SteadyClock::now();
+        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
+        for (size_t i = 0; i < calls.size(); i++)
+            if (Result<Inspection> found = outcomes[i].replies.and_then(read_inspection)) {
+                facts_.inspections.emplace(calls[i].node->name, std::move(*found));
+                nodes_.push_back(calls[i].node);
+            }
+        return {};
+    }
+
+    Result<void> read_commands() {
+        std::set<std::string> names = commands_of_links();
+        for (const auto& [node, found] : facts_.inspections)
+            for (std::string& name : found.commands_run()) names.insert(std::move(name));
+        names.insert("hsetex");  // see lacking_commands
+        for (const std::string& name : std::set(names)) names.insert(name.substr(0, name.find('|')));
+        Request request{"COMMAND", "INFO"};
+        request.insert(request.end(), names.begin(), names.end());
+        std::vector<fleet::Call> calls;
+        calls.reserve(nodes_.size());
+        for (const fleet::Node* node : nodes_) calls.push_back({node, {request, {"INFO"}}});
+
+        const auto elapsed = std::chrono::duration_cast<Millis>(SteadyClock::now() - first_read_);
+        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
+        for (size_t i = 0; i < calls.size(); i++) {
+            if (!outcomes[i].replies) continue;
+            Inspection& found = of(*nodes_[i]);
+            const std::vector<Value>& entries = outcomes[i].replies->front().elements;
+            if (auto entry = entries.begin(); entries.size() == names.size())
+                for (const std::string& name : names) found.commands.emplace(name, read_command_entry(*entry++));
+            const auto before = found.counter("master_repl_offset");
+            const auto after =
+                redis::count_of(redis::parse_info(outcomes[i].replies->back().text), "master_repl_offset");
+            if (before && after && elapsed >= write_rate_interval)
+                found.write_rate = (*after - *before) * 1000 / elapsed.count();
+        }
+        return {};
+    }
+
+    // Only on the node's own host: another announced host may be reachable from other places than this one.
+    Result<void> probe_announced_addresses() {
+        std::vector<fleet::Node> addresses;
+        for (size_t i = 0; i < facts_.instance.nodes.size(); i++) {
+            fleet::Node node = facts_.instance.nodes[i];
+            if (!node.pod.empty() || !facts_.inspections.contains(node.name)) continue;
+            const Inspection& found = of(node);
+            const redis::AttachedReplica announced = redis::as_announced(found.settings, *facts_.picture.nodes[i].view);
+            const bool is_local = announced.host.empty() || announced.host == node.address.host ||
+                                  (topology::is_loopback(announced.host) && topology::is_loopback(node.address.host));
+            if (!is_local || (announced.host.empty() && found.number("replica-announce-port").value_or(0) == 0))
+                continue;
+            node.address = {announced.host.empty() ? node.address.host : announced.host, announced.port};
+            addresses.push_back(std::move(node));
+        }
+        std::vector<fleet::Call> calls;
+        calls.reserve(addresses.size());
+        for (const fleet::Node& node : addresses) calls.push_back({&node, {{"INFO", "server"}}, {}, true});
+        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
+        for (size_t i = 0; i < calls.size(); i++) {
+            Inspection& found = of(addresses[i]);
+            const auto& replies = outcomes[i].replies;
+            if (!replies && fleet::is_refused(replies.error())) found.announced = AnnouncedAddress::nothing;
+            if (!replies || replies->front().is_error()) continue;
+            const bool same =
+                redis::parse_info(replies->front().text)["run_id"] == redis::text_of(found.info, "run_id");
+            found.announced = same ? AnnouncedAddress::itself : AnnouncedAddress::other_process;
+        }
+        return {};
+    }
+
+    // A log that cannot be read is one source of evidence less.
+    void read_logs() {
+        constexpr size_t most_logs = 16;
+        std::map<std::string, std::unique_ptr<kube::PodLog>> logs;
+        for (const Link& link : links_of(facts_))
+            for (const fleet::Node* node : {link.from.node, link.to.node}) {
+                if (!link.is_in_trouble() || node == nullptr || logs.size() == most_logs) continue;
+                const kube::Pod* pod = pod_of(facts_.instance, *node);
+                kube::Client* client = context_.fleet().client_of(*node);
+                if (pod == nullptr || client == nullptr || !facts_.inspections.contains(node->name)) continue;
+                kube::LogQuestion question{node->ns, node->pod, container_of(*pod, *node)};
+                question.tail = 100;
+                question.since_seconds = 60;
+                if (!logs.contains(node->name)) logs[node->name] = std::make_unique<kube::PodLog>(*client, question);
+            }
+        const auto all_ended = [&] { return std::ranges::all_of(logs, [](auto& log) { return log.second->ended(); }); };
+        (void)context_.loop().run(all_ended, Deadline::after(inspection_round_timeout));
+        for (const auto& [name, log] : logs)
+            for (kube::LogLine& line : log->take()) facts_.inspections.at(name).log.push_back(std::move(line.text));
+    }
+
+    Context& context_;
+    failover::Facts& facts_;
+    std::vector<const fleet::Node*> nodes_;  // those with an inspection
+    TimePoint first_read_;
+};
+
+}  // namespace
+
+Result<void> inspect(Context& context, failover::Facts& facts) {
+    context.fleet().keep_connections();
+    return Inspector(context, facts).run();
+}
+
+}  // namespace redisctl::health

@@ -1,0 +1,268 @@
+// The layers login and permissions. Passwords are compared with the hashes of ACL LIST, not tried.
+#include "base/text.h"
+#include "health/fixes.h"
+#include "health/link_layers.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <span>
+
+namespace redisctl::health {
+
+namespace {
+
+// redis src/replication.c syncWithMaster; src/sentinel.c sentinelSendPeriodicCommands and sentinelSendSlaveOf.
+constexpr std::array<std::string_view, 2> replica_commands{"psync", "replconf"};
+constexpr std::array<std::string_view, 9> monitoring_commands{
+    "ping", "info", "publish", "subscribe", "multi", "slaveof", "config|rewrite", "client|kill", "exec"};
+constexpr std::array<std::string_view, 3> peer_commands{"ping", "publish", "sentinel|is-master-down-by-addr"};
+constexpr const char* hello_channel = "__sentinel__:hello";
+
+std::string or_default(const std::string& user) {
+    return user.empty() ? "default" : user;
+}
+
+// A Sentinel names its connections after its id. It can do so only when it has logged in.
+const redis::ConnectedClient* connection_of(const topology::SentinelPicture& sentinel, const Inspection& at) {
+    const bool has_id = sentinel.master && sentinel.master->memory;
+    const std::string prefix = "sentinel-" + (has_id ? sentinel.master->memory->my_id.substr(0, 8) : "");
+    const auto found = std::ranges::find_if(at.clients, [&](const auto& one) { return one.name.starts_with(prefix); });
+    return found == at.clients.end() ? nullptr : &*found;
+}
+
+struct WorkingLogin {
+    std::string user, node;
+};
+
+// A Sentinel does not show its auth-user, but uses the same login for all nodes.
+std::optional<WorkingLogin> working_login(const failover::Facts& facts, const topology::SentinelPicture& sentinel) {
+    for (const fleet::Node& node : facts.instance.nodes)
+        if (const Inspection* inspection = facts.inspection_of(node.name))
+            if (const redis::ConnectedClient* connection = connection_of(sentinel, *inspection))
+                return WorkingLogin{or_default(connection->user), node.name};
+    return std::nullopt;
+}
+
+// Empty if it is not known.
+std::string user_of(const InspectedLink& at) {
+    if (at.link.is_replication()) return at.from.settings.empty() ? "" : or_default(at.from.setting("masteruser"));
+    if (const redis::ConnectedClient* connection = connection_of(*at.link.from.sentinel, at.to))
+        return or_default(connection->user);
+    if (at.link.to.sentinel != nullptr)
+        return at.from.link_password.empty() ? "default" : or_default(at.from.setting("sentinel-user"));
+    return working_login(at.facts, *at.link.from.sentinel).value_or(WorkingLogin{}).user;
+}
+
+std::string_view why_refused(const redis::AclUser* user) {
+    return user == nullptr ? "does not exist" : !user->enabled ? "is disabled" : "has another password";
+}
+
+// The target's user is at fault, because `reference` has it as the link needs it.
+LinkFault user_fault(const InspectedLink& at, const std::string& user, const std::string& reference) {
+    const std::string& node = at.link.to.name();
+    return {Layer::login, node, "user " + user,
+            fmt::format("the ACL user {}{} {} on {}, unlike on {}", printable(user),
+                        user == "default" ? " (requirepass)" : "", why_refused(at.to.user(user)), node, reference),
+            copy_user(at.hints, user, reference)};
+}
+
+// An enabled user of the target that has this password; empty if there is none.
+std::string owner_of_password(const Inspection& target, const Secret& password) {
+    for (const auto& [name, user] : *target.users)
+        if (!user.no_password && user.accepts(password)) return name;
+    return {};
+}
+
+// Without the users, the logins that a survey has tried are the evidence.
+bool tried_login_failed(const InspectedLink& at) {
+    const bool is_standby = at.link.state == LinkState::standby;
+    const LinkEnd &replica = is_standby ? at.link.to : at.link.from, &master = is_standby ? at.link.from : at.link.to;
+    if (at.facts.nodes.empty() || master.name() != at.facts.master) return false;
+    const failover::NodeFacts& surveyed = *at.facts.find(replica.name());
+    const auto& tried = is_standby ? surveyed.admits_master : surveyed.admitted_by_master;
+    return tried && !*tried && tried->error().code == ErrorCode::unauthenticated;
+}
+
+std::optional<LinkFault> replica_login_fault(const InspectedLink& at) {
+    const Link& link = at.link;
+    if (at.from.settings.empty()) return std::nullopt;
+    const Secret& password = at.from.link_password;
+    // Without masterauth a replica sends no AUTH at all.
+    const std::string name = password.empty() ? "default" : or_default(at.from.setting("masteruser"));
+    const redis::AclUser* user = at.to.user(name);
+    // AUTH with a password alone is an error if the default user has none.
+    if (user != nullptr && user->enabled && user->no_password && !password.empty() &&
+        at.from.setting("masteruser").empty())
+        return LinkFault{
+            Layer::login, link.from.name(), "masterauth",
+            fmt::format("{} has a masterauth, but {} has no requirepass", link.from.name(), link.to.name()),
+            at.hints.command("password sync")};
+    if (at.to.users ? user != nullptr && user->accepts(password) : !tried_login_failed(at)) return std::nullopt;
+
+    if (at.to.users && !password.empty()) {
+        for (const fleet::Node& node : at.facts.instance.nodes)
+            if (const Inspection* other = at.facts.inspection_of(node.name); other != nullptr && name != "default")
+                if (const redis::AclUser* there = other->user(name); there != nullptr && there->accepts(password))
+                    return user_fault(at, name, node.name);
+        if (const std::string owner = owner_of_password(at.to, password); !owner.empty())
+            return LinkFault{Layer::login, link.from.name(), "masteruser",
+                             fmt::format("{} logs in as {} (masteruser), but its masterauth is the password of {}",
+                                         link.from.name(), printable(name), printable(owner)),
+                             set_on(at.hints, *link.from.node, "masteruser", owner)};
+        if (user == nullptr || !user->enabled)
+            return LinkFault{Layer::login, link.to.name(), "user " + name,
+                             fmt::format("the ACL user {} {} on {}, but is the masteruser of {}", printable(name),
+                                         why_refused(user), link.to.name(), link.from.name()),
+                             set_on(at.hints, *link.from.node, "masteruser", "NAME")};
+    }
+    // `password sync` knows only the default user's password.
+    const bool only_default_user = !at.to.users || (at.to.users->size() == 1 && at.from.setting("masteruser").empty());
+    return LinkFault{
+        Layer::login, link.from.name(), "masterauth",
+        password.empty()
+            ? fmt::format("{} has no masterauth, but {} requires a password", link.from.name(), link.to.name())
+            : fmt::format("the masterauth of {} is not the password of {} on {}", link.from.name(), printable(name),
+                          link.to.name()),
+        only_default_user
+            ? at.hints.command("password sync")
+            : at.hints.command("config set", "masterauth", "--value-file", "FILE", "--node", link.from.name())};
+}
+
+bool requires_password(const Inspection& target) {
+    const redis::AclUser* user = target.user("default");
+    return user != nullptr ? !user->enabled || !user->no_password : target.info.contains("errorstat_NOAUTH");
+}
+
+// A Sentinel that is refused retries every second, and reconnects every 15 s.
+const redis::AclDenial* recent_denial(const Inspection& target, std::string_view reason) {
+    const auto found = std::ranges::find_if(target.denials, [&](const redis::AclDenial& denial) {
+        return denial.reason == reason && denial.age_seconds <= 20 && !denial.of_redisctl;
+    });
+    return found == target.denials.end() ? nullptr : &*found;
+}
+
+std::optional<LinkFault> monitoring_login_fault(const InspectedLink& at) {
+    const Link& link = at.link;
+    if (const auto login = working_login(at.facts, *link.from.sentinel)) {
+        // An open connection stays logged in, but a failover closes it.
+        const Inspection& reference = *at.facts.inspection_of(login->node);
+        const redis::AclUser *here = at.to.user(login->user), *there = reference.user(login->user);
+        if (!at.to.users || there == nullptr || !there->enabled) return std::nullopt;
+        const bool shares_password =
+            here != nullptr &&
+            (here->no_password ||
+             std::ranges::find_first_of(here->password_hashes, there->password_hashes) != here->password_hashes.end());
+        if (here != nullptr && here->enabled && (shares_password || link.state != LinkState::refused))
+            return std::nullopt;
+        return user_fault(at, login->user, login->node);
+    }
+    if (link.state != LinkState::refused || !requires_password(at.to)) return std::nullopt;
+    // It is logged in, and may neither name its connection nor PING.
+    if (const redis::AclDenial* denial = recent_denial(at.to, "command"); denial != nullptr && denial->object == "ping")
+        return std::nullopt;
+
+    const auto set = [&](const char* name, auto... arguments) {
+        return at.hints.command("exec", "--node", link.from.name(), arguments..., "--", "SENTINEL", "SET",
+                                link.from.sentinel->master->name, name);
+    };
+    std::string user = at.to.users && at.to.users->size() > 1 ? "NAME" : "";
+    for (const topology::SentinelPicture& other : at.facts.picture.sentinels)
+        if (const auto login = working_login(at.facts, other)) user = login->user;
+    const redis::AclDenial* denial = recent_denial(at.to, "auth");
+    if (user == "default" || (user.empty() && (denial == nullptr || denial->user == "default"))) user.clear();
+    if (user.empty() && denial != nullptr && denial->user != "default") user = "default";
+    return LinkFault{
+        Layer::login, link.from.name(), "auth-pass",
+        fmt::format(
+            "{} is not logged in: its auth-pass or auth-user is missing or wrong{}", link.from.name(),
+            denial != nullptr ? fmt::format(" (ACL LOG shows failed logins as {})", printable(denial->user)) : ""),
+        (user.empty() ? "" : set("auth-user").with(user) + "\n") + set("auth-pass", "--value-file", "FILE")};
+}
+
+std::optional<LinkFault> peer_login_fault(const InspectedLink& at) {
+    const Link& link = at.link;
+    const Secret& password = at.from.link_password;
+    const std::string name = password.empty() ? "default" : or_default(at.from.setting("sentinel-user"));
+    const redis::AclUser* user = at.to.user(name);
+    // Without sentinel-pass it sends its own requirepass, which cannot be read.
+    const bool fails = password.empty() || !at.to.users
+                           ? link.state == LinkState::refused && connection_of(*link.from.sentinel, at.to) == nullptr &&
+                                 requires_password(at.to)
+                           : (user == nullptr || !user->accepts(password)) && requires_password(at.to);
+    if (!fails) return std::nullopt;
+    if (!password.empty())
+        for (const fleet::Node& other : at.facts.instance.sentinels)
+            if (const Inspection* inspection = at.facts.inspection_of(other.name))
+                if (const redis::AclUser* there = inspection->user(name); there != nullptr && there->accepts(password))
+                    return user_fault(at, name, other.name);
+    std::string owner = password.empty() || !at.to.users ? "" : owner_of_password(at.to, password);
+    if (!owner.empty())
+        return LinkFault{Layer::login, link.from.name(), "sentinel-user",
+                         fmt::format("{} logs in as {} (sentinel-user), but its sentinel-pass is the password of {}",
+                                     link.from.name(), printable(name), printable(owner)),
+                         set_on(at.hints, *link.from.node, "sentinel-user", owner)};
+    const bool needs_user = (user == nullptr || !user->enabled) && at.from.setting("sentinel-user").empty();
+    return LinkFault{
+        Layer::login, link.from.name(), "sentinel-pass",
+        fmt::format("{} is not accepted by other Sentinels: its sentinel-pass or sentinel-user is missing or wrong",
+                    link.from.name()),
+        (needs_user ? set_on(at.hints, *link.from.node, "sentinel-user", "NAME") + "\n" : "") +
+            at.hints.command("exec", "--node", link.from.name(), "--value-file", "FILE", "--", "SENTINEL", "CONFIG",
+                             "SET", "sentinel-pass")};
+}
+
+}  // namespace
+
+std::set<std::string> commands_of_links() {
+    std::set<std::string> names(replica_commands.begin(), replica_commands.end());
+    for (const std::string_view name : monitoring_commands) names.emplace(name);
+    for (const std::string_view name : peer_commands) names.emplace(name);
+    return names;
+}
+
+std::optional<LinkFault> login_fault(const InspectedLink& at) {
+    if (at.link.is_replication()) return replica_login_fault(at);
+    return at.link.to.sentinel != nullptr ? peer_login_fault(at) : monitoring_login_fault(at);
+}
+
+std::optional<LinkFault> permission_fault(const InspectedLink& at) {
+    const Link& link = at.link;
+    const std::string& node = link.to.name();
+    const std::span<const std::string_view> needed =
+        link.is_replication()         ? std::span<const std::string_view>(replica_commands)
+        : link.to.sentinel != nullptr ? std::span<const std::string_view>(peer_commands)
+                                      : monitoring_commands;
+    std::string name = user_of(at);
+    if (const redis::AclDenial* denial = recent_denial(at.to, "command");
+        name.empty() && link.state == LinkState::refused && denial != nullptr && denial->object == "ping")
+        name = denial->user;
+    const redis::AclUser* user = at.to.user(name);
+    Hint::Words rules;
+    for (const std::string_view command : needed) {
+        const CommandEntry* entry = at.to.command(command);
+        if (entry == nullptr) continue;
+        const std::string directive = "rename-command " + upper(command.substr(0, command.find('|')));
+        // A Sentinel may know the new name. Where it uses the command all the time, a working link shows that it does.
+        const bool shown_to_work = link.state == LinkState::up && (command == "ping" || command == "info");
+        if (!entry->exists && !shown_to_work)
+            return LinkFault{
+                Layer::permissions, node, directive,
+                fmt::format(
+                    "{} has {}{}", node, directive,
+                    link.is_replication() ? "" : ", which Sentinels need unless they have the same rename-command"),
+                remove_from_file(at.facts, node, directive)};
+        if (entry->exists && user != nullptr && !user->may_run(command, entry->categories))
+            rules.push_back(fmt::format("+{}", command));
+    }
+    if (user != nullptr && !link.is_replication() && !user->may_use_channel(hello_channel))
+        rules.push_back(fmt::format("&{}", hello_channel));
+    if (rules.empty()) return std::nullopt;
+    return LinkFault{Layer::permissions, node, "user " + name,
+                     fmt::format("the ACL user {} lacks {} on {}", printable(name), fmt::join(rules, " "), node),
+                     at.hints.command("exec", "--node", node, "--", "ACL", "SETUSER", name, rules)};
+}
+
+}  // namespace redisctl::health

@@ -1,0 +1,131 @@
+// Walks the layers of a link, then reads its logs, and says so if neither shows the cause.
+#include "base/text.h"
+#include "health/fixes.h"
+#include "health/link_layers.h"
+#include "redis/log_text.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <ranges>
+
+namespace redisctl::health {
+
+namespace {
+
+struct LoggedFault {
+    std::string_view phrase;
+    Layer layer;
+    std::string_view setting, fix;
+    bool at_target = false;
+};
+
+// redis src/replication.c, src/rdb.c, src/networking.c and src/sentinel.c, from 6.0 on. In the order of the layers.
+constexpr std::array logged_faults{
+    LoggedFault{"Name or service not known", Layer::address, "replicaof", "make the name resolve, or correct it"},
+    LoggedFault{"Name does not resolve", Layer::address, "replicaof", "make the name resolve, or correct it"},
+    LoggedFault{"Failed to resolve hostname", Layer::address, "announced name", "make the name resolve, or correct it"},
+    LoggedFault{"certificate verify failed", Layer::tls, "tls-ca-cert-file",
+                "add the other side's CA to tls-ca-cert-file"},
+    LoggedFault{"unknown ca", Layer::tls, "tls-cert-file",
+                "use a tls-cert-file from the CA that the other side trusts"},
+    LoggedFault{"max number of clients", Layer::capacity, "maxclients", "raise maxclients on the master"},
+    LoggedFault{"overcoming of output buffer limits", Layer::capacity, "client-output-buffer-limit",
+                "raise client-output-buffer-limit for replicas", true},
+    LoggedFault{"Can't handle RDB format", Layer::version, "version", "upgrade it to the version of its master"},
+    LoggedFault{"module data I can't load", Layer::version, "loadmodule", "load the modules of its master"},
+    LoggedFault{"Opening the temp file needed for", Layer::disk, "dir", "make its dir writable"},
+    LoggedFault{"No space left on device", Layer::disk, "dir", "free disk space in its dir"},
+    LoggedFault{"Timeout receiving bulk data", Layer::timing, "repl-timeout", "raise repl-timeout"},
+};
+
+std::optional<LinkFault> logged_fault(const InspectedLink& at) {
+    for (const LoggedFault& known : logged_faults) {
+        // A Sentinel's log does not say which of its links a TLS error or a limit is about.
+        if (!at.link.is_replication() && known.layer != Layer::address) continue;
+        const LinkEnd& end = known.at_target ? at.link.to : at.link.from;
+        for (const std::string& line : std::views::reverse(end.inspection->log))
+            if (line.find(known.phrase) != std::string::npos &&
+                (!known.at_target || line.find("flags=S") != std::string::npos))
+                return LinkFault{known.layer, end.name(), std::string(known.setting),
+                                 fmt::format("the log of {} says: {}", end.name(),
+                                             printable(redis::without_logged_secrets(line).substr(0, 200))),
+                                 fmt::format("on {}: {}", end.name(), known.fix)};
+    }
+    return std::nullopt;
+}
+
+// Settings that can break a link in ways that only the log shows.
+constexpr std::array link_settings{
+    "bind-source-addr", "tls-ca-cert-file",   "tls-ca-cert-dir",         "tls-auth-clients",
+    "tls-ciphers",      "tls-ciphersuites",   "tls-protocols",           "tls-client-cert-file",
+    "repl-timeout",     "repl-diskless-load", "repl-diskless-sync-delay"};
+
+// The value that more than half of the nodes have, if it is not that of this one.
+std::optional<std::string> usual_value(const failover::Facts& facts, const Inspection& node, const char* setting) {
+    std::map<std::string, size_t> votes;
+    for (const auto& [name, other] : facts.inspections)
+        if (other.settings.contains(setting)) votes[other.setting(setting)]++;
+    for (const auto& [value, count] : votes)
+        if (2 * count > facts.instance.nodes.size() && node.settings.contains(setting) &&
+            value != node.setting(setting))
+            return value;
+    return std::nullopt;
+}
+
+LinkFault unknown_fault(const InspectedLink& at) {
+    const Link& link = at.link;
+    LinkFault fault{Layer::unknown,
+                    link.from.name(),
+                    {},
+                    "settings and statistics do not show the cause",
+                    at.hints.read_log(*link.from.node, at.from.setting("logfile"))};
+    if (link.is_replication() && repeats_full_resyncs(at))
+        fault.why += fmt::format("; {} has started {} full resyncs", link.to.name(), *at.to.counter("sync_full"));
+    if (!link.is_replication() && at.to.certificate)
+        fault.why += "; a Sentinel does not show its tls-replication and tls-ca-cert-file";
+    for (const LinkEnd* end : {&link.from, &link.to})
+        for (const char* setting : link_settings)
+            if (const std::optional<std::string> usual = usual_value(at.facts, *end->inspection, setting)) {
+                fault.why += fmt::format("; {} of {} differs from the other nodes", setting, end->name());
+                fault.fix += "\nif the log confirms it: " + set_on(at.hints, *end->node, setting, *usual);
+            }
+    return fault;
+}
+
+// The target does not answer redisctl either, so only the replica's side can be examined.
+std::optional<LinkFault> unreachable_target_fault(const failover::Facts& facts, const Link& link,
+                                                  const topology::Findings& hints) {
+    const topology::NodePicture* master = only_master(facts.picture);
+    if (!link.is_replication() || !link.is_broken() || master == nullptr || link.to.redis == master)
+        return std::nullopt;
+    if (link.to.redis != nullptr && (!link.to.redis->error || !topology::is_gone(*link.to.redis->error)))
+        return std::nullopt;
+    return LinkFault{
+        Layer::address, link.from.name(), "replicaof",
+        fmt::format("its replicaof is {} {}, but the master is {}", printable(link.host), link.port, master->name),
+        hints.cure_or("role")};
+}
+
+}  // namespace
+
+std::optional<LinkFault> diagnose(const failover::Facts& facts, const Link& link) {
+    const topology::Findings hints(facts.instance, facts.picture);
+    if (link.from.inspection == nullptr) return std::nullopt;
+    if (link.to.inspection == nullptr) return unreachable_target_fault(facts, link, hints);
+    const InspectedLink at{facts, link, *link.from.inspection, *link.to.inspection, hints};
+    std::optional<LinkFault> fault;
+    for (const auto layer : {address_fault, tls_fault, login_fault, permission_fault, capacity_fault, version_fault,
+                             disk_fault, timing_fault})
+        if (!fault) fault = layer(at);
+    if (!link.is_in_trouble()) return fault;
+    if (auto logged = logged_fault(at); logged && (!fault || logged->layer < fault->layer)) return logged;
+    // A first full resync, or a node that a Sentinel has yet to discover, is no fault.
+    if (!fault && (link.is_broken() || (link.state == LinkState::resyncing && repeats_full_resyncs(at))))
+        return unknown_fault(at);
+    return fault;
+}
+
+}  // namespace redisctl::health

@@ -1,0 +1,109 @@
+#include "health/link_findings.h"
+
+#include "health/links.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+namespace redisctl::health {
+
+namespace {
+
+struct FaultyLink {
+    Link link;
+    LinkFault fault;
+};
+
+// Those in trouble first.
+std::vector<FaultyLink> faulty_links(const failover::Facts& facts) {
+    std::vector<FaultyLink> found;
+    for (Link& link : links_of(facts))
+        if (std::optional<LinkFault> fault = diagnose(facts, link))
+            found.push_back({std::move(link), std::move(*fault)});
+    std::ranges::stable_partition(found, [](const FaultyLink& one) { return one.link.is_in_trouble(); });
+    return found;
+}
+
+bool is_about_own_link(const Finding& finding) {
+    return finding.code == "REPLICA_LINK_DOWN" || finding.code == "REPLICA_SYNCING" ||
+           finding.code == "SENTINEL_LINK_DOWN";
+}
+
+// Findings that a broken link of a Sentinel causes.
+bool follows_from_sentinel_links(const Finding& finding) {
+    constexpr std::array<std::string_view, 7> codes{
+        "SENTINEL_NO_QUORUM",   "SENTINEL_QUORUM",       "SENTINEL_CANNOT_FAIL_OVER",
+        "SENTINEL_MASTER_DOWN", "SENTINEL_UNKNOWN_PEER", "SENTINEL_GHOSTS",
+        "SENTINEL_EPOCHS"};
+    return finding.severity != Severity::info && std::ranges::count(codes, finding.code) > 0;
+}
+
+std::string effect_of(const Link& link) {
+    const std::string &from = link.from.name(), to = link.to.node != nullptr ? link.to.name() : link.host;
+    if (link.state == LinkState::standby) return fmt::format("after a failover {} could not follow {}", from, to);
+    if (link.is_replication())
+        return fmt::format(
+            "{} cannot replicate from {}, so its link stays down, or does not come back after its next "
+            "interruption",
+            from, to);
+    if (link.is_in_trouble()) return fmt::format("Sentinel {} has no working link to {}", from, to);
+    return fmt::format("the link of Sentinel {} to {} would not work in a failover", from, to);
+}
+
+std::string code_of(const FaultyLink& one) {
+    if (one.link.is_replication() && one.fault.layer == Layer::login)
+        return one.link.state == LinkState::standby ? "MASTER_CANNOT_LOG_IN" : "REPLICA_CANNOT_LOG_IN";
+    return one.fault.setting == "client-output-buffer-limit" ? "FULL_COPIES" : "LINK_MISCONFIGURED";
+}
+
+}  // namespace
+
+void explain_link_findings(const failover::Facts& facts, std::vector<Finding>& findings) {
+    const std::vector<FaultyLink> faulty = faulty_links(facts);
+    for (Finding& finding : findings) {
+        const bool own = is_about_own_link(finding), of_sentinels = follows_from_sentinel_links(finding);
+        const bool asks_for_diagnosis = finding.hint_command == "doctor";
+        if (!own && !of_sentinels && !asks_for_diagnosis) continue;
+        std::vector<std::string> causes, fixes;
+        for (const auto& [link, fault] : faulty) {
+            // A missing permission can keep a Sentinel from failing over while all its links are up.
+            const bool applies = own ? link.is_in_trouble() && link.from.name() == finding.node
+                                 : of_sentinels
+                                     ? !link.is_replication() && (fault.layer != Layer::unknown || asks_for_diagnosis)
+                                     : link.is_in_trouble() && link.is_replication();
+            constexpr size_t most_causes = 5;
+            if (!applies || std::ranges::count(fixes, fault.fix) > 0 || fixes.size() == most_causes) continue;
+            causes.push_back(fault.why);
+            fixes.push_back(fault.fix);
+        }
+        if (fixes.empty() && !asks_for_diagnosis) continue;
+        if (!causes.empty() && (own || asks_for_diagnosis))
+            finding.message += fmt::format(": {}", fmt::join(causes, "; "));
+        finding.hint = fmt::format("{}", fmt::join(fixes, "\n"));
+        finding.hint_command.clear();
+    }
+}
+
+std::vector<Finding> find_link_faults(const failover::Facts& facts, const std::vector<Finding>& explained) {
+    topology::Findings out(facts.instance, facts.picture);
+    std::set<std::pair<std::string, std::string>> reported;
+    for (const FaultyLink& one : faulty_links(facts)) {
+        const std::string code = code_of(one);
+        if (one.fault.layer == Layer::unknown || !reported.emplace(one.fault.node, one.fault.setting).second) continue;
+        const auto names_it = [&](const Finding& finding) {
+            return finding.message.find(one.fault.why) != std::string::npos;
+        };
+        if (code == "LINK_MISCONFIGURED" && std::ranges::any_of(explained, names_it)) continue;
+        out.add(one.link.is_replication() && one.link.is_in_trouble() ? Severity::critical : Severity::warning, code,
+                code == "MASTER_CANNOT_LOG_IN" ? one.link.to.name() : one.fault.node,
+                fmt::format("{}: {}", effect_of(one.link), one.fault.why), one.fault.fix);
+    }
+    return out.take();
+}
+
+}  // namespace redisctl::health

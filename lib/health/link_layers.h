@@ -1,0 +1,31 @@
+// The layers of a link. Each returns a fault only if the evidence shows one. For health/link_diagnosis.
+#pragma once
+
+#include "health/links.h"
+
+#include <optional>
+#include <string>
+
+namespace redisctl::health {
+
+// A link whose two ends were inspected.
+struct InspectedLink {
+    const failover::Facts& facts;
+    const Link& link;
+    const Inspection &from, &to;
+    const topology::Findings& hints;
+};
+
+std::optional<LinkFault> address_fault(const InspectedLink& at);
+std::optional<LinkFault> tls_fault(const InspectedLink& at);
+std::optional<LinkFault> login_fault(const InspectedLink& at);
+std::optional<LinkFault> permission_fault(const InspectedLink& at);
+std::optional<LinkFault> capacity_fault(const InspectedLink& at);
+std::optional<LinkFault> version_fault(const InspectedLink& at);
+std::optional<LinkFault> disk_fault(const InspectedLink& at);
+std::optional<LinkFault> timing_fault(const InspectedLink& at);
+
+// True if the master has started more full resyncs than it has replicas.
+bool repeats_full_resyncs(const InspectedLink& at);
+
+}  // namespace redisctl::health

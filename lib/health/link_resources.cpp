@@ -1,0 +1,118 @@
+// The layers above the login: capacity, version, disk and timing.
+#include "base/text.h"
+#include "health/fixes.h"
+#include "health/link_layers.h"
+#include "redis/rdb_version.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace redisctl::health {
+
+namespace {
+
+struct BufferLimit {
+    int64_t hard = 0, soft = 0, soft_seconds = 0;
+};
+
+// "normal 0 0 0 slave 268435456 67108864 60 pubsub …"
+BufferLimit replica_buffer_limit(const Inspection& master) {
+    const std::string text = master.setting("client-output-buffer-limit");
+    const std::vector<std::string_view> words = split(text, ' ');
+    const auto number = [&](size_t i) { return parse_int(words[i]).value_or(0); };
+    for (size_t i = 0; i + 3 < words.size(); i++)
+        if (words[i] == "slave" || words[i] == "replica") return {number(i + 1), number(i + 2), number(i + 3)};
+    return {};
+}
+
+std::optional<LinkFault> output_buffer_fault(const InspectedLink& at) {
+    if (!at.link.is_replication() || !at.link.is_in_trouble() || !repeats_full_resyncs(at)) return std::nullopt;
+    const BufferLimit limit = replica_buffer_limit(at.to);
+    const int64_t rate = at.to.write_rate.value_or(0);
+    const int64_t seconds = std::max({int64_t{1}, at.to.counter("rdb_last_bgsave_time_sec").value_or(0),
+                                      at.to.counter("rdb_current_bgsave_time_sec").value_or(0)});
+    // From 7.0 on, a limit below the backlog's size has no effect.
+    const int64_t hard = limit.hard == 0 ? 0 : std::max(limit.hard, at.to.number("repl-backlog-size").value_or(0));
+    const bool overflows =
+        (hard > 0 && rate * seconds > hard) || (limit.soft > 0 && rate * (seconds - limit.soft_seconds) > limit.soft);
+    const bool has_closed = rate > 0 && at.to.counter("client_output_buffer_limit_disconnections") > 0;
+    if (!overflows && !has_closed) return std::nullopt;
+    const int64_t larger = std::max({4 * rate * seconds, 2 * limit.hard, int64_t{256} << 20}) >> 20;
+    return LinkFault{
+        Layer::capacity, at.link.to.name(), "client-output-buffer-limit",
+        fmt::format("{} writes {}/s, so during a full resync it exceeds its client-output-buffer-limit "
+                    "for replicas ({}) and starts again",
+                    at.link.to.name(), human_bytes(rate), human_bytes(limit.hard > 0 ? limit.hard : limit.soft)),
+        set_on(at.hints, *at.link.to.node, "client-output-buffer-limit",
+               fmt::format("replica {0}mb {0}mb 60", larger))};
+}
+
+}  // namespace
+
+bool repeats_full_resyncs(const InspectedLink& at) {
+    const auto replicas =
+        std::ranges::count(at.facts.picture.nodes, at.link.to.name(), &topology::NodePicture::master_node);
+    return at.to.counter("sync_full") > replicas;
+}
+
+std::optional<LinkFault> capacity_fault(const InspectedLink& at) {
+    const LinkEnd& to = at.link.to;
+    const std::optional<int64_t> limit = at.to.counter("maxclients");
+    const int64_t used = at.to.counter("connected_clients").value_or(0) + at.to.counter("connected_slaves").value_or(0);
+    if (!at.link.is_broken() || !limit || used < *limit || at.to.counter("rejected_connections") == 0)
+        return output_buffer_fault(at);
+    const std::string larger = std::to_string(std::max<int64_t>(2 * *limit, 10'000));
+    return LinkFault{Layer::capacity, to.name(), "maxclients",
+                     fmt::format("{} has reached maxclients {}", to.name(), *limit),
+                     to.sentinel != nullptr ? set_in_file(at.facts, to.name(), "maxclients " + larger)
+                                            : set_on(at.hints, *to.node, "maxclients", larger)};
+}
+
+std::optional<LinkFault> version_fault(const InspectedLink& at) {
+    const Link& link = at.link;
+    if (!link.is_replication() || !link.is_in_trouble()) return std::nullopt;
+    const redis::NodeView &replica = *link.from.redis->view, &master = *link.to.redis->view;
+    if (redis::can_load({replica.server, replica.version}, {master.server, master.version}) != false)
+        return std::nullopt;
+    return LinkFault{Layer::version, link.from.name(), "version",
+                     fmt::format("{} {} cannot read the RDB format of its master's {} {}", replica.server,
+                                 replica.version, master.server, master.version),
+                     fmt::format("upgrade {} to {} {}", link.from.name(), master.server, master.version)};
+}
+
+std::optional<LinkFault> disk_fault(const InspectedLink& at) {
+    if (!at.link.is_in_trouble()) return std::nullopt;
+    const auto cannot_save = [&](const LinkEnd& end, std::string_view effect) -> std::optional<LinkFault> {
+        if (redis::text_of(end.inspection->info, "rdb_last_bgsave_status") != "err") return std::nullopt;
+        const std::string directory = printable(end.inspection->setting("dir"));
+        return LinkFault{Layer::disk, end.name(), "dir",
+                         fmt::format("{} cannot save to its dir {}, {}", end.name(), directory, effect),
+                         fmt::format("free disk space, or make {} writable on {}", directory, end.name())};
+    };
+    if (!at.link.is_replication())
+        return at.link.state == LinkState::refused ? cannot_save(at.link.to, "and answers PING with MISCONF")
+                                                   : std::nullopt;
+    if (at.to.setting("repl-diskless-sync") == "no" || at.link.to.redis->view->refuses_writes == "MISCONF")
+        if (auto fault = cannot_save(at.link.to, "which a full resync needs")) return fault;
+    return at.from.setting("repl-diskless-load") == "disabled" ? cannot_save(at.link.from, "which a full resync needs")
+                                                               : std::nullopt;
+}
+
+std::optional<LinkFault> timing_fault(const InspectedLink& at) {
+    constexpr int64_t default_period = 10, default_timeout = 60;
+    const auto timeout = at.from.number("repl-timeout"), period = at.to.number("repl-ping-replica-period");
+    if (!timeout || !period || *timeout > *period) return std::nullopt;
+    const bool period_is_long = *period > default_period && *timeout > default_period;
+    const LinkEnd& end = period_is_long ? at.link.to : at.link.from;
+    const std::string setting = period_is_long ? "repl-ping-replica-period" : "repl-timeout";
+    return LinkFault{Layer::timing, end.name(), setting,
+                     fmt::format("repl-timeout {} of {} is not above repl-ping-replica-period {} of {}, so the link "
+                                 "times out when nothing is written",
+                                 *timeout, at.link.from.name(), *period, at.link.to.name()),
+                     set_on(at.hints, *end.node, setting,
+                            std::to_string(period_is_long ? default_period : std::max(default_timeout, 2 * *period)))};
+}
+
+}  // namespace redisctl::health

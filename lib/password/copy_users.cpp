@@ -1,0 +1,89 @@
+// Redis does not replicate ACL users, so they are copied from one process to the others.
+#include "base/text.h"
+#include "changes/plan/steps.h"
+#include "failover/access_needed.h"
+#include "failover/pre_checks_parts.h"
+#include "failover/switch_input.h"
+#include "health/one_instance.h"
+#include "password/change.h"
+#include "session/node_names.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace redisctl::password {
+
+namespace {
+
+// Kubernetes creates the files anew with each pod.
+changes::Send save_users(const failover::Facts& facts, const std::vector<std::string>& nodes) {
+    changes::Send send;
+    for (const std::string& node : nodes) {
+        const health::Inspection& inspection = *facts.inspection_of(node);
+        if (!facts.instance.ns.empty() || redis::text_of(inspection.info, "config_file").empty()) continue;
+        const bool is_sentinel = !facts.index_of(node);
+        send.to.push_back({node,
+                           {is_sentinel                             ? changes::Words{"SENTINEL", "FLUSHCONFIG"}
+                            : inspection.setting("aclfile").empty() ? changes::Words{"CONFIG", "REWRITE"}
+                                                                    : changes::Words{"ACL", "SAVE"}}});
+    }
+    return send;
+}
+
+Result<const health::Inspection*> source_of_users(const failover::Facts& facts, const std::string& like,
+                                                  const std::vector<std::string>& users) {
+    if (like.empty())
+        return fail(ErrorCode::refused, "it is unclear which node's users to copy", facts.why_no_master,
+                    Hint::again("--like", "NODE"));
+    if (!facts.index_of(like) && std::ranges::count(facts.instance.sentinels, like, &fleet::Node::name) == 0)
+        return fail(unknown_node(like, facts.names()));
+    const health::Inspection* source = facts.inspection_of(like);
+    if (source == nullptr) return fail(ErrorCode::unreachable, like + " does not answer", {}, Hint("status"));
+    TRY(source->users);
+    for (const std::string& user : users)
+        if (source->user(user) == nullptr)
+            return fail(ErrorCode::not_found, fmt::format("{} has no ACL user {}", like, printable(user)), {},
+                        Hint("exec", "--node", like, "--", "ACL", "USERS"));
+    return source;
+}
+
+}  // namespace
+
+Result<changes::Ended> copy_users(Context& context, const std::vector<std::string>& users, std::string like,
+                                  changes::ChangeObserver& observer) {
+    changes::Change change(context, "password sync", observer);
+    TRY_ASSIGN(OneInstance one, one_instance(context));
+    TRY(survey(context, one, failover::access_for({})));
+    const failover::Facts& facts = one.facts;
+    change.examined(facts.instance, facts.picture);
+    if (like.empty()) like = facts.master;
+    TRY_ASSIGN(const health::Inspection* source, source_of_users(facts, like, users));
+
+    changes::Plan plan = failover::begin_plan(facts, "password sync", {});
+    std::vector<std::string> targets;
+    for (const fleet::Node& node : facts.index_of(like) ? facts.instance.nodes : facts.instance.sentinels) {
+        const health::Inspection* found = facts.inspection_of(node.name);
+        if (found == nullptr) plan.notes.push_back(node.name + " does not answer, and keeps its users");
+        const auto is_same = [&](const std::string& user) {
+            return found->user(user) != nullptr && *found->user(user) == *source->user(user);
+        };
+        if (found != nullptr && !std::ranges::all_of(users, is_same)) targets.push_back(node.name);
+    }
+    if (targets.empty()) return change.nothing_to_do();
+    failover::check_other_operations(facts, plan.checks);
+    // A plan stores no password hashes, so it cannot restore the previous users.
+    changes::Step& copy = changes::add_step(
+        plan, "copy-users", fmt::format("Replace the passwords and rules of these users by those on {}.", like), "",
+        changes::CopyUsers{like, users, targets});
+    copy.achieved = printable(fmt::format("{} on {} as on {}", fmt::join(users, ", "), fmt::join(targets, ", "), like));
+    if (changes::Send save = save_users(facts, targets); !save.to.empty())
+        changes::add_step(plan, "persist", "Save the users, so that a restart keeps them.", "", std::move(save))
+            .essential = false;
+    else
+        plan.notes.emplace_back("a node that restarts has the users of its configuration again: change them there too");
+    return change.run(std::move(plan), {});
+}
+
+}  // namespace redisctl::password

@@ -1,0 +1,48 @@
+// ACL users and the ACL log as values. Formats: redis src/acl.c ACLDescribeUser and aclCommand, from 6.0 on.
+#pragma once
+
+#include "base/result.h"
+#include "base/secret.h"
+#include "redis/value.h"
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace redisctl::redis {
+
+struct AclUser {
+    bool enabled = false, no_password = false;
+    std::set<std::string> password_hashes;  // never printed
+    // The command rules of the user, then those of each of its selectors: "-@all +get".
+    std::vector<std::string> commands;
+    std::set<std::string> keys, channels;  // patterns as written, those of selectors too: "%R~app:*", "&*"
+
+    bool accepts(const Secret& password) const;
+    // `command`: "get" or "config|set". `categories`: the command's own, as COMMAND INFO lists them.
+    bool may_run(std::string_view command, const std::vector<std::string>& categories) const;
+    bool may_use_channel(const std::string& channel) const;
+    bool operator==(const AclUser&) const = default;
+};
+using AclUsers = std::map<std::string, AclUser, std::less<>>;
+
+// The reply to ACL LIST. Errors: an error reply, protocol.
+Result<AclUsers> read_acl_users(const Value& reply);
+
+// Applies command rules from left to right; the last one that matches decides.
+bool rules_permit(std::string_view rules, std::string_view command, const std::vector<std::string>& categories);
+
+struct AclDenial {
+    std::string reason;  // auth, command, key or channel
+    std::string object, user;
+    int64_t age_seconds = 0;
+    bool of_redisctl = false;
+};
+
+// The reply to ACL LOG, newest first. Empty for an error reply.
+std::vector<AclDenial> read_acl_log(const Value& reply);
+
+}  // namespace redisctl::redis

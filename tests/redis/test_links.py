@@ -1,0 +1,165 @@
+"""`status` and `doctor` name the setting that breaks a link, and their hint repairs it. tests/mutation tries many more settings."""
+import contextlib
+import shlex
+import socket
+import unittest
+
+from asking import PASSWORD, Asking, codes
+from council import NAME, Council, known, master
+from program import redisctl
+from servers import Authority, Server, eventually, free_port
+
+LOGIN = {"REDISCLI_AUTH": PASSWORD}
+SAVES = "save 3600 1"
+
+
+class Diagnosing(Asking):
+    def findings(self, command, *arguments, **how):
+        answer = redisctl(command, *arguments, "--json", **how)
+        self.assertNotIn("pa55", answer.out + answer.err)
+        return {finding["code"]: finding for finding in answer.document["findings"]}
+
+    def finding(self, code, command, *arguments, **how):
+        return eventually(f"{command} reports {code}", lambda: self.findings(command, *arguments, **how).get(code), every=0.2)
+
+    def paste(self, hint, instance=None, file="FILE", **how):
+        for line in hint.splitlines():
+            words = [file if word == "FILE" else word for word in shlex.split(line[line.index("redisctl "):])[1:]]
+            self.ask(words[0], *(["--confirm", instance] if words[0] == "exec" else []), *words[1:], *([] if words[0] == "exec" else ["--yes"]), **how)
+
+
+class Replication(Diagnosing):
+    def test_a_missing_masteruser(self):
+        users = (SAVES, "user replicator on >pa55-r +ping +replconf +psync", "masterauth pa55-r")
+        with Server(*users, password=PASSWORD) as main, Server(*users, password=PASSWORD) as replica:
+            replica.command("REPLICAOF", "127.0.0.1", main.port)
+            down = self.finding("REPLICA_LINK_DOWN", "status", "--host", replica.address, env=LOGIN)
+            self.assertIn("logs in as default (masteruser), but its masterauth is the password of replicator", down["message"])
+            self.paste(down["hint"], env=LOGIN)
+            eventually("the link is up", lambda: replica.info()["master_link_status"] == "up")
+
+    def test_a_permission_that_only_the_next_master_lacks(self):
+        login = (SAVES, "masteruser replicator", "masterauth pa55-r")
+        with Server(*login, "user replicator on >pa55-r +replconf +psync") as main, \
+                Server(*login, "user replicator on >pa55-r +replconf", replica_of=main) as replica:
+            replica.wait_linked()
+            self.assertEqual(self.findings("status", "--host", main.address), {})
+            found = self.findings("doctor", "--host", main.address)["LINK_MISCONFIGURED"]
+            self.assertEqual(found["message"], f"after a failover {main.address} could not follow {replica.address}: "
+                                               f"the ACL user replicator lacks +psync on {replica.address}")
+            self.paste(found["hint"], main.address)
+            self.ask("doctor", "--host", main.address, "--fail-on", "warning")
+
+    def test_a_replica_that_cannot_read_its_masters_data(self):
+        with Server(SAVES, version="8.0") as main, Server(SAVES) as replica:
+            replica.command("REPLICAOF", "127.0.0.1", main.port)
+            eventually("it has tried twice", lambda: int(main.info("stats")["sync_full"]) >= 2)
+            answer = redisctl("doctor", "--host", replica.address)
+            self.assertIn("cannot read the RDB format of its master's redis 8.0", answer.out)
+            self.assertNotIn("client-output-buffer-limit", answer.out)
+            refused = self.ask("resync-replica", replica.address, "--host", replica.address, "--yes", code=6)
+            self.assertIn("cannot read the RDB format", refused.out + refused.err)
+
+    def test_a_cause_that_only_the_log_shows_is_not_guessed(self):
+        with Server(SAVES) as main, Server(SAVES) as replica:
+            (replica.folder / "dump.rdb" / "x").mkdir(parents=True)
+            replica.command("REPLICAOF", "127.0.0.1", main.port)
+            eventually("it has tried twice", lambda: int(main.info("stats")["sync_full"]) >= 2)
+            down = self.finding("REPLICA_LINK_DOWN", "doctor", "--host", replica.address)
+            self.assertIn("settings and statistics do not show the cause", down["message"])
+            self.assertEqual(down["hint"], f"read the log of {replica.address}")
+
+
+class Sentinels(Diagnosing):
+    def test_a_wrong_auth_pass(self):
+        with Council(password=PASSWORD, master_options=(SAVES, f"masterauth {PASSWORD}")) as council:
+            blind = council.sentinels[0]
+            blind.command("SENTINEL", "SET", NAME, "auth-pass", "outdated")
+            down = self.finding("SENTINEL_LINK_DOWN", "status", *council.flags(), env=LOGIN)
+            self.assertEqual(down["node"], blind.address)
+            self.assertIn("its auth-pass or auth-user is missing or wrong", down["message"])
+            self.assertNotIn("quorum", redisctl("doctor", *council.flags(), env=LOGIN).out)
+            file = blind.folder / "password"
+            file.write_text(PASSWORD + "\n")
+            self.paste(down["hint"], NAME, str(file), env=LOGIN)
+            eventually("it sees the master", lambda: master(blind)["flags"] == "master")
+
+    def test_replicas_that_announce_a_name(self):
+        with Council(replicas=0) as council:
+            council.add(Server("replica-announce-ip localhost", replica_of=council.master)).wait_linked()
+            found = self.finding("SENTINEL_CANNOT_FAIL_OVER", "status", *council.flags())
+            self.assertEqual(found["severity"], "critical")
+            self.assertIn("resolve-hostnames no", found["message"])
+            self.paste(found["hint"], NAME)
+            eventually("it is healthy", lambda: redisctl("status", *council.flags(), "--fail-on", "warning").code == 0, every=0.2)
+
+    def test_sentinels_that_cannot_reach_each_other(self):
+        with Council() as council:
+            for sentinel in council.sentinels:
+                sentinel.command("SENTINEL", "CONFIG", "SET", "announce-port", free_port())
+            eventually("all are down", lambda: all("s_down" in peer["flags"] for one in council.sentinels for peer in known(one, "SENTINELS")))
+            found = self.finding("SENTINEL_NO_QUORUM", "status", *council.flags())
+            self.assertIn("has announce-port", found["message"])
+            self.paste(found["hint"], NAME)
+            eventually("it is healthy", lambda: redisctl("status", *council.flags(), "--fail-on", "warning").code == 0, every=0.2)
+
+    def test_a_master_with_another_name_than_the_usual_one(self):
+        with Council(replicas=1, sentinels=1, quorum=1) as council:
+            sentinel, = council.sentinels
+            council.replicas[0].command("CONFIG", "SET", "replica-announce-port", free_port())
+            council.replicas[0].command("CLIENT", "KILL", "TYPE", "master")
+            sentinel.command("SENTINEL", "REMOVE", NAME)
+            sentinel.command("SENTINEL", "MONITOR", "orders", "127.0.0.1", council.master.port, 1)
+            sentinel.command("SENTINEL", "SET", "orders", "down-after-milliseconds", 500)
+            eventually("it knows the replica as down", lambda: any("s_down" in one["flags"] for one in known(sentinel, "REPLICAS", "orders")))
+            found = self.finding("SENTINEL_CANNOT_FAIL_OVER", "status", *council.flags(), "--host", council.replicas[0].address)
+            self.assertIn("has replica-announce-port", found["message"])
+
+    def test_a_login_hint_names_the_sentinels_flag(self):
+        with Council(sentinels=1, quorum=1, replicas=1) as council:
+            council.sentinels[0].command("ACL", "SETUSER", "default", ">pa55-s")
+            answer = redisctl("status", *council.flags())
+            self.assertIn("--sentinel-password-file", answer.out + answer.err)
+
+
+class EarlyWarnings(Diagnosing):
+    def test_clients_near_the_limit(self):
+        with Server(SAVES, "maxclients 40") as server, contextlib.ExitStack() as clients:
+            for _ in range(35):
+                clients.enter_context(socket.create_connection(("127.0.0.1", server.port)))
+            self.assertNotIn("MAXCLIENTS_NEARLY_REACHED", self.findings("doctor", "--host", server.address), "its own connection was counted")
+            clients.enter_context(socket.create_connection(("127.0.0.1", server.port)))
+            found = self.findings("doctor", "--host", server.address)["MAXCLIENTS_NEARLY_REACHED"]
+            self.assertIn("has 36 clients, and maxclients is 40", found["message"])
+
+    def test_a_certificate_that_has_expired_in_memory(self):
+        with Authority() as authority, Server(SAVES, tls=authority) as server:
+            target = ("--host", server.address, "--tls", "--cacert", authority["ca.crt"], "--cert", authority["client.crt"], "--key", authority["client.key"])
+            self.assertNotIn("CERTIFICATE_EXPIRES", self.findings("doctor", *target))
+            server.command("CONFIG", "SET", "tls-cert-file", authority["expired.crt"], "tls-key-file", authority["expired.key"])
+            found = self.findings("doctor", *target, "--insecure")["CERTIFICATE_EXPIRES"]
+            authority.make("expired", "subjectAltName=DNS:localhost,IP:127.0.0.1")
+            self.paste(found["hint"])
+            self.assertNotIn("CERTIFICATE_EXPIRES", self.findings("doctor", *target))
+
+    def test_a_configuration_file_that_cannot_be_written(self):
+        with Server(SAVES) as main, Server(SAVES, replica_of=main) as replica:
+            replica.wait_linked()
+            for server in (main, replica):
+                (server.folder / "server.conf").unlink()
+                (server.folder / "server.conf" / "x").mkdir(parents=True)
+            answer = self.ask("failover", "--host", main.address, "--yes")
+            self.assertRegex(answer.out + answer.err, rf"CONFIG REWRITE failed on {replica.address}, {main.address} \(.+\), so a restart undoes the change")
+            document = self.document("doctor", "Doctor", "--host", main.address)
+            self.assertIn(("CONFIG_NOT_SAVED", "warning"), codes(document))
+
+    def test_a_switch_leaves_no_refused_write_behind(self):
+        with Server(SAVES) as main, Server(SAVES, replica_of=main) as replica:
+            replica.wait_linked()
+            for _ in range(2):
+                self.ask("switchover", "--host", main.address, "--yes")
+            self.assertEqual([server.info("errorstats").get("errorstat_READONLY") for server in (main, replica)], [None, None])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,85 @@
+#include "base/sha256.h"
+#include "health/links.h"
+#include "tests/unit/healthy_facts.h"
+
+#include <doctest/doctest.h>
+
+using namespace redisctl;
+using namespace redisctl::testing;
+using health::Layer;
+
+namespace {
+
+// Three pods that log in to each other with one password. The link of redis-1 is down.
+struct LinkDown : FactsWorld {
+    LinkDown() {
+        world.view("redis-1").link_up = false;
+        renew();
+        for (auto& [name, inspection] : facts.inspections) {
+            inspection.settings = {{"port", "6379"}, {"repl-timeout", "60"}, {"repl-ping-replica-period", "10"}};
+            inspection.link_password = Secret("right");
+            redis::AclUser& user = (*inspection.users)["default"];
+            user.enabled = true;
+            user.password_hashes = {sha256_of("right")};
+            user.commands = {"+@all"};
+            inspection.commands["psync"].exists = true;
+        }
+    }
+    health::Inspection& of(const std::string& name) { return facts.inspections.at(name); }
+    health::LinkFault fault() const { return *health::diagnose(facts, health::links_of(facts).front()); }
+};
+
+}  // namespace
+
+TEST_CASE("Without evidence the cause of a broken link is unknown, and the hint names the log") {
+    const health::LinkFault fault = LinkDown().fault();
+    CHECK(fault.layer == Layer::unknown);
+    CHECK(fault.fix.starts_with("kubectl logs -n default redis-1"));
+}
+
+TEST_CASE("The first layer that fails is reported") {
+    LinkDown it;
+    it.of("redis-1").settings["repl-timeout"] = "5";
+    CHECK(it.fault().setting == "repl-timeout");
+    it.of("redis-0").users->at("default").commands = {"+@all -psync"};
+    CHECK(it.fault().why == "the ACL user default lacks +psync on redis-0");
+    it.of("redis-1").link_password = Secret("wrong");
+    CHECK(it.fault().setting == "masterauth");
+    it.of("redis-1").settings["tls-replication"] = "yes";
+    CHECK(it.fault().setting == "tls-replication");
+    it.of("redis-0").settings["bind"] = "127.0.0.1 -::1";
+    CHECK(it.fault().setting == "bind");
+}
+
+TEST_CASE("A pod's log is evidence too") {
+    LinkDown it;
+    it.of("redis-1").log = {"1:S # Opening the temp file needed for MASTER <-> REPLICA synchronization: Permission denied"};
+    CHECK(it.fault().layer == Layer::disk);
+    CHECK(it.fault().why.ends_with("Permission denied"));
+}
+
+TEST_CASE("The output buffer is blamed only if the writes can fill it") {
+    LinkDown it;
+    it.of("redis-0").info["sync_full"] = "9";
+    it.of("redis-0").settings["client-output-buffer-limit"] = "normal 0 0 0 slave 1048576 0 0";
+    it.of("redis-0").write_rate = 1000;
+    CHECK(it.fault().layer == Layer::unknown);
+    it.of("redis-0").write_rate = 2'000'000;
+    CHECK(it.fault().setting == "client-output-buffer-limit");
+}
+
+TEST_CASE("A setting that differs from the other nodes is a lead, not a cause") {
+    LinkDown it;
+    for (auto& [name, inspection] : it.facts.inspections) inspection.settings["bind-source-addr"] = "";
+    it.of("redis-1").settings["bind-source-addr"] = "10.9.9.9";
+    CHECK(it.fault().layer == Layer::unknown);
+    CHECK(it.fault().why.ends_with("bind-source-addr of redis-1 differs from the other nodes"));
+}
+
+TEST_CASE("Each node has a standby link as a replica and as a master") {
+    const FactsWorld it;
+    std::string pairs;
+    for (const health::Link& link : health::links_of(it.facts))
+        if (link.state == health::LinkState::standby) pairs += link.from.name().substr(6) + link.to.name().substr(6) + " ";
+    CHECK(pairs == "01 02 12 21 ");
+}
