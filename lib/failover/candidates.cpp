@@ -189,15 +189,13 @@ class Scores {
             if (difference.harm != health::Difference::Harm::possible) return give(score, -2000, difference.what);
     }
 
-    // Without the master, the other replicas show what this one should have.
-    std::string doubt_in_emergency(size_t i) const {
-        if (!view(i).data) return {};
-        for (const NodeFacts& other : facts_.nodes)
-            if (other.view && other.view->data && on_history(*other.view) && other.view->read_only != false)
-                if (const auto keys = topology::compare_keys(*other.view->data, *view(i).data);
-                    keys && keys->is_certain && keys->lacks_keys && other.view->data->failed_commands == 0)
-                    return "it has fewer keys than another replica at the same offset";
-        return topology::replication_errors(*view(i).data);
+    // Without the master, the other replicas show which keys this one should have.
+    bool lacks_keys_of_others(size_t i) const {
+        return view(i).data && std::ranges::any_of(facts_.nodes, [&](const NodeFacts& other) {
+                   if (!other.view || !other.view->data || !on_history(*other.view)) return false;
+                   const auto keys = topology::compare_keys(*other.view->data, *view(i).data);
+                   return keys && keys->lacks_keys && other.view->read_only != false && other.view->data->failed_commands == 0;
+               });
     }
 
     void count_place(size_t i, Score& score) const {
@@ -223,9 +221,12 @@ class Scores {
         score.points = -behind;
         score.reasons.push_back(behind == 0 ? fmt::format("it has the most data (offset {})", *view.applied_offset)
                                             : fmt::format("{} behind the replica with the most data", bytes(behind)));
-        if (std::string doubt = doubt_in_emergency(i); !doubt.empty()) {
+        if (lacks_keys_of_others(i)) {
             score.points -= furthest_ + 1;
-            score.reasons.front() = std::move(doubt);
+            score.reasons.front() = "it has fewer keys than another replica, which their offsets do not explain";
+        } else if (view.data && view.data->failed_commands > 0) {
+            score.points--;  // decides only between equal offsets
+            score.reasons.push_back(topology::replication_errors(*view.data));
         }
         if (const int64_t read = read_of(i) - *view.applied_offset; view.read_offset && read > 0)
             score.reasons.push_back(fmt::format("{} received but not yet applied", bytes(read)));

@@ -98,14 +98,26 @@ class Comparison {
             found_.push_back({Kind::features, Harm::likely,
                               printable(fmt::format("it lacks the modules {} (loadmodule)", fmt::join(modules, ", "))),
                               set_in_file(facts_, name_, "loadmodule PATH")});
-        for (const std::string& command : lacking_commands(*master_, *candidate_))
-            found_.push_back(
-                {Kind::features, Harm::likely,
-                 fmt::format("it does not know {}, which the master has run ({})", printable(upper(command)),
-                             same_version() ? "rename-command" : "another version, or rename-command"),
-                 (same_version() ? remove_from_file(facts_, name_, "rename-command " + printable(upper(command)))
-                                 : "give it the version of the master") +
-                     "\n" + full_resync()});
+        compare_commands();
+    }
+
+    void compare_commands() {
+        const std::vector<std::string> writes = lacking_commands(*master_, *candidate_);
+        if (!same_version() && !writes.empty())
+            found_.push_back({Kind::features, Harm::likely,
+                              printable(fmt::format("its version does not know {}, which the master has run", upper(topology::some_of(writes)))),
+                              "give it the version of the master"});
+        if (!same_version()) return;
+        for (const auto& [command, entry] : master_->commands) {
+            const CommandEntry* there = candidate_->command(command);
+            if (!entry.exists || there == nullptr || there->exists || command.find('|') != std::string::npos) continue;
+            const bool has_skipped = std::ranges::count(writes, command) > 0 || candidate_->counter("unexpected_error_replies") > 0;
+            const bool is_used = !entry.is_admin && redis::statistic_of(master_->info, "cmdstat_" + command, "calls") > 0;
+            const std::string directive = "rename-command " + printable(upper(command));
+            found_.push_back({Kind::features, has_skipped || is_used ? Harm::likely : Harm::possible,
+                              fmt::format("it has {}, and the master has not", directive),
+                              remove_from_file(facts_, name_, directive) + (has_skipped ? "\n" + full_resync() : "")});
+        }
     }
 
     bool same_version() const {
@@ -136,7 +148,7 @@ class Comparison {
             found_.push_back({Kind::users, is_connected ? harm : Harm::possible,
                               printable(fmt::format("the ACL user {} {}{}", name, what,
                                                     is_connected ? ", and is connected to the master" : "")),
-                              copy_user(hints_, name, master_name_)});
+                              copy_user(hints_, name, master_name_), name});
         };
         if (actual == nullptr) return add(Harm::certain, "does not exist");
         if (!actual->enabled) return add(Harm::certain, "is disabled");
@@ -191,6 +203,13 @@ std::vector<std::string> lacking_commands(const Inspection& master, const Inspec
     // Redis 8.2 replicates HINCRBYFLOAT as HSETEX (src/t_hash.c hincrbyfloatCommand).
     std::erase_if(
         names, [&](const std::string& name) { return !lacks(name) && !(name == "hincrbyfloat" && lacks("hsetex")); });
+    return names;
+}
+
+const std::vector<const char*>& implied_commands() {
+    // What a master rewrites its clients' commands to, and what a failover by redisctl sends.
+    static const std::vector<const char*> names{"select", "multi",   "exec",      "set",        "del",        "unlink", "pexpireat", "srem",
+                                                "hsetex", "xclaim",  "replicaof", "config|get", "config|set", "client|list"};
     return names;
 }
 

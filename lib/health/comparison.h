@@ -19,6 +19,7 @@ struct Difference {
     Kind kind = Kind::data;
     Harm harm = Harm::possible;
     std::string what, fix;
+    std::string user = {};  // of Kind::users
 };
 
 // Only what both nodes have shown; without their inspections, only what the instance state shows of their data.
@@ -30,6 +31,9 @@ std::vector<std::string> lacking_modules(const Inspection& master, const Inspect
 std::vector<std::string> lacking_users(const Inspection& master, const Inspection& candidate);
 // The write commands that the master has run. A replica skips them without telling anybody.
 std::vector<std::string> lacking_commands(const Inspection& master, const Inspection& candidate);
+
+// Commands that a candidate needs although the master's statistics do not show them.
+const std::vector<const char*>& implied_commands();
 
 // Settings whose value clients notice.
 const std::vector<const char*>& noticed_settings();

@@ -81,12 +81,7 @@ class Examination {
                                 ? ", and its replicas copy that"
                                 : ", and its replicas copy that before a Sentinel notices the restart"),
                 line_that_saves());
-        if (text(i, "rdb_last_bgsave_status") == "err")
-            out_.add(is_master(i) ? Severity::critical : Severity::warning, "SAVE_FAILED", name(i),
-                     fmt::format("the last save of {} failed; a master with stop-writes-on-bgsave-error refuses all "
-                                 "writes (MISCONF)",
-                                 name(i)),
-                     out_.read_log(facts_.instance.nodes[i], {}));
+        if (text(i, "rdb_last_bgsave_status") == "err") about_failed_save(i);
         if (text(i, "aof_enabled") == "1" && text(i, "aof_last_write_status") == "err")
             out_.add(Severity::critical, "AOF_WRITE_FAILED", name(i),
                      fmt::format("{} cannot write its AOF, and refuses writes until it can", name(i)),
@@ -95,6 +90,17 @@ class Examination {
             out_.add(Severity::warning, "AOF_REWRITE_FAILED", name(i),
                      fmt::format("the last AOF rewrite of {} failed: the file grows until the disk is full", name(i)),
                      out_.look_at(facts_.instance.nodes[i]));
+    }
+
+    void about_failed_save(size_t i) {
+        const std::string* directory = setting(facts_.nodes[i], "dir");
+        const health::Inspection* inspection = facts_.inspection_of(name(i));
+        const bool goes_on = inspection != nullptr && inspection->setting("stop-writes-on-bgsave-error") == "no";
+        out_.add(is_master(i) && !goes_on ? Severity::critical : Severity::warning, "SAVE_FAILED", name(i),
+                 fmt::format("the last save of {} failed; a master with stop-writes-on-bgsave-error refuses all writes (MISCONF)", name(i)),
+                 fmt::format("{}\nas it says, free disk space or memory, or make {} writable on {}, then: {}",
+                             out_.read_log(facts_.instance.nodes[i], {}), directory != nullptr ? printable(*directory) : "its dir",
+                             name(i), out_.command("bgsave", "--node", name(i), "--wait")));
     }
 
     // A node that saves can take over. Where none does, all are to; until the first save a crash still empties them.

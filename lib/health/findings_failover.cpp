@@ -18,13 +18,14 @@ namespace redisctl::health {
 
 namespace {
 
-// Persistence must not be switched off to make nodes equal. Otherwise the most common value counts, then the master's.
+// Neither persistence nor a database is given up to make nodes equal. Otherwise the most common value counts, then the master's.
 std::string preferred_value(std::string_view setting, const std::map<std::string, std::vector<std::string>>& values,
                             const std::string& master) {
     const auto rank = [&](const auto& entry) {
         const bool persists =
             (setting == "save" && !entry.first.empty()) || (setting == "appendonly" && entry.first == "yes");
-        return std::tuple(persists, entry.second.size(), std::ranges::count(entry.second, master));
+        const int64_t databases = setting == "databases" ? parse_int(entry.first).value_or(0) : 0;
+        return std::tuple(persists, databases, entry.second.size(), std::ranges::count(entry.second, master));
     };
     return std::ranges::max_element(values, {}, rank)->first;
 }
@@ -38,6 +39,7 @@ void about_different_settings(topology::Findings& out, const failover::Facts& fa
                 values[found->setting(setting)].push_back(node.name);
         if (values.size() < 2) continue;
         const std::string preferred = preferred_value(setting, values, facts.master);
+        const std::string& odd_node = (values.begin()->first == preferred ? values.rbegin()->second : values.begin()->second).front();
         std::vector<std::string> words;
         words.reserve(values.size());
         for (const auto& [value, nodes] : values)
@@ -45,7 +47,7 @@ void about_different_settings(topology::Findings& out, const failover::Facts& fa
         out.add(
             Severity::warning, "SETTINGS_DIFFER", "",
             fmt::format("{} differs between the nodes, so a switch changes it: {}", setting, fmt::join(words, ", ")),
-            setting == "databases" ? "start all nodes with the highest of these values"
+            setting == "databases" ? set_in_file(facts, odd_node, "databases " + preferred)
                                    : out.command("config set", setting, preferred).text());
     }
 }
@@ -116,19 +118,80 @@ void about_config_file(topology::Findings& out, const failover::Facts& facts, co
                         out.command("exec", "--node", node.name, "--", "CONFIG", "REWRITE")));
 }
 
+// The users that a link or a client is refused for on the master. The replicas must not be made like it.
+std::set<std::string> about_users_refused_by(topology::Findings& out, const failover::Facts& facts, const std::string& master) {
+    std::set<std::string> users;
+    constexpr std::string_view prefix = "user ";
+    for (const Link& link : links_of(facts))
+        if (const auto fault = diagnose(facts, link); fault && fault->node == master && fault->setting.starts_with(prefix))
+            users.insert(fault->setting.substr(prefix.size()));
+    const Inspection* own = facts.inspection_of(master);
+    if (own == nullptr || !own->users) return users;
+    for (const redis::AclDenial& denial : own->denials) {
+        if (denial.of_redisctl || denial.age_seconds > 60 || users.contains(denial.user)) continue;
+        const redis::AclUser* here = own->user(denial.user);
+        const auto other = std::ranges::find_if(facts.instance.nodes, [&](const fleet::Node& node) {
+            const Inspection* found = facts.inspection_of(node.name);
+            const redis::AclUser* there = found != nullptr ? found->user(denial.user) : nullptr;
+            return there != nullptr && there->enabled && (here == nullptr || *here != *there);
+        });
+        if (other == facts.instance.nodes.end()) continue;
+        users.insert(denial.user);
+        const redis::AclUser& there = *facts.inspection_of(other->name)->user(denial.user);
+        const std::string refused = denial.reason == "auth"      ? "logins"
+                                    : denial.reason == "command" ? "+" + denial.object
+                                    : fmt::format("a {} of {}", denial.reason, fmt::join(denial.reason == "key" ? there.keys : there.channels, " "));
+        out.add(Severity::warning, "CANDIDATE_DIFFERS", master,
+                printable(fmt::format("{} has just refused {} for the ACL user {} (ACL LOG), which differs from that on {}",
+                                      master, refused, denial.user, other->name)),
+                "if the master's user is the wrong one: " + copy_user(out, denial.user, other->name));
+    }
+    return users;
+}
+
+// Clients log in to any of the Sentinels.
+void about_users_of_sentinels(topology::Findings& out, const failover::Facts& facts) {
+    std::map<std::string, std::vector<std::string>> holders;  // by user
+    std::vector<std::string> sentinels;
+    for (const fleet::Node& node : facts.instance.sentinels)
+        if (const Inspection* found = facts.inspection_of(node.name); found != nullptr && found->users) {
+            sentinels.push_back(node.name);
+            for (const auto& [name, user] : *found->users) holders[name].push_back(node.name);
+        }
+    for (const auto& [name, nodes] : holders) {
+        const auto user_on = [&, &user = name](const std::string& node) { return facts.inspection_of(node)->user(user); };
+        const auto differing = [&](const std::string& like) {
+            std::vector<std::string> others = sentinels;
+            std::erase_if(others, [&](const std::string& node) { return user_on(node) != nullptr && *user_on(node) == *user_on(like); });
+            return others;
+        };
+        const std::string& like = *std::ranges::min_element(nodes, {}, [&](const std::string& node) { return differing(node).size(); });
+        const std::vector<std::string> others = differing(like);
+        const auto version_of = [&](const std::string& node) { return redis::server_facts(facts.inspection_of(node)->info).version; };
+        // Versions spell the same rules differently.
+        if (others.empty() || (user_on(others.front()) != nullptr && version_of(others.front()) != version_of(like))) continue;
+        out.add(Severity::warning, "SENTINEL_DRIFT", others.front(),
+                printable(fmt::format("the ACL user {} on {} differs from that on {}, whose rules are {}", name,
+                                      topology::some_of(others), like, trim(user_on(like)->commands.front()))),
+                copy_user(out, name, like));
+    }
+}
+
 }  // namespace
 
 void find_about_candidates(topology::Findings& out, const failover::Facts& facts) {
     const topology::NodePicture* master = only_master(facts.picture);
     if (master == nullptr) return;
+    const std::set<std::string> refused_users = about_users_refused_by(out, facts, master->name);
     for (const topology::NodePicture& node : facts.picture.nodes) {
         if (!node.view || node.view->role != redis::Role::replica) continue;
         const bool is_candidate = node.view->priority != 0;
         for (const Difference& difference : compare_with_master(facts, master->name, node.name)) {
             const bool is_data =
                 difference.kind == Difference::Kind::data || difference.kind == Difference::Kind::replication_errors;
-            if (!is_candidate && difference.kind == Difference::Kind::users) continue;
-            out.add(difference.harm == Difference::Harm::certain ? Severity::critical : Severity::warning,
+            if (refused_users.contains(difference.user)) continue;
+            const bool matters = is_candidate || difference.kind != Difference::Kind::users;
+            out.add(matters && difference.harm == Difference::Harm::certain ? Severity::critical : Severity::warning,
                     is_data ? "REPLICA_DATA_DIFFERS" : "CANDIDATE_DIFFERS", node.name,
                     fmt::format("{} differs from {}: {}", node.name, master->name, difference.what), difference.fix);
         }
@@ -143,6 +206,7 @@ void find_about_candidates(topology::Findings& out, const failover::Facts& facts
 
 void find_early_warnings(topology::Findings& out, const failover::Facts& facts) {
     about_different_settings(out, facts);
+    about_users_of_sentinels(out, facts);
     for (const auto* nodes : {&facts.instance.nodes, &facts.instance.sentinels})
         for (const fleet::Node& node : *nodes)
             if (const Inspection* found = facts.inspection_of(node.name)) {

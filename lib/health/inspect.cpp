@@ -1,5 +1,6 @@
 #include "health/inspect.h"
 
+#include "health/comparison.h"
 #include "health/links.h"
 #include "kube/pod_log.h"
 #include "redis/command_facts.h"
@@ -121,7 +122,7 @@ class Inspector {
         std::set<std::string> names = commands_of_links();
         for (const auto& [node, found] : facts_.inspections)
             for (std::string& name : found.commands_run()) names.insert(std::move(name));
-        names.insert("hsetex");  // see lacking_commands
+        for (const char* name : implied_commands()) names.insert(name);
         for (const std::string& name : std::set(names)) names.insert(name.substr(0, name.find('|')));
         Request request{"COMMAND", "INFO"};
         request.insert(request.end(), names.begin(), names.end());

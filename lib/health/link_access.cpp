@@ -15,7 +15,7 @@ namespace redisctl::health {
 namespace {
 
 // redis src/replication.c syncWithMaster; src/sentinel.c sentinelSendPeriodicCommands and sentinelSendSlaveOf.
-constexpr std::array<std::string_view, 2> replica_commands{"psync", "replconf"};
+constexpr std::array<std::string_view, 3> replica_commands{"ping", "psync", "replconf"};
 constexpr std::array<std::string_view, 9> monitoring_commands{
     "ping", "info", "publish", "subscribe", "multi", "slaveof", "config|rewrite", "client|kill", "exec"};
 constexpr std::array<std::string_view, 3> peer_commands{"ping", "publish", "sentinel|is-master-down-by-addr"};
@@ -246,7 +246,7 @@ std::optional<LinkFault> permission_fault(const InspectedLink& at) {
         if (entry == nullptr) continue;
         const std::string directive = "rename-command " + upper(command.substr(0, command.find('|')));
         // A Sentinel may know the new name. Where it uses the command all the time, a working link shows that it does.
-        const bool shown_to_work = link.state == LinkState::up && (command == "ping" || command == "info");
+        const bool shown_to_work = !link.is_replication() && link.state == LinkState::up && command == "ping";
         if (!entry->exists && !shown_to_work)
             return LinkFault{
                 Layer::permissions, node, directive,
@@ -254,6 +254,8 @@ std::optional<LinkFault> permission_fault(const InspectedLink& at) {
                     "{} has {}{}", node, directive,
                     link.is_replication() ? "" : ", which Sentinels need unless they have the same rename-command"),
                 remove_from_file(at.facts, node, directive)};
+        // A replica takes NOPERM as an answer to its PING.
+        if (link.is_replication() && command == "ping") continue;
         if (entry->exists && user != nullptr && !user->may_run(command, entry->categories))
             rules.push_back(fmt::format("+{}", command));
     }

@@ -26,6 +26,7 @@ class Judgement {
         about_identities();
         about_masters();
         about_settings();
+        about_timeouts();
         about_quorum();
         about_memory();
         about_failover();
@@ -185,6 +186,25 @@ class Judgement {
                 Severity::warning, "SENTINEL_DRIFT", "",
                 "the Sentinels use different names for the master, so they cannot find each other: " + text_of(names),
                 sync());
+    }
+
+    // A Sentinel learns of a promotion from an INFO, which it sends once a second (redis src/sentinel.c).
+    void about_timeouts() {
+        constexpr int64_t info_period_ms = 1'000, ten_minutes_ms = 600'000;
+        bool too_short = true, too_long = true, any = false;
+        each([&](const auto&, const SentinelMaster& master, const CouncilMember&) {
+            any = true;
+            too_short = too_short && master.failover_timeout_ms.value_or(info_period_ms) < info_period_ms;
+            too_long = too_long && master.down_after_ms > ten_minutes_ms;
+        });
+        if (any && too_short)
+            out_.add(Severity::warning, "SENTINEL_TIMEOUT", "",
+                     "failover-timeout is under a second: a Sentinel aborts its failover before it sees the promotion",
+                     out_.command("sentinel set", "failover-timeout", "10s"));
+        if (any && too_long)
+            out_.add(Severity::warning, "SENTINEL_TIMEOUT", "",
+                     "down-after-milliseconds is over ten minutes: a dead master is not replaced for that long",
+                     out_.command("sentinel set", "down-after-milliseconds", "5s"));
     }
 
     void about_quorum() {

@@ -38,7 +38,7 @@ std::vector<FindingCode> condition_finding_codes() {
         {"SAVE_FAILED",
          condition,
          critical,
-         "warning on a replica",
+         "warning on a replica, or if writes go on",
          "the last save failed; a master with `stop-writes-on-bgsave-error` refuses all writes (MISCONF)",
          "check for a full or read-only disk, and for too little memory to fork",
          {"kubectl logs POD --all-containers --tail=50"}},
