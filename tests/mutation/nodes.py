@@ -1,0 +1,135 @@
+"""One Redis or Sentinel process that starts from a config file, is subject to file permissions, and can be restarted."""
+import contextlib
+import os
+import socket
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+
+from failures import SetupError
+from resp import Client, ReplyError
+from versions import environment, program
+from waiting import NotMet, wait_for
+
+HOST = "127.0.0.1"
+START_SECONDS = 30
+STOP_SECONDS = 15
+REPLY_SECONDS = 20
+# Root without capabilities obeys file permissions, and can still read the servers in root's cache directory.
+UNPRIVILEGED = ["setpriv", "--pdeathsig=KILL", *(["--bounding-set=-all", "--inh-caps=-all"] if os.geteuid() == 0 else [])]
+# Shorter periods for SENTINEL DEBUG. A replica is promoted only if its INFO, read once a second, is newer than five ping periods.
+# TILT is out of reach, because a stall of the test machine would otherwise suspend failovers for 30 s.
+SENTINEL_PERIODS = ("info-period", 500, "publish-period", 400, "ask-period", 500, "ping-period", 600, "tilt-trigger", 600_000)
+
+
+def reserve_port() -> socket.socket:
+    """A bound socket that does not listen. Redis can bind the same port, but no other test is given it, even while the node is down."""
+    reservation = socket.socket()
+    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reservation.bind((HOST, 0))
+    return reservation
+
+
+def fields(flat: list) -> dict[str, str]:
+    return {name.decode(): value.decode() for name, value in zip(flat[::2], flat[1::2], strict=True)}
+
+
+class Node:
+    """The harness reaches a node through a Unix socket, so that a mutation of its address or TLS settings does not lock the harness out."""
+
+    def __init__(self, name: str, root: Path, version: str, logins: list[tuple[str, ...]], is_sentinel: bool = False):
+        """logins: arguments of AUTH for the harness, tried in order."""
+        self.name, self.program, self.logins, self.is_sentinel = name, program(version), logins, is_sentinel
+        self.directory = root / name
+        self.data_dir, self.config_dir = self.directory / "data", self.directory / "etc"
+        self.config_file = self.config_dir / ("sentinel.conf" if is_sentinel else "redis.conf")
+        self.socket_file, self.log_file = self.directory / "socket", self.directory / "log"
+        self.data_dir.mkdir(parents=True)
+        self.config_dir.mkdir()
+        self.reservations = [reserve_port(), reserve_port()]
+        self.port, self.spare_port = (each.getsockname()[1] for each in self.reservations)
+        self.address = f"{HOST}:{self.port}"
+        self.process: subprocess.Popen | None = None
+        self.connection: Client | None = None
+
+    def configure(self, lines: list[str]) -> None:
+        common = [f"bind {HOST}", f"dir {self.data_dir}", f"unixsocket {self.socket_file}", f"logfile {self.log_file}"]
+        self.config_file.write_text("\n".join([*common, *lines]) + "\n")
+
+    def start(self) -> None:
+        with self.log_file.open("ab") as log:
+            self.process = subprocess.Popen([*UNPRIVILEGED, *self.program, self.config_file, *(["--sentinel"] if self.is_sentinel else [])],
+                                            cwd=self.directory, env=environment(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        if problem := wait_for(self.check_started, START_SECONDS, every=0.01):
+            raise SetupError(f"{self.name} did not start: {problem}\n{self.log()[-1000:]}")
+        if self.process.poll() is not None:
+            raise NotMet(f"{self.name} exited at its start: {self.log()[-400:]}")
+        if self.is_sentinel:
+            self.command("SENTINEL", "DEBUG", *SENTINEL_PERIODS)
+
+    def check_started(self) -> None:
+        if self.process.poll() is None:
+            try:
+                self.command("PING")
+            except ReplyError as reply:
+                if reply.word == "LOADING":
+                    raise
+
+    def restart(self, edit: Callable[[list[str]], list[str]]) -> None:
+        """Stops the node as a service manager does, edits the lines of its config file, and starts it."""
+        self.process.terminate()
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            self.process.wait(STOP_SECONDS)
+        self.kill()
+        self.config_file.write_text("\n".join(edit(self.config_file.read_text().splitlines())) + "\n")
+        self.start()
+
+    def kill(self) -> None:
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+        self.disconnect()
+
+    def close(self) -> None:
+        self.kill()
+        for reservation in self.reservations:
+            reservation.close()
+
+    def connect(self) -> Client:
+        raw = socket.socket(socket.AF_UNIX)
+        raw.settimeout(REPLY_SECONDS)
+        client = Client(raw)
+        try:
+            raw.connect(str(self.socket_file))
+            for login in list(self.logins):
+                try:
+                    client.command("AUTH", *login)
+                    break
+                except ReplyError:
+                    # Move the refused login to the end, so that the harness adds few entries to ACL LOG.
+                    self.logins = [*self.logins[1:], login]
+        except OSError:
+            client.close()
+            raise
+        return client
+
+    def disconnect(self) -> None:
+        if self.connection:
+            self.connection.close()
+            self.connection = None
+
+    def command(self, *words: object) -> object:
+        """Reconnects once if the connection was closed: a failover kills the clients of a node."""
+        if self.connection:
+            try:
+                return self.connection.command(*words)
+            except OSError:
+                self.disconnect()
+        self.connection = self.connect()
+        return self.connection.command(*words)
+
+    def info(self, section: str) -> dict[str, str]:
+        return dict(line.split(":", 1) for line in self.command("INFO", section).decode().splitlines() if ":" in line)
+
+    def log(self) -> str:
+        return self.log_file.read_text(errors="replace")

@@ -1,0 +1,32 @@
+"""Bounded waits whose expiry is a result: the experiment is expected to fail for many mutations."""
+import time
+from collections.abc import Callable
+
+from resp import ReplyError
+
+POLL_SECONDS = 0.05
+
+
+class NotMet(Exception):
+    """A condition does not hold. The text says what was observed."""
+
+
+def problem_of(check: Callable[[], object]) -> str | None:
+    """Why `check` fails, or None. An error reply and a lost connection are failures like NotMet."""
+    try:
+        check()
+    except (NotMet, ReplyError, OSError) as error:
+        return str(error) or type(error).__name__
+    return None
+
+
+def wait_for(check: Callable[[], object], seconds: float, every: float = POLL_SECONDS) -> str | None:
+    """Polls until `check` passes. Returns None, or the last problem.
+
+    The limit is a number of polls, not a deadline, so that a stall of the machine does not use it up.
+    """
+    for _ in range(round(seconds / every)):
+        if problem_of(check) is None:
+            return None
+        time.sleep(every)
+    return problem_of(check)
