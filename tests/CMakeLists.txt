@@ -43,7 +43,7 @@ add_test(NAME includes COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/
 set_tests_properties(includes PROPERTIES LABELS unit)
 
 # One entry for each module, labelled with its layer. A build with sanitizers is not packed.
-set(layers harness redis kube failover network clients terminal)
+set(layers harness redis kube failover mutation network clients terminal)
 if(NOT REDISCTL_SANITIZE)
   list(APPEND layers packages)
 endif()

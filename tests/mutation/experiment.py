@@ -1,8 +1,10 @@
 """The oracle: does the application survive the death of the master? It does not depend on doctor or on the mutation."""
+import contextlib
 from collections.abc import Callable
 
 import operator_cli
 from application import Application
+from failures import ProcessTimeout
 from nodes import Node
 from systems import DOWN_AFTER_SECONDS, FAILOVER_TIMEOUT_SECONDS, System
 from waiting import NotMet, problem_of, wait_for
@@ -10,6 +12,7 @@ from waiting import NotMet, problem_of, wait_for
 # A Sentinel starts its next attempt after twice the failover timeout, plus up to a second.
 RETRY_SECONDS = 2 * FAILOVER_TIMEOUT_SECONDS + 1
 MAX_SPLIT_VOTES = 6
+EXIT_UNFINISHED = 9
 LOGIN_POLL_SECONDS = 0.25
 
 
@@ -46,8 +49,10 @@ def fail_over(system: System, application: Application, master: Node, seconds: f
     if system.has_sentinels:
         require("Sentinel failover", wait_for_sentinels(system, lambda: check_replaced(application, master), seconds, before))
         return
-    answer = operator_cli.run_confirmed(system, ["failover", "--yes", "--accept-data-loss", *operator_cli.target_flags(system)])
-    require("redisctl failover", operator_cli.error_of(answer) if answer.code else None)
+    # Unless redisctl refuses, the later stages decide. It may have promoted the candidate and still wait for a replica that cannot attach.
+    with contextlib.suppress(ProcessTimeout):
+        answer = operator_cli.run_confirmed(system, ["failover", "--yes", "--accept-data-loss", *operator_cli.target_flags(system)])
+        require("redisctl failover", operator_cli.error_of(answer) if answer.code not in (0, EXIT_UNFINISHED) else None)
 
 
 def check_replaced(application: Application, old_master: Node) -> None:

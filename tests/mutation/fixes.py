@@ -5,7 +5,7 @@
     make PATH writable on NODE                                  exactly this file or directory
 
 NODE is HOST:PORT. FILE is the path of the node's config file, or its base name (redis.conf, sentinel.conf) for a node that cannot be asked.
-PASSWORD stands for the correct password of the login concerned, and `--to-password-file FILE` for the password that a mutation has set.
+PASSWORD and `--value-file FILE` stand for the correct password of the login concerned, `--to-password-file FILE` for the one that a mutation has set.
 """
 import re
 import shlex
@@ -57,6 +57,8 @@ def with_passwords(system: System, words: list[str], at_sentinel: bool) -> list[
     for index, word in enumerate(words):
         if word in ("PASSWORD", ">PASSWORD"):
             filled[index] = word.replace("PASSWORD", password_for(system, words, index, at_sentinel))
+        elif word == "FILE" and words[index - 1] == "--value-file":
+            filled[index] = operator_cli.password_file(system, "value", password_for(system, words, index, at_sentinel))
         elif word == "FILE" and words[index - 1] == "--to-password-file":
             filled[index] = operator_cli.password_file(system, "other-login", logins.WRONG_PASSWORD)
     return filled

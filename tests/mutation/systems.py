@@ -2,6 +2,7 @@
 
 The follower has priority 0. The candidate is thus the only replica that can be promoted, and redundancy cannot hide its faults.
 """
+import os
 import shutil
 import tempfile
 import time
@@ -19,6 +20,8 @@ SYSTEMS = ("password", "acl", "tls", "password+sentinel", "acl+sentinel", "tls+s
 DOWN_AFTER_SECONDS = 2
 FAILOVER_TIMEOUT_SECONDS = 3
 SETUP_SECONDS = 40
+# A Sentinel calls fsync at each change of its state, which takes seconds on a busy disk.
+MEMORY_DIRECTORY = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 
 
 class Certificates(Authority):
@@ -47,7 +50,7 @@ class System:
 
     def __enter__(self):
         with ExitStack() as stack:
-            self.root = Path(tempfile.mkdtemp(prefix="redisctl-test-"))
+            self.root = Path(tempfile.mkdtemp(prefix="redisctl-test-", dir=MEMORY_DIRECTORY))
             stack.callback(self.remove_files)
             self.servers = [self.add_node(stack, name, False) for name in ("master", "candidate", "follower")]
             self.master, self.candidate, self.follower = self.servers

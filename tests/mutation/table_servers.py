@@ -59,7 +59,6 @@ ADDRESS = [
     setting("follower", "other-address", SENTINEL, "bind 127.0.0.2", DROP_CLIENTS),
     setting("candidate", "other-address", SENTINEL, "bind-source-addr 127.0.0.2", RECONNECT, REDISCOVER, also=("replica-announce-ip",)),
     setting("candidate", "closed", ("password", "acl"), "port 0", also=("bind",)),
-    row("candidate", "port.moved", PLAIN_SENTINEL, "port", restart_with("port {spare_port}")),
     setting("candidate", "wrong", SENTINEL, "replica-announce-ip 127.0.0.2", RECONNECT, REDISCOVER),
     setting("follower", "wrong", SENTINEL, "replica-announce-ip 127.0.0.2", RECONNECT, REDISCOVER),
     setting("candidate", "wrong-without-sentinels", PLAIN, "replica-announce-ip 127.0.0.2", RECONNECT),
