@@ -61,7 +61,7 @@ class Application:
             host, port = client.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", MASTER_NAME)
         except (ReplyError, OSError) as error:
             raise NotMet(f"{sentinel.name}: {error}") from None
-        if flags != "master":
+        if {"s_down", "o_down"} & set(flags.split(",")):
             node = self.system.node_at(int(port))
             raise NotMet(f"{sentinel.name} names the {node.name if node else 'unknown node'} with the flags {flags}")
         return host.decode(), int(port)

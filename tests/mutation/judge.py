@@ -69,7 +69,9 @@ def trial(mutation: Mutation, kind: str, version: str, certificates: Certificate
         system.require(problem_of(application.log_in) or problem_of(lambda: application.write(FIRST_DATABASES)))
         system.require(wait_for(lambda: [application.check_marker(node) for node in system.servers], seconds))
         # A warning that the healthy system has too, such as one about the quorum, is not a diagnosis of the mutation.
-        usual = {identity(finding) for finding in operator_cli.doctor(system)} if mutation.steps else set()
+        before = operator_cli.doctor(system) if mutation.steps else []
+        system.require(codes([finding for finding in before if finding.severity == "critical"]))
+        usual = {identity(finding) for finding in before}
         if problem := problem_of(lambda: mutation.apply(system)):
             raise SetupError(f"the mutation could not be applied: {problem}")
         system.settle(SYMPTOM_SECONDS + (DOWN_AFTER_SECONDS if system.has_sentinels else 0))

@@ -6,6 +6,9 @@ from logins import OPERATOR
 from program import Answer, redisctl
 from systems import System
 
+# With the default of 10 s, doctor reports healthy nodes as unreachable on an overloaded test machine.
+DOCTOR_TIMEOUT = "25s"
+
 
 class Finding(NamedTuple):
     code: str
@@ -56,7 +59,7 @@ def error_of(answer: Answer) -> str:
 
 def doctor(system: System) -> list[Finding]:
     """The findings. Errors of the document are listed too, with the severity "error", which the judge does not count as a warning."""
-    document = run(system, "doctor", "--json", *target_flags(system)).document
+    document = run(system, "doctor", "--json", "--timeout", DOCTOR_TIMEOUT, *target_flags(system)).document
     errors = [*document.get("errors", []), *([document["error"]] if "error" in document else [])]
     entries = [*document.get("findings", []), *({**error, "severity": "error"} for error in errors)]
     return [Finding(*(entry.get(name) or "" for name in Finding._fields)) for entry in entries]

@@ -2,6 +2,8 @@
 
 A setting that matters only on the leader of a failover is mutated on all Sentinels, because the leader is chosen by chance.
 """
+import config_file
+from logins import WRONG_PASSWORD
 from mutation import DROP_CLIENTS, Mutation, Step, read_only, restart_with, restart_without, row, send
 
 ANY = ("password+sentinel", "acl+sentinel", "tls+sentinel")
@@ -45,7 +47,9 @@ ROWS = [
     row("sentinels", "sentinel-pass.missing", ACL, "sentinel-pass", restart_without("sentinel sentinel-pass")),
     overall("sentinels", "unknown", ACL, "sentinel-user nobody", DROP_CLIENTS),
     row("sentinels", "sentinel-user.missing", ACL, "sentinel-user", restart_without("sentinel sentinel-user")),
-    in_file("other", PLAIN, "requirepass {wrong}"),
+    # A Sentinel saves its password a second time in a "user default" line, which takes precedence.
+    row("sentinel", "requirepass.other", PLAIN, "requirepass", Step("restart with another requirepass", lambda _, node: node.restart(
+        lambda lines: config_file.with_directive(config_file.without(lines, "user default"), f"requirepass {WRONG_PASSWORD}")))),
     row("sentinel", "requirepass.missing", PLAIN, "requirepass", restart_without("requirepass"), restart_without("user default")),
     per_master("sentinels", "too-high", ANY, "quorum 4"),
     per_master("sentinel", "too-high", ANY, "quorum 4", harmless=True),

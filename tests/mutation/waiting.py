@@ -5,6 +5,7 @@ from collections.abc import Callable
 from resp import ReplyError
 
 POLL_SECONDS = 0.05
+MAX_STRETCH = 4
 
 
 class NotMet(Exception):
@@ -23,10 +24,14 @@ def problem_of(check: Callable[[], object]) -> str | None:
 def wait_for(check: Callable[[], object], seconds: float, every: float = POLL_SECONDS) -> str | None:
     """Polls until `check` passes. Returns None, or the last problem.
 
-    The limit is a number of polls, not a deadline, so that a stall of the machine does not use it up.
+    The limit is a number of polls, not a deadline, so that a stall of the machine does not use it up. A node that is slow because of the mutation can
+    stretch the wait to MAX_STRETCH times `seconds`.
     """
+    deadline = time.monotonic() + MAX_STRETCH * seconds
     for _ in range(round(seconds / every)):
         if problem_of(check) is None:
             return None
+        if time.monotonic() > deadline:
+            break
         time.sleep(every)
     return problem_of(check)
