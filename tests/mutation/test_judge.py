@@ -70,13 +70,13 @@ class Fixes(unittest.TestCase):
         self.assertEqual(result.verdict, judge.OK, result)
 
     def test_config_set_with_a_password(self):
-        self.check("candidate.masterauth.wrong-for-user", "", "redisctl config set masterauth PASSWORD --node {node.address} {target}")
+        self.check("candidate.masterauth.wrong-for-user", "", "redisctl config set masterauth --value-file FILE --node {node.address} {target}")
 
     def test_exec_with_a_confirmation(self):
         self.check("candidate.acl.shop.other-password", "", "redisctl exec --node {node.address} {target} -- ACL SETUSER shop resetpass '>PASSWORD'")
 
     def test_a_sentinel_setting(self):
-        self.check("sentinel.auth-pass.wrong", "", "redisctl exec --node {sentinels[0].address} {target} -- SENTINEL SET mymaster auth-pass PASSWORD")
+        self.check("sentinel.auth-pass.wrong", "", 'set "sentinel auth-pass mymaster PASSWORD" in sentinel.conf on {sentinels[0].address}, and restart it')
 
     def test_set_in_a_file_and_resync(self):
         self.check("candidate.databases.fewer", "",
