@@ -194,7 +194,8 @@ class Scores {
         return view(i).data && std::ranges::any_of(facts_.nodes, [&](const NodeFacts& other) {
                    if (!other.view || !other.view->data || !on_history(*other.view)) return false;
                    const auto keys = topology::compare_keys(*other.view->data, *view(i).data);
-                   return keys && keys->lacks_keys && other.view->read_only != false && other.view->data->failed_commands == 0;
+                   return keys && keys->lacks_keys && other.view->read_only != false &&
+                          other.view->data->failed_commands == 0;
                });
     }
 

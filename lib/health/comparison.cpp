@@ -105,14 +105,17 @@ class Comparison {
         const std::vector<std::string> writes = lacking_commands(*master_, *candidate_);
         if (!same_version() && !writes.empty())
             found_.push_back({Kind::features, Harm::likely,
-                              printable(fmt::format("its version does not know {}, which the master has run", upper(topology::some_of(writes)))),
+                              printable(fmt::format("its version does not know {}, which the master has run",
+                                                    upper(topology::some_of(writes)))),
                               "give it the version of the master"});
         if (!same_version()) return;
         for (const auto& [command, entry] : master_->commands) {
             const CommandEntry* there = candidate_->command(command);
             if (!entry.exists || there == nullptr || there->exists || command.find('|') != std::string::npos) continue;
-            const bool has_skipped = std::ranges::count(writes, command) > 0 || candidate_->counter("unexpected_error_replies") > 0;
-            const bool is_used = !entry.is_admin && redis::statistic_of(master_->info, "cmdstat_" + command, "calls") > 0;
+            const bool has_skipped =
+                std::ranges::count(writes, command) > 0 || candidate_->counter("unexpected_error_replies") > 0;
+            const bool is_used =
+                !entry.is_admin && redis::statistic_of(master_->info, "cmdstat_" + command, "calls") > 0;
             const std::string directive = "rename-command " + printable(upper(command));
             found_.push_back({Kind::features, has_skipped || is_used ? Harm::likely : Harm::possible,
                               fmt::format("it has {}, and the master has not", directive),
@@ -160,7 +163,9 @@ class Comparison {
                        : add(Harm::likely, "lacks one of its passwords");
         if (const std::vector<std::string> rules = lacking_rules(expected, *actual); !rules.empty())
             return add(Harm::likely, "lacks " + topology::some_of(rules));
-        if (same_version() && expected.commands != actual->commands)
+        redis::AclUser with_other_rules = expected;
+        with_other_rules.commands = actual->commands;
+        if (same_version() && with_other_rules != expected)
             add(Harm::possible, fmt::format("has the rules \"{}\", but \"{}\" on the master",
                                             trim(actual->commands.front()), trim(expected.commands.front())));
     }
@@ -208,8 +213,9 @@ std::vector<std::string> lacking_commands(const Inspection& master, const Inspec
 
 const std::vector<const char*>& implied_commands() {
     // What a master rewrites its clients' commands to, and what a failover by redisctl sends.
-    static const std::vector<const char*> names{"select", "multi",   "exec",      "set",        "del",        "unlink", "pexpireat", "srem",
-                                                "hsetex", "xclaim",  "replicaof", "config|get", "config|set", "client|list"};
+    static const std::vector<const char*> names{"select",    "multi",      "exec",       "set",        "del",
+                                                "unlink",    "pexpireat",  "srem",       "hsetex",     "xclaim",
+                                                "replicaof", "config|get", "config|set", "client|list"};
     return names;
 }
 

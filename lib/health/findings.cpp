@@ -96,11 +96,15 @@ class Examination {
         const std::string* directory = setting(facts_.nodes[i], "dir");
         const health::Inspection* inspection = facts_.inspection_of(name(i));
         const bool goes_on = inspection != nullptr && inspection->setting("stop-writes-on-bgsave-error") == "no";
-        out_.add(is_master(i) && !goes_on ? Severity::critical : Severity::warning, "SAVE_FAILED", name(i),
-                 fmt::format("the last save of {} failed; a master with stop-writes-on-bgsave-error refuses all writes (MISCONF)", name(i)),
-                 fmt::format("{}\nas it says, free disk space or memory, or make {} writable on {}, then: {}",
-                             out_.read_log(facts_.instance.nodes[i], {}), directory != nullptr ? printable(*directory) : "its dir",
-                             name(i), out_.command("bgsave", "--node", name(i), "--wait")));
+        out_.add(
+            is_master(i) && !goes_on ? Severity::critical : Severity::warning, "SAVE_FAILED", name(i),
+            fmt::format(
+                "the last save of {} failed; a master with stop-writes-on-bgsave-error refuses all writes (MISCONF)",
+                name(i)),
+            fmt::format("{}\nas it says, free disk space or memory, or make {} writable on {}, then: {}",
+                        out_.read_log(facts_.instance.nodes[i], {}),
+                        directory != nullptr ? printable(*directory) : "its dir", name(i),
+                        out_.command("bgsave", "--node", name(i), "--wait")));
     }
 
     // A node that saves can take over. Where none does, all are to; until the first save a crash still empties them.
@@ -171,16 +175,10 @@ class Examination {
         const char* since() const { return grows() ? "since its start, and still does" : "since its start"; }
     };
 
-    // From 6.2 on. redisctl finds a paused master by a SET that it queues and discards; a master that refuses writes
-    // refuses that one too.
+    // From 6.2 on.
     Count refused(size_t i, std::string_view word) const {
-        const health::Inspection* inspection = facts_.inspection_of(name(i));
-        const int64_t own = inspection == nullptr || word == "READONLY"
-                                ? 0
-                                : std::min(redis::statistic_of(inspection->info, "cmdstat_discard", "calls"),
-                                           redis::statistic_of(inspection->info, "cmdstat_set", "rejected_calls"));
         const auto in = [&](const redis::InfoFields& info) {
-            return redis::statistic_of(info, fmt::format("errorstat_{}", word), "count") - own;
+            return redis::statistic_of(info, fmt::format("errorstat_{}", word), "count");
         };
         return {in(facts_.nodes[i].info), in(facts_.nodes[i].info_before)};
     }

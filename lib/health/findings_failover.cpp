@@ -18,7 +18,8 @@ namespace redisctl::health {
 
 namespace {
 
-// Neither persistence nor a database is given up to make nodes equal. Otherwise the most common value counts, then the master's.
+// Neither persistence nor a database is given up to make nodes equal. Otherwise the most common value counts, then the
+// master's.
 std::string preferred_value(std::string_view setting, const std::map<std::string, std::vector<std::string>>& values,
                             const std::string& master) {
     const auto rank = [&](const auto& entry) {
@@ -39,7 +40,8 @@ void about_different_settings(topology::Findings& out, const failover::Facts& fa
                 values[found->setting(setting)].push_back(node.name);
         if (values.size() < 2) continue;
         const std::string preferred = preferred_value(setting, values, facts.master);
-        const std::string& odd_node = (values.begin()->first == preferred ? values.rbegin()->second : values.begin()->second).front();
+        const std::string& odd_node =
+            (values.begin()->first == preferred ? values.rbegin()->second : values.begin()->second).front();
         std::vector<std::string> words;
         words.reserve(values.size());
         for (const auto& [value, nodes] : values)
@@ -119,11 +121,13 @@ void about_config_file(topology::Findings& out, const failover::Facts& facts, co
 }
 
 // The users that a link or a client is refused for on the master. The replicas must not be made like it.
-std::set<std::string> about_users_refused_by(topology::Findings& out, const failover::Facts& facts, const std::string& master) {
+std::set<std::string> about_users_refused_by(topology::Findings& out, const failover::Facts& facts,
+                                             const std::string& master) {
     std::set<std::string> users;
     constexpr std::string_view prefix = "user ";
     for (const Link& link : links_of(facts))
-        if (const auto fault = diagnose(facts, link); fault && fault->node == master && fault->setting.starts_with(prefix))
+        if (const auto fault = diagnose(facts, link);
+            fault && fault->node == master && fault->setting.starts_with(prefix))
             users.insert(fault->setting.substr(prefix.size()));
     const Inspection* own = facts.inspection_of(master);
     if (own == nullptr || !own->users) return users;
@@ -138,13 +142,17 @@ std::set<std::string> about_users_refused_by(topology::Findings& out, const fail
         if (other == facts.instance.nodes.end()) continue;
         users.insert(denial.user);
         const redis::AclUser& there = *facts.inspection_of(other->name)->user(denial.user);
-        const std::string refused = denial.reason == "auth"      ? "logins"
-                                    : denial.reason == "command" ? "+" + denial.object
-                                    : fmt::format("a {} of {}", denial.reason, fmt::join(denial.reason == "key" ? there.keys : there.channels, " "));
-        out.add(Severity::warning, "CANDIDATE_DIFFERS", master,
-                printable(fmt::format("{} has just refused {} for the ACL user {} (ACL LOG), which differs from that on {}",
-                                      master, refused, denial.user, other->name)),
-                "if the master's user is the wrong one: " + copy_user(out, denial.user, other->name));
+        const std::string refused =
+            denial.reason == "auth" ? "logins"
+            : denial.reason == "command"
+                ? "+" + denial.object
+                : fmt::format("a {} of {}", denial.reason,
+                              fmt::join(denial.reason == "key" ? there.keys : there.channels, " "));
+        out.add(
+            Severity::warning, "CANDIDATE_DIFFERS", master,
+            printable(fmt::format("{} has just refused {} for the ACL user {} (ACL LOG), which differs from that on {}",
+                                  master, refused, denial.user, other->name)),
+            "if the master's user is the wrong one: " + copy_user(out, denial.user, other->name));
     }
     return users;
 }
@@ -159,17 +167,25 @@ void about_users_of_sentinels(topology::Findings& out, const failover::Facts& fa
             for (const auto& [name, user] : *found->users) holders[name].push_back(node.name);
         }
     for (const auto& [name, nodes] : holders) {
-        const auto user_on = [&, &user = name](const std::string& node) { return facts.inspection_of(node)->user(user); };
+        const auto user_on = [&, &user = name](const std::string& node) {
+            return facts.inspection_of(node)->user(user);
+        };
         const auto differing = [&](const std::string& like) {
             std::vector<std::string> others = sentinels;
-            std::erase_if(others, [&](const std::string& node) { return user_on(node) != nullptr && *user_on(node) == *user_on(like); });
+            std::erase_if(others, [&](const std::string& node) {
+                return user_on(node) != nullptr && *user_on(node) == *user_on(like);
+            });
             return others;
         };
-        const std::string& like = *std::ranges::min_element(nodes, {}, [&](const std::string& node) { return differing(node).size(); });
+        const std::string& like =
+            *std::ranges::min_element(nodes, {}, [&](const std::string& node) { return differing(node).size(); });
         const std::vector<std::string> others = differing(like);
-        const auto version_of = [&](const std::string& node) { return redis::server_facts(facts.inspection_of(node)->info).version; };
+        const auto version_of = [&](const std::string& node) {
+            return redis::server_facts(facts.inspection_of(node)->info).version;
+        };
         // Versions spell the same rules differently.
-        if (others.empty() || (user_on(others.front()) != nullptr && version_of(others.front()) != version_of(like))) continue;
+        if (others.empty() || (user_on(others.front()) != nullptr && version_of(others.front()) != version_of(like)))
+            continue;
         out.add(Severity::warning, "SENTINEL_DRIFT", others.front(),
                 printable(fmt::format("the ACL user {} on {} differs from that on {}, whose rules are {}", name,
                                       topology::some_of(others), like, trim(user_on(like)->commands.front()))),

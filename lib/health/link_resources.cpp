@@ -103,10 +103,12 @@ std::optional<LinkFault> disk_fault(const InspectedLink& at) {
 std::optional<LinkFault> timing_fault(const InspectedLink& at) {
     constexpr int64_t default_period = 10, default_timeout = 60;
     if (const auto delay = at.to.number("repl-diskless-sync-delay"); at.link.state == LinkState::resyncing &&
-        at.to.setting("repl-diskless-sync") == "yes" && delay > default_timeout)
-        return LinkFault{Layer::timing, at.link.to.name(), "repl-diskless-sync-delay",
-                         fmt::format("{} waits {} s before a full resync (repl-diskless-sync-delay)", at.link.to.name(), *delay),
-                         set_on(at.hints, *at.link.to.node, "repl-diskless-sync-delay", "5")};
+                                                                     at.to.setting("repl-diskless-sync") == "yes" &&
+                                                                     delay > default_timeout)
+        return LinkFault{
+            Layer::timing, at.link.to.name(), "repl-diskless-sync-delay",
+            fmt::format("{} waits {} s before a full resync (repl-diskless-sync-delay)", at.link.to.name(), *delay),
+            set_on(at.hints, *at.link.to.node, "repl-diskless-sync-delay", "5")};
     const auto timeout = at.from.number("repl-timeout"), period = at.to.number("repl-ping-replica-period");
     if (!timeout || !period || *timeout > *period) return std::nullopt;
     const bool period_is_long = *period > default_period && *timeout > default_period;

@@ -20,7 +20,9 @@ Link replication_link(const failover::Facts& facts, size_t replica) {
     const redis::NodeView& view = *facts.picture.nodes[replica].view;
     const std::optional<size_t> master = facts.index_of(facts.picture.nodes[replica].master_node);
     // Until the master sends the RDB file, only its own list shows that a resync has begun.
-    const auto is_waiting = [&](const redis::AttachedReplica& line) { return line.state != "online" && line.port == view.tcp_port; };
+    const auto is_waiting = [&](const redis::AttachedReplica& line) {
+        return line.state != "online" && line.port == view.tcp_port;
+    };
     const bool is_served = master && facts.picture.nodes[*master].view && view.role_state != "connect" &&
                            std::ranges::any_of(facts.picture.nodes[*master].view->replicas, is_waiting);
     const bool resyncing = view.sync_in_progress == true || view.loading == true || is_served;

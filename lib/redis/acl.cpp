@@ -51,6 +51,14 @@ bool AclUser::may_use_channel(const std::string& channel) const {
         channels, [&](const std::string& pattern) { return fnmatch(pattern.c_str() + 1, channel.c_str(), 0) == 0; });
 }
 
+bool AclUser::operator==(const AclUser& other) const {
+    const auto same_rules = [](const std::string& a, const std::string& b) {
+        return std::ranges::is_permutation(split(a, ' '), split(b, ' '));
+    };
+    return enabled == other.enabled && no_password == other.no_password && password_hashes == other.password_hashes &&
+           keys == other.keys && channels == other.channels && std::ranges::equal(commands, other.commands, same_rules);
+}
+
 Result<AclUsers> read_acl_users(const Value& reply) {
     if (reply.is_error()) return fail(reply_error(reply, "ACL LIST"));
     TRY_ASSIGN(const auto* lines, reply.as_array());

@@ -25,7 +25,8 @@ struct AclUser {
     // `command`: "get" or "config|set". `categories`: the command's own, as COMMAND INFO lists them.
     bool may_run(std::string_view command, const std::vector<std::string>& categories) const;
     bool may_use_channel(const std::string& channel) const;
-    bool operator==(const AclUser&) const = default;
+    // Ignores the order of command rules, which depends on how the user was edited.
+    bool operator==(const AclUser& other) const;
 };
 using AclUsers = std::map<std::string, AclUser, std::less<>>;
 

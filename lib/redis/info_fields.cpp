@@ -18,7 +18,7 @@ std::map<std::string, std::string, std::less<>> parse_info(std::string_view text
         if (line.starts_with('#') || colon == line.npos || colon == 0) continue;
         auto key = line.substr(0, colon);
         bool is_key = std::ranges::all_of(
-            key, [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.'; });
+            key, [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.' || c == '|'; });
         if (is_key) fields.emplace(key, line.substr(colon + 1));
     }
     return fields;

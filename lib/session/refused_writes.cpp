@@ -56,7 +56,6 @@ void see_who_holds_writes(Context& context, const std::vector<fleet::Instance>& 
 
 void ask_for_refused_writes(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views,
                             bool everyone) {
-    see_who_holds_writes(context, instances, views, everyone);
     std::vector<fleet::Call> calls;
     std::vector<redis::NodeView*> asked;
     for (size_t i = 0; i < instances.size(); i++)
@@ -67,10 +66,11 @@ void ask_for_refused_writes(Context& context, const std::vector<fleet::Instance>
             calls.push_back({&instances[i].nodes[n], {{"PING"}, {"CONFIG", "GET", "min-*-to-write"}}});
             asked.push_back(&*view);
         }
-    if (calls.empty()) return;
-    const std::vector<fleet::Outcome> outcomes = context.ask(calls);
+    const std::vector<fleet::Outcome> outcomes = calls.empty() ? std::vector<fleet::Outcome>() : context.ask(calls);
     for (size_t i = 0; i < outcomes.size(); i++)
         if (outcomes[i].replies) read_refusal(*outcomes[i].replies, *asked[i]);
+    // Last, because a master that refuses writes would count this probe like a client's write.
+    see_who_holds_writes(context, instances, views, everyone);
 }
 
 }  // namespace redisctl

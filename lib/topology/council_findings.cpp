@@ -220,7 +220,7 @@ class Judgement {
         if (seats == 0) return;
         if (highest > seats)
             out_.add(
-                Severity::critical, "SENTINEL_QUORUM", "",
+                lowest > seats ? Severity::critical : Severity::warning, "SENTINEL_QUORUM", "",
                 fmt::format("the quorum is {}, but there are only {} Sentinels: it is never reached", highest, seats),
                 // Fewer than three Sentinels survive no failure, so there the missing ones are the cause.
                 seats >= 3 ? out_.command("sentinel set", "quorum", majority).text()

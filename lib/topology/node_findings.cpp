@@ -54,15 +54,18 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
             fmt::format("{}; start it again, or remove it from the Sentinels if it is gone for good", message),
             out.command("sentinel reset"));
     std::string hint = error.hint.empty() ? out.look_at(node) : error.hint;
-    const bool others_answer = node.kind == fleet::NodeKind::redis
-                                   ? std::ranges::any_of(picture.nodes, [](const auto& other) { return other.view.has_value(); })
-                                   : std::ranges::any_of(picture.sentinels, [](const auto& other) { return other.view.has_value(); });
+    const bool others_answer =
+        node.kind == fleet::NodeKind::redis
+            ? std::ranges::any_of(picture.nodes, [](const auto& other) { return other.view.has_value(); })
+            : std::ranges::any_of(picture.sentinels, [](const auto& other) { return other.view.has_value(); });
     if (others_answer && error.code == ErrorCode::unauthenticated) {
         message += "; the others accept this login, so its requirepass or ACL user differs";
         if (node.kind == fleet::NodeKind::redis)
-            hint += "\nto give it the password of the others: " + out.command("password sync", "--to-password-file", "FILE");
+            hint += "\nto give it the password of the others: " +
+                    out.command("password sync", "--to-password-file", "FILE");
     }
-    if (others_answer && error.reason == reasons::certificate) message += "; the others are trusted, so its tls-cert-file differs";
+    if (others_answer && error.reason == reasons::certificate)
+        message += "; the others are trusted, so its tls-cert-file differs";
     if (error.reason == reasons::max_clients && node.kind == fleet::NodeKind::redis)
         hint = "close some clients, for example by restarting an application, then: " +
                out.command("config set", "maxclients", "N", "--node", name);
@@ -222,7 +225,8 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
             node.error && (node.error->code == ErrorCode::unreachable || node.error->reason == "CONNECT_TIMEOUT");
         if (no_way && asked.pod.empty() && heard_by_master(asked, picture))
             out.add(Severity::warning, "NODE_UNREACHABLE", node.name,
-                    fmt::format("{} follows its master, but it cannot be reached from here: check its bind and port, or name the address that leads to it with --host",
+                    fmt::format("{} follows its master, but it cannot be reached from here: check its bind and port, "
+                                "or name the address that leads to it with --host",
                                 node.name),
                     out.command("replication-info"));
         else if (node.error)

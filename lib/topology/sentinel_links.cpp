@@ -110,7 +110,8 @@ std::vector<SentinelLink> sentinel_links(const fleet::Instance& instance, const 
             const auto& view = picture.nodes[n].view;
             if (!view || book.first_of(n) != n) continue;
             add(false, n);
-            if (links.back().state == LinkState::down && view->uptime_seconds < reconnect_seconds) links.pop_back();
+            if (links.back().state == LinkState::down && view->uptime_seconds < reconnect_seconds)
+                links.back().state = LinkState::unknown_to;
         }
         for (size_t n = 0; n < picture.sentinels.size(); n++)
             if (const SentinelPicture& peer = picture.sentinels[n];

@@ -15,7 +15,7 @@ enum class LinkState : uint8_t {
     up,
     down,
     refused,     // connected, but PING is answered with an error
-    unknown_to,  // the Sentinel has not discovered the other end
+    unknown_to,  // the Sentinel has not discovered the other end, or that has just started
     resyncing,   // replication only: a full resync is running
     standby,     // replication only: the link is needed after a failover
 };

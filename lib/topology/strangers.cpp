@@ -70,8 +70,15 @@ class Border {
     }
 
     bool shares_history(size_t i, const std::vector<size_t>& ours) const {
-        return std::ranges::any_of(ours,
-                                   [&](size_t one) { return ever_one(*answers_.nodes[i], *answers_.nodes[one]); });
+        // A replica that has never replicated has no history to judge its master by.
+        const auto is_new_replica = [&](size_t one) {
+            const NodeView& view = *answers_.nodes[one];
+            return view.role == Role::replica && view.link_up == false && !view.link_down_seconds &&
+                   view.applied_offset <= 1;
+        };
+        return std::ranges::all_of(ours, is_new_replica) || std::ranges::any_of(ours, [&](size_t one) {
+                   return ever_one(*answers_.nodes[i], *answers_.nodes[one]);
+               });
     }
 
     const Answers& answers_;

@@ -81,7 +81,7 @@ class Sentinels(Diagnosing):
             self.assertNotIn("quorum", redisctl("doctor", *council.flags(), env=LOGIN).out)
             file = blind.folder / "password"
             file.write_text(PASSWORD + "\n")
-            self.paste(down["hint"], NAME, str(file), env=LOGIN)
+            self.paste(down["hint"], council.sentinels[0].address, str(file), env=LOGIN)
             eventually("it sees the master", lambda: master(blind)["flags"] == "master")
 
     def test_replicas_that_announce_a_name(self):
@@ -90,7 +90,7 @@ class Sentinels(Diagnosing):
             found = self.finding("SENTINEL_CANNOT_FAIL_OVER", "status", *council.flags())
             self.assertEqual(found["severity"], "critical")
             self.assertIn("resolve-hostnames no", found["message"])
-            self.paste(found["hint"], NAME)
+            self.paste(found["hint"], council.sentinels[0].address)
             eventually("it is healthy", lambda: redisctl("status", *council.flags(), "--fail-on", "warning").code == 0, every=0.2)
 
     def test_sentinels_that_cannot_reach_each_other(self):
@@ -100,7 +100,7 @@ class Sentinels(Diagnosing):
             eventually("all are down", lambda: all("s_down" in peer["flags"] for one in council.sentinels for peer in known(one, "SENTINELS")))
             found = self.finding("SENTINEL_NO_QUORUM", "status", *council.flags())
             self.assertIn("has announce-port", found["message"])
-            self.paste(found["hint"], NAME)
+            self.paste(found["hint"], council.sentinels[0].address)
             eventually("it is healthy", lambda: redisctl("status", *council.flags(), "--fail-on", "warning").code == 0, every=0.2)
 
     def test_a_master_with_another_name_than_the_usual_one(self):

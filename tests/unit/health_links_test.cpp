@@ -53,7 +53,8 @@ TEST_CASE("The first layer that fails is reported") {
 
 TEST_CASE("A pod's log is evidence too") {
     LinkDown it;
-    it.of("redis-1").log = {"1:S # Opening the temp file needed for MASTER <-> REPLICA synchronization: Permission denied"};
+    it.of("redis-1").log = {
+        "1:S # Opening the temp file needed for MASTER <-> REPLICA synchronization: Permission denied"};
     CHECK(it.fault().layer == Layer::disk);
     CHECK(it.fault().why.ends_with("Permission denied"));
 }
@@ -80,6 +81,7 @@ TEST_CASE("Each node has a standby link as a replica and as a master") {
     const FactsWorld it;
     std::string pairs;
     for (const health::Link& link : health::links_of(it.facts))
-        if (link.state == health::LinkState::standby) pairs += link.from.name().substr(6) + link.to.name().substr(6) + " ";
+        if (link.state == health::LinkState::standby)
+            pairs += link.from.name().substr(6) + link.to.name().substr(6) + " ";
     CHECK(pairs == "01 02 12 21 ");
 }
