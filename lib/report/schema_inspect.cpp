@@ -25,6 +25,30 @@ Json big_keys_item() {
     return scanned({{"keys", integer("number of keys that were read")}, {"types", array(type)}});
 }
 
+Json data_diff_item() {
+    const auto keys = [](Json kind) {
+        return array(object({{"database", integer()},
+                             {"key", text("the name, with escapes for bytes that cannot be printed")},
+                             {"keyBase64", text("the exact name")},
+                             {"kind", std::move(kind)},
+                             {"source", text_or_null("type, size and expiry on the source; null if it is absent")},
+                             {"target", text_or_null("the same on the target")}}));
+    };
+    return per_instance({{"source", text("the master, or the side of a migration that the other one copies")},
+                         {"target", text("the node that is compared with it")},
+                         {"result", one_of({"identical", "sample-matches", "different", "unknown"})},
+                         {"all", boolean("whether every key of both nodes was visited")},
+                         {"sourceKeys", integer_or_null("number of keys at the start, in all databases")},
+                         {"targetKeys", integer_or_null()},
+                         {"equal", integer()},
+                         {"different", integer()},
+                         {"notCompared", integer("keys that kept changing, or whose type cannot be read")},
+                         {"differences", keys(one_of({"missing", "extra", "type", "value", "expiry"}))},
+                         {"notComparedKeys", keys(one_of({"changing", "unsupported"}))},
+                         {"hint", text_or_null("the command to run next")},
+                         {"error", or_null(ref("Error"))}});
+}
+
 Json clients_item() {
     Json group = object({{"value", text("the value that they share")},
                          {"connections", integer()},
@@ -158,6 +182,7 @@ Kinds inspect_kinds() {
             {"Config", {config_item}},
             {"ConfigDiff", {config_item}},
             {"ConfigOrigin", {config_origin_item}},
+            {"DataDiff", {data_diff_item}},
             {"DatabaseSizes", {database_sizes_item}},
             {"Exec", {exec_item}},
             {"Keys", {keys_item}},

@@ -1,0 +1,248 @@
+#include "base/json_values.h"
+#include "base/text.h"
+#include "commands/flags.h"
+#include "data_diff/diff.h"
+#include "migrate/progress.h"
+#include "redis/rdb_version.h"
+#include "report/answer.h"
+#include "session/command.h"
+#include "session/look.h"
+#include "session/node_names.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <memory>
+
+namespace redisctl {
+
+namespace data_diff {
+namespace {
+
+struct Flags {
+    fleet::OtherSystem other;
+    std::string sample, rate, limit, wait;
+    bool all = false;
+};
+
+// Which nodes are compared.
+struct Scope {
+    Look look;
+    std::string source;
+    std::vector<std::string> targets;
+    std::optional<migrate::Progress> migration;
+};
+
+Result<Options> read_options(const Flags& flags) {
+    Options options;
+    TRY_ASSIGN(options.sample, number_flag("--sample", flags.sample, 1, *options.sample));
+    if (flags.all) options.sample.reset();
+    TRY_ASSIGN(options.rate, number_flag("--rate", flags.rate, 1, options.rate));
+    TRY_ASSIGN(options.limit, number_flag("--limit", flags.limit, 0, options.limit));
+    TRY(read_duration(flags.wait, options.catch_up));
+    return options;
+}
+
+Result<std::string> find_master(const topology::Picture& state) {
+    std::vector<std::string> masters;
+    for (const topology::NodePicture& node : state.nodes) {
+        if (node.error && (node.name == state.master || state.nodes.size() == 1)) return fail(*node.error);
+        if (node.view && node.view->role == redis::Role::master) masters.push_back(node.name);
+    }
+    if (masters.size() == 1) return masters.front();
+    return fail(masters.empty() ? ErrorCode::unreachable : ErrorCode::refused,
+                fmt::format("{} has no single master to compare with", state.full_name()),
+                masters.empty() ? "no node that answers is a master" : "several nodes are masters", Hint("status"));
+}
+
+Result<Scope> replica_scope(Context& context) {
+    Scope scope;
+    TRY_ASSIGN(scope.look, look_at_one(context, "data diff compares one"));
+    const topology::Picture& state = scope.look.pictures.front();
+    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(scope.look.found, {}, context.globals().nodes));
+    TRY_ASSIGN(scope.source, find_master(state));
+    for (const topology::NodePicture& node : state.nodes)
+        if (node.name != scope.source && wanted.has(node.name)) scope.targets.push_back(node.name);
+    if (!scope.targets.empty()) return scope;
+    if (!context.globals().nodes.empty())
+        return fail(ErrorCode::usage, "--node names no replica", fmt::format("{} is the master", scope.source),
+                    "name a replica, or leave out --node");
+    return fail(ErrorCode::not_found, fmt::format("{} has no replica to compare with", scope.source), {},
+                "to compare it with another server: " + Hint::again("--to-host", "HOST:PORT"));
+}
+
+Result<Scope> migration_scope(Context& context, const fleet::OtherSystem& other) {
+    if (!context.globals().nodes.empty())
+        return fail(ErrorCode::usage, "--node cannot be combined with the --to-… flags",
+                    "a migration is compared between the top nodes of its two sides", "leave out --node");
+    TRY_ASSIGN(migrate::ProgressLook seen, migrate::look_at_progress(context, other));
+    const migrate::Sides sides = seen.progress.sides;
+    return Scope{std::move(seen.look),
+                 sides.master(),
+                 {sides.stage == migrate::Stage::moved ? sides.source : sides.target},
+                 std::move(seen.progress)};
+}
+
+Side side_named(const Look& look, const std::string& name) {
+    const std::vector<fleet::Node>& nodes = look.found.inventory.instances.front().nodes;
+    const auto& state = *std::ranges::find(look.pictures.front().nodes, name, &topology::NodePicture::name);
+    return {&*std::ranges::find(nodes, name, &fleet::Node::name),
+            state.view ? features_of(state.view->server, state.view->version) : Features{}, state.error};
+}
+
+migrate::NextLine migration_repair(const migrate::Progress& progress) {
+    const migrate::Sides& sides = progress.sides;
+    const migrate::SideState &old_side = progress.source, &new_side = progress.target;
+    if (sides.stage == migrate::Stage::follows)
+        return {sides.line("cancel"), "empties the new system; then start the migration again"};
+    if (sides.stage == migrate::Stage::apart && !progress.let_go && progress.findings.empty())
+        return {sides.line("start").with("--replace-all"), "DELETES the new system's keys, and copies the old one's"};
+    // resync-replica needs both nodes in one instance, and a full resync that the old server can load.
+    if (sides.stage == migrate::Stage::moved && sides.from_hosts && sides.to_instance.empty() && !sides.door &&
+        redis::can_load({old_side.server, old_side.version}, {new_side.server, new_side.version}) != false)
+        return {Hint("resync-replica", sides.source, "--full", "--host", sides.target),
+                "replaces the old system's data with the new one's"};
+    return {sides.line("status"), "the new system has taken over; no command copies its data back"};
+}
+
+std::optional<migrate::NextLine> next_command(const Scope& scope, const Comparison& comparison) {
+    if (comparison.result() == "sample-matches") return {{Hint::again("--all"), "compares every key"}};
+    if (comparison.different == 0) return std::nullopt;
+    // A server exits when it loads a full resync with a database that it does not have.
+    if (comparison.absent_database)
+        return {{Hint("config get", "databases"), fmt::format("{} has no database {}: restart it with more databases",
+                                                              comparison.target, *comparison.absent_database)}};
+    if (scope.migration) return migration_repair(*scope.migration);
+    return {{Hint("resync-replica", comparison.target, "--full"), "replaces the replica's data with the master's"}};
+}
+
+std::string summary(const std::string& source, const Comparison& comparison) {
+    const int64_t compared = comparison.equal + comparison.different;
+    std::string text = fmt::format("{} {} against {}: {} compared", upper(comparison.result()), comparison.target,
+                                   source, counted(compared, "key"));
+    if (!comparison.complete && comparison.source_keys && comparison.target_keys)
+        text += fmt::format(" of {}", std::max({compared, *comparison.source_keys, *comparison.target_keys}));
+    if (comparison.different > 0) text += fmt::format(", {} different", comparison.different);
+    if (comparison.not_compared > 0) text += fmt::format(", {} not compared", comparison.not_compared);
+    if (comparison.error) text += ", stopped by an error";
+    return text;
+}
+
+nlohmann::ordered_json keys_json(const std::vector<ListedKey>& keys) {
+    nlohmann::ordered_json list = nlohmann::ordered_json::array();
+    for (const ListedKey& key : keys)
+        list.push_back({{"database", key.database},
+                        {"key", printable(key.key)},
+                        {"keyBase64", base64_encode(key.key)},
+                        {"kind", verdict_name(key.verdict)},
+                        {"source", text_or_null(key.source)},
+                        {"target", text_or_null(key.target)}});
+    return list;
+}
+
+output::Table keys_table(const char* title, const std::string& node, const std::vector<ListedKey>& keys,
+                         int64_t total) {
+    output::Table table{fmt::format("{} on {}: {} of {}", title, node, keys.size(), counted(total, "key")),
+                        {output::numbers("DB"), {"KEY"}, {"KIND"}, {"SOURCE"}, {"TARGET"}},
+                        {}};
+    table.rows.reserve(keys.size());
+    for (const ListedKey& key : keys)
+        table.rows.push_back({key.database, key.key, verdict_name(key.verdict), key.source, key.target});
+    return table;
+}
+
+output::Document make_document(const Context& context, const Scope& scope, const std::vector<Comparison>& comparisons) {
+    const topology::Picture& state = scope.look.pictures.front();
+    output::Document document("DataDiff", context.kube_context());
+    output::Table overview{"", {{"NODE"}, {"RESULT"}}, {}}, next_commands{"", {{"NEXT"}, {"WHY"}}, {}};
+    for (const char* title : {"KEYS", "SOURCE-KEYS", "EQUAL", "DIFFERENT", "NOT-COMPARED"})
+        overview.columns.push_back(output::numbers(title));
+    for (const Comparison& one : comparisons) {
+        const std::optional<migrate::NextLine> next = next_command(scope, one);
+        document.add_item({{"instance", state.name},
+                           {"namespace", text_or_null(state.ns)},
+                           {"source", scope.source},
+                           {"target", one.target},
+                           {"result", one.result()},
+                           {"all", one.complete},
+                           {"sourceKeys", value_or_null(one.source_keys)},
+                           {"targetKeys", value_or_null(one.target_keys)},
+                           {"equal", one.equal},
+                           {"different", one.different},
+                           {"notCompared", one.not_compared},
+                           {"differences", keys_json(one.differences)},
+                           {"notComparedKeys", keys_json(one.skipped)},
+                           {"hint", text_or_null(next ? next->line : "")},
+                           {"error", error_or_null(one.error, one.failed_node)}});
+        if (one.different > 0) document.add_name(one.target);
+        if (one.error && std::ranges::count(document.errors(), one.failed_node, &output::ErrorItem::node) == 0)
+            document.add_error({state.full_name(), one.failed_node, *one.error});
+        overview.heading += (overview.heading.empty() ? "" : "\n") + summary(scope.source, one);
+        overview.rows.push_back(
+            {one.target, one.result(), one.target_keys, one.source_keys, one.equal, one.different, one.not_compared});
+        if (next &&
+            std::ranges::none_of(next_commands.rows, [&](const auto& row) { return row[0].text == next->line; }))
+            next_commands.rows.push_back({next->line, next->why});
+    }
+    document.add_table(std::move(overview));
+    for (const Comparison& one : comparisons) {
+        if (!one.differences.empty())
+            document.add_table(keys_table("Different", one.target, one.differences, one.different));
+        if (!one.skipped.empty())
+            document.add_table(keys_table("Not compared", one.target, one.skipped, one.not_compared));
+    }
+    if (!next_commands.rows.empty()) document.add_table(std::move(next_commands));
+    return document;
+}
+
+ExitCode exit_code_of(const std::vector<Comparison>& comparisons) {
+    Answered answered;
+    for (const Comparison& one : comparisons) answered.count(one.error);
+    if (std::ranges::count(comparisons, "different", &Comparison::result) > 0) return ExitCode::bad_answer;
+    if (answered.denied == comparisons.size()) return ExitCode::not_permitted;
+    return std::ranges::count(comparisons, "unknown", &Comparison::result) > 0 ? ExitCode::partial : ExitCode::ok;
+}
+
+Result<ExitCode> run_diff(Context& context, const Flags& flags) {
+    TRY_ASSIGN(Options options, read_options(flags));
+    TRY_ASSIGN(const Scope scope, flags.other.given() ? migration_scope(context, flags.other) : replica_scope(context));
+    if (scope.migration && scope.migration->sides.stage == migrate::Stage::apart) options.catch_up.reset();
+    std::vector<Side> targets;
+    targets.reserve(scope.targets.size());
+    for (const std::string& name : scope.targets) targets.push_back(side_named(scope.look, name));
+    const std::vector<Comparison> comparisons =
+        compare_nodes(context, side_named(scope.look, scope.source), targets, options);
+    output::Document document = make_document(context, scope, comparisons);
+    TRY(context.output().print(document));
+    return exit_code_of(comparisons);
+}
+
+void bind_diff(Spec& spec) {
+    auto flags = std::make_shared<Flags>();
+    spec.options = {
+        {"--all", "", "Compare every key; overrides --sample", &flags->all},
+        {"--sample", "N", "Compare about N keys (default: 10000)", &flags->sample},
+        {"--rate", "N", "Compare at most N keys per second; each KiB counts as a key (default: 250000)", &flags->rate},
+        {"--limit", "N", "List at most N different keys per node (default: 20)", &flags->limit},
+        {"--wait", "DURATION", "Timeout for a lagging replica to catch up (default: 30s)", &flags->wait}};
+    const std::vector<Option> other = other_system_options(flags->other);
+    spec.options.insert(spec.options.end(), other.begin(), other.end());
+    spec.examples = {"redisctl data diff", "redisctl data diff --all --node redis-1 --rate 20000",
+                     "redisctl data diff --all --host old:6379 --to-host new:6379"};
+    spec.run = [flags](Context& context) { return run_diff(context, *flags); };
+}
+
+}  // namespace
+}  // namespace data_diff
+
+extern const Command data_diff_command{
+    "data diff",
+    Group::inspect,
+    "Compare keys, values and expiry of the master with its replicas, or across a migration",
+    Uses::target,
+    {},
+    data_diff::bind_diff,
+    "DataDiff"};
+
+}  // namespace redisctl

@@ -1,0 +1,46 @@
+#include "data_diff/key_state.h"
+
+#include "base/text.h"
+
+#include <array>
+#include <cstdlib>
+
+namespace redisctl::data_diff {
+
+std::string_view verdict_name(Verdict verdict) {
+    static constexpr std::array<std::string_view, 8> names{"equal", "missing", "extra",    "type",
+                                                           "value", "expiry",  "changing", "unsupported"};
+    return names.at(static_cast<size_t>(verdict));
+}
+
+Verdict compare(const KeyState& source, const KeyState& target, const Tolerance& tolerance) {
+    const auto is_due = [&](const std::optional<int64_t>& time) { return time && *time <= tolerance.horizon; };
+    if (source.torn || target.torn) return Verdict::changing;
+    if (source.exists() != target.exists() && is_due(source.exists() ? source.expires_at : target.expires_at))
+        return Verdict::equal;
+
+    const bool same_value = source.type == target.type && source.value == target.value;
+    // Each node hides an expired field by its own clock, without any replicated command.
+    if ((!same_value || source.field_expiry != target.field_expiry) &&
+        (is_due(source.first_field_expiry) || is_due(target.first_field_expiry)))
+        return Verdict::changing;
+
+    if (source.exists() != target.exists()) return source.exists() ? Verdict::missing : Verdict::extra;
+    if (source.type != target.type) return Verdict::type;
+    if (!same_value) return Verdict::value;
+    if (source.field_expiry != target.field_expiry || source.expires_at.has_value() != target.expires_at.has_value() ||
+        (source.expires_at && std::abs(*source.expires_at - *target.expires_at) > tolerance.expiry_ms))
+        return Verdict::expiry;
+    return source.opaque ? Verdict::unsupported : Verdict::equal;
+}
+
+std::string describe(const KeyState& state) {
+    if (!state.exists()) return {};
+    std::string text = state.type;
+    if (!state.opaque && !state.torn) text += ", " + counted(state.length, state.type == "string" ? "byte" : "element");
+    if (state.expires_at) text += ", expires " + rfc3339(*state.expires_at / 1000);
+    if (state.first_field_expiry) text += ", a field expires " + rfc3339(*state.first_field_expiry / 1000);
+    return text;
+}
+
+}  // namespace redisctl::data_diff

@@ -1,0 +1,74 @@
+// A read-only connection to one node of a comparison. Its first error is kept: later calls do nothing and return empty
+// results, so that one failed replica does not end the comparison of the others. Check error() before using a result.
+#pragma once
+
+#include "base/result.h"
+#include "data_diff/key_reader.h"
+#include "data_diff/key_state.h"
+#include "data_diff/throttle.h"
+#include "fleet/pipeline.h"
+#include "redis/info_fields.h"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace redisctl::data_diff {
+
+using Keys = std::vector<std::string>;
+
+class NodeReader {
+  public:
+    // Reads the node's clock and key counts, and turns CLIENT NO-TOUCH on where it exists. `error`: it has failed
+    // before.
+    NodeReader(std::unique_ptr<fleet::Pipeline> pipeline, Features features, std::optional<Error> error);
+
+    const std::string& name() const { return pipeline_->node().name; }
+    const Features& features() const { return features_; }
+    const std::optional<Error>& error() const { return error_; }
+    void set_error(Error error);
+    int64_t now() const;                                                        // its clock, in Unix milliseconds
+    const std::map<int64_t, int64_t>& databases() const { return databases_; }  // key counts at the start
+    int64_t key_count() const;
+
+    // Starts a new scan there. A database that the node does not have reads as empty.
+    void select(int64_t database);
+    bool has_database() const { return has_database_; }
+    // The next page of the scan; a key may be returned twice.
+    Keys scan(int64_t count);
+    bool scan_finished() const { return scan_finished_; }
+    // Those of the keys that do not exist here.
+    Keys absent(Keys keys);
+    redis::InfoFields info(std::string_view section);
+
+    void watch(const Keys& keys);
+    // Ends watch(). True if no watched key was written in between.
+    bool unwatch();
+
+    // The states of the keys on each node, indexed by node and then by key. The nodes are read in parallel.
+    static std::vector<std::vector<KeyState>> read(std::span<NodeReader* const> nodes, const Keys& keys,
+                                                   Throttle& throttle);
+
+  private:
+    class Batch;
+
+    void send(std::string_view requests);
+    std::vector<redis::Value> receive(size_t count);
+    redis::Value try_call(std::initializer_list<std::string_view> words, std::span<const std::string> more = {});
+    redis::Value call(std::initializer_list<std::string_view> words, std::span<const std::string> more = {});
+
+    std::unique_ptr<fleet::Pipeline> pipeline_;
+    Features features_;
+    std::optional<Error> error_;
+    int64_t clock_offset_ = 0;
+    std::map<int64_t, int64_t> databases_;
+    std::string cursor_;
+    bool has_database_ = true, scan_finished_ = false;
+};
+
+}  // namespace redisctl::data_diff
