@@ -124,7 +124,8 @@ class Comparer {
         std::vector<NodeReader*> nodes{&source_};
         nodes.reserve(1 + targets.size());
         for (Target* target : targets) nodes.push_back(&target->node);
-        const Keys keys = source_.scan(count);
+        std::vector<Keys> pages = NodeReader::scan(nodes, count);
+        const Keys& keys = pages.front();
         const std::vector<std::vector<KeyState>> states = NodeReader::read(nodes, keys, throttle_);
         size_t visited = keys.size();
         for (size_t t = 0; t < targets.size(); t++) {
@@ -138,9 +139,8 @@ class Comparer {
                 else
                     suspect(target, keys[i]);
             }
-            Keys own = target.node.scan(count);
-            visited = std::max(visited, own.size());
-            for (const std::string& key : source_.absent(std::move(own))) suspect(target, key);
+            visited = std::max(visited, pages[t + 1].size());
+            for (const std::string& key : source_.absent(std::move(pages[t + 1]))) suspect(target, key);
         }
         return static_cast<int64_t>(visited);
     }

@@ -54,11 +54,11 @@ uint64_t chain_members(uint64_t digest, const Value& pairs, std::initializer_lis
 }
 
 // Redis 6.0 has no exclusive ranges.
-std::string next_stream_id(std::string_view id) {
-    const size_t dash = std::min(id.find('-'), id.size());
+std::string next_stream_id(const std::string& id) {
     uint64_t time = 0, sequence = 0;
-    std::from_chars(id.data(), id.data() + dash, time);
-    if (dash < id.size()) std::from_chars(id.data() + dash + 1, id.data() + id.size(), sequence);
+    const char* end = id.data() + id.size();
+    const char* dash = std::from_chars(id.data(), end, time).ptr;
+    if (dash != end) std::from_chars(dash + 1, end, sequence);
     if (++sequence == 0) time++;
     return std::to_string(time) + "-" + std::to_string(sequence);
 }

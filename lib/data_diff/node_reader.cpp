@@ -153,9 +153,18 @@ void NodeReader::select(int64_t database) {
     scan_finished_ = !has_database_;
 }
 
-Keys NodeReader::scan(int64_t count) {
-    if (scan_finished_) return {};
-    redis::Value reply = call({"SCAN", cursor_, "COUNT", std::to_string(count)});
+std::vector<Keys> NodeReader::scan(std::span<NodeReader* const> nodes, int64_t count) {
+    for (NodeReader* node : nodes)
+        if (!node->scan_finished_) node->send(redis::encode({"SCAN", node->cursor_, "COUNT", std::to_string(count)}));
+    std::vector<Keys> pages;
+    pages.reserve(nodes.size());
+    for (NodeReader* node : nodes) pages.push_back(node->scan_finished_ ? Keys() : node->receive_page());
+    return pages;
+}
+
+Keys NodeReader::receive_page() {
+    redis::Value reply = std::move(receive(1).front());
+    if (reply.is_error()) set_error(redis::reply_error(reply, "SCAN"));
     if (reply.elements.size() != 2) {
         set_error({ErrorCode::protocol, "the reply to SCAN does not have two parts", {}, {}, {}});
         return {};

@@ -39,8 +39,8 @@ class NodeReader {
     // Starts a new scan there. A database that the node does not have reads as empty.
     void select(int64_t database);
     bool has_database() const { return has_database_; }
-    // The next page of the scan; a key may be returned twice.
-    Keys scan(int64_t count);
+    // The next page of each node's scan, requested in parallel. A key may be returned twice.
+    static std::vector<Keys> scan(std::span<NodeReader* const> nodes, int64_t count);
     bool scan_finished() const { return scan_finished_; }
     // Those of the keys that do not exist here.
     Keys absent(Keys keys);
@@ -57,6 +57,7 @@ class NodeReader {
   private:
     class Batch;
 
+    Keys receive_page();
     void send(std::string_view requests);
     std::vector<redis::Value> receive(size_t count);
     redis::Value try_call(std::initializer_list<std::string_view> words, std::span<const std::string> more = {});
