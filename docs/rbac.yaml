@@ -61,7 +61,7 @@ rules:
 - apiGroups: [databases.spotahome.com]
   resources: [redisfailovers]
   verbs: [list]
-# What the servers say and what is said of them: logs, events. `watch` is for events -f, which without it asks every 2 s.
+# Logs and events; status and doctor read the log of a broken link. `watch` is for events -f, which without it asks every 2 s.
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]
