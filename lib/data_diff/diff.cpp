@@ -124,9 +124,9 @@ class Comparer {
         std::vector<NodeReader*> nodes{&source_};
         nodes.reserve(1 + targets.size());
         for (Target* target : targets) nodes.push_back(&target->node);
-        std::vector<Keys> pages = NodeReader::scan(nodes, count);
+        auto [pages, strings] = NodeReader::scan(nodes, count);
         const Keys& keys = pages.front();
-        const std::vector<std::vector<KeyState>> states = NodeReader::read(nodes, keys, throttle_);
+        const std::vector<std::vector<KeyState>> states = NodeReader::read(nodes, keys, throttle_, strings);
         size_t visited = keys.size();
         for (size_t t = 0; t < targets.size(); t++) {
             Target& target = *targets[t];

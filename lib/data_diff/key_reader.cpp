@@ -95,10 +95,11 @@ void append_request(std::string& out, std::initializer_list<std::string_view> wo
 // The name of a request of the current step.
 std::string_view KeyReader::command(size_t index) const {
     const TypeCommands& commands = type_commands.at(static_cast<size_t>(type_));
-    if (step_ == Step::header) return index == 0 ? "TYPE" : features_.absolute_expiry ? "PEXPIRETIME" : "PTTL";
     if (step_ == Step::size) return index == 0 ? commands.length : "MEMORY";
     if (step_ == Step::field_expiry) return "HPEXPIRETIME";
-    return step_ == Step::stream_info ? "XINFO" : commands.piece;
+    if (step_ == Step::stream_info) return "XINFO";
+    if (index == 1) return features_.absolute_expiry ? "PEXPIRETIME" : "PTTL";
+    return step_ == Step::header ? "TYPE" : commands.piece;
 }
 
 int64_t KeyReader::piece_length() const {
@@ -109,7 +110,7 @@ int64_t KeyReader::piece_length() const {
 
 int64_t KeyReader::expected_bytes() const {
     constexpr int64_t overhead = 2 * sizeof(Value);
-    if (step_ == Step::short_string) return short_string_bytes;
+    if (step_ == Step::short_string || step_ == Step::assumed_string) return short_string_bytes;
     if (step_ == Step::stream_info) return 2 * element_bytes_ + 32 * overhead;  // it holds the first and last entry
     if (step_ == Step::field_expiry) return std::ssize(fields_) * overhead;
     if (step_ != Step::piece) return overhead;
@@ -136,9 +137,13 @@ size_t KeyReader::ask(std::string& out) const {
         append_request(out, {name, "GROUPS", key_});
         return 2;
     }
-    if (step_ == Step::short_string)
+    if (step_ == Step::short_string || step_ == Step::assumed_string) {
         append_request(out, {name, key_, "0", std::to_string(short_string_bytes - 1)});
-    else if (step_ == Step::field_expiry)
+        if (step_ == Step::short_string) return 1;
+        append_request(out, {command(1), key_});
+        return 2;
+    }
+    if (step_ == Step::field_expiry)
         append_request(out, {name, key_, "FIELDS", std::to_string(fields_.size())}, fields_);
     else if (type_ == Type::set || type_ == Type::hash)
         append_request(out, {name, key_, cursor_, "COUNT", std::to_string(piece_length())});
@@ -162,8 +167,10 @@ Result<int64_t> KeyReader::take(std::span<const Value> replies, int64_t now) {
     }
     const Value& reply = replies.front();
     const int64_t bytes = data_bytes(reply), read_before = read_;
+    if (step_ == Step::assumed_string) take_header("string", replies[1], now);
+    if (done()) return bytes;
     if (step_ == Step::header) {
-        take_header(reply, replies[1], now);
+        take_header(reply.text, replies[1], now);
     } else if (step_ == Step::short_string) {
         // Most strings are short, and are complete without a request for their length.
         state_.length = bytes;
@@ -198,8 +205,8 @@ void KeyReader::mark_torn() {
     step_ = Step::done;
 }
 
-void KeyReader::take_header(const Value& type, const Value& expiry, int64_t now) {
-    state_.type = type.text;
+void KeyReader::take_header(std::string_view type, const Value& expiry, int64_t now) {
+    state_.type = type;
     step_ = Step::done;
     if (!state_.exists()) return;
     if (expiry.integer == -2) return mark_torn();
@@ -207,7 +214,7 @@ void KeyReader::take_header(const Value& type, const Value& expiry, int64_t now)
         state_.expires_at = features_.absolute_expiry
                                 ? expiry.integer
                                 : now + std::min(expiry.integer, std::numeric_limits<int64_t>::max() - now);
-    const auto* known = std::ranges::find(type_commands, std::string_view(type.text), &TypeCommands::name);
+    const auto* known = std::ranges::find(type_commands, type, &TypeCommands::name);
     state_.opaque = known == type_commands.end();
     if (state_.opaque) return;
     type_ = static_cast<Type>(known - type_commands.begin());

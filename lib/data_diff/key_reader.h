@@ -27,8 +27,9 @@ void append_request(std::string& out, std::initializer_list<std::string_view> wo
 
 class KeyReader {
   public:
-    // The key must outlive the reader.
-    KeyReader(std::string_view key, Features features) : key_(key), features_(features) {}
+    // The key must outlive the reader. `assume_string` saves the request for its type; a wrong guess ends as torn.
+    KeyReader(std::string_view key, Features features, bool assume_string = false)
+        : key_(key), features_(features), step_(assume_string ? Step::assumed_string : Step::header) {}
 
     bool done() const { return step_ == Step::done; }
     // The estimated memory that the replies to the next requests take.
@@ -42,12 +43,12 @@ class KeyReader {
     KeyState& state() { return state_; }
 
   private:
-    enum class Step { header, short_string, size, piece, field_expiry, stream_info, done };
+    enum class Step { header, assumed_string, short_string, size, piece, field_expiry, stream_info, done };
     enum class Type { string, list, set, zset, hash, stream };
 
     std::string_view command(size_t index) const;
     int64_t piece_length() const;
-    void take_header(const redis::Value& type, const redis::Value& expiry, int64_t now);
+    void take_header(std::string_view type, const redis::Value& expiry, int64_t now);
     void take_string(std::string_view bytes);
     void take_ordered(const std::vector<redis::Value>& items);
     void take_scanned(const redis::Value& reply);
@@ -57,7 +58,7 @@ class KeyReader {
 
     std::string_view key_;
     Features features_;
-    Step step_ = Step::header;
+    Step step_;
     Type type_ = Type::string;
     KeyState state_;
     int64_t read_ = 0;                 // bytes or elements so far

@@ -9,12 +9,28 @@
 
 namespace redisctl::data_diff {
 
+namespace {
+
+Keys take_names(redis::Value& list) {
+    Keys keys;
+    keys.reserve(list.elements.size());
+    for (redis::Value& key : list.elements) keys.push_back(std::move(key.text));
+    return keys;
+}
+
+}  // namespace
+
 // The keys of one read() on one node. Each round asks as many unfinished keys for their next piece as fit the budget.
 class NodeReader::Batch {
   public:
-    Batch(NodeReader& node, const Keys& keys) : node_(node) {
+    Batch(NodeReader& node, const Keys& keys, const Keys& strings) : node_(node) {
         readers_.reserve(keys.size());
-        for (const std::string& key : keys) readers_.emplace_back(key, node.features_);
+        auto next_string = strings.begin();
+        for (const std::string& key : keys) {
+            const bool is_string = next_string != strings.end() && *next_string == key;
+            if (is_string) ++next_string;
+            readers_.emplace_back(key, node.features_, is_string);
+        }
     }
 
     // False if nothing is left to read.
@@ -65,10 +81,10 @@ class NodeReader::Batch {
 };
 
 std::vector<std::vector<KeyState>> NodeReader::read(std::span<NodeReader* const> nodes, const Keys& keys,
-                                                    Throttle& throttle) {
+                                                    Throttle& throttle, const Keys& strings) {
     std::vector<Batch> batches;
     batches.reserve(nodes.size());
-    for (NodeReader* node : nodes) batches.emplace_back(*node, keys);
+    for (NodeReader* node : nodes) batches.emplace_back(*node, keys, strings);
     for (bool more = true; more;) {
         more = false;
         for (Batch& batch : batches) more = batch.send_round() || more;
@@ -153,28 +169,31 @@ void NodeReader::select(int64_t database) {
     scan_finished_ = !has_database_;
 }
 
-std::vector<Keys> NodeReader::scan(std::span<NodeReader* const> nodes, int64_t count) {
+Pages NodeReader::scan(std::span<NodeReader* const> nodes, int64_t count) {
+    const std::string limit = std::to_string(count);
     for (NodeReader* node : nodes)
-        if (!node->scan_finished_) node->send(redis::encode({"SCAN", node->cursor_, "COUNT", std::to_string(count)}));
-    std::vector<Keys> pages;
-    pages.reserve(nodes.size());
-    for (NodeReader* node : nodes) pages.push_back(node->scan_finished_ ? Keys() : node->receive_page());
-    return pages;
-}
-
-Keys NodeReader::receive_page() {
-    redis::Value reply = std::move(receive(1).front());
-    if (reply.is_error()) set_error(redis::reply_error(reply, "SCAN"));
-    if (reply.elements.size() != 2) {
-        set_error({ErrorCode::protocol, "the reply to SCAN does not have two parts", {}, {}, {}});
-        return {};
+        if (!node->scan_finished_) node->send(redis::encode({"SCAN", node->cursor_, "COUNT", limit}));
+    Pages pages;
+    pages.by_node.resize(nodes.size());
+    for (size_t i = 0; i < nodes.size(); i++) {
+        NodeReader& node = *nodes[i];
+        if (node.scan_finished_) continue;
+        // Scanning the same page again with a filter is much cheaper than TYPE for each key on each node.
+        if (i == 0) node.send(redis::encode({"SCAN", node.cursor_, "COUNT", limit, "TYPE", "string"}));
+        std::vector<redis::Value> replies = node.receive(i == 0 ? 2 : 1);
+        redis::Value& page = replies.front();
+        if (page.elements.size() != 2) {
+            node.set_error(page.is_error()
+                               ? redis::reply_error(page, "SCAN")
+                               : Error{ErrorCode::protocol, "the reply to SCAN does not have two parts", {}, {}, {}});
+            continue;
+        }
+        node.cursor_ = page.elements[0].text;
+        node.scan_finished_ = node.cursor_ == "0";
+        pages.by_node[i] = take_names(page.elements[1]);
+        if (i == 0 && replies[1].elements.size() == 2) pages.strings = take_names(replies[1].elements[1]);
     }
-    cursor_ = reply.elements[0].text;
-    scan_finished_ = cursor_ == "0";
-    Keys keys;
-    keys.reserve(reply.elements[1].elements.size());
-    for (redis::Value& key : reply.elements[1].elements) keys.push_back(std::move(key.text));
-    return keys;
+    return pages;
 }
 
 Keys NodeReader::absent(Keys keys) {

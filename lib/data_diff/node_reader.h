@@ -22,6 +22,11 @@ namespace redisctl::data_diff {
 
 using Keys = std::vector<std::string>;
 
+struct Pages {
+    std::vector<Keys> by_node;
+    Keys strings;  // those of the first node's keys that were strings, in the same order; may be incomplete
+};
+
 class NodeReader {
   public:
     // Reads the node's clock and key counts, and turns CLIENT NO-TOUCH on where it exists. `error`: it has failed
@@ -40,7 +45,7 @@ class NodeReader {
     void select(int64_t database);
     bool has_database() const { return has_database_; }
     // The next page of each node's scan, requested in parallel. A key may be returned twice.
-    static std::vector<Keys> scan(std::span<NodeReader* const> nodes, int64_t count);
+    static Pages scan(std::span<NodeReader* const> nodes, int64_t count);
     bool scan_finished() const { return scan_finished_; }
     // Those of the keys that do not exist here.
     Keys absent(Keys keys);
@@ -51,13 +56,13 @@ class NodeReader {
     bool unwatch();
 
     // The states of the keys on each node, indexed by node and then by key. The nodes are read in parallel.
+    // `strings`: see Pages. Such a key is torn on a node where it is absent or has another type.
     static std::vector<std::vector<KeyState>> read(std::span<NodeReader* const> nodes, const Keys& keys,
-                                                   Throttle& throttle);
+                                                   Throttle& throttle, const Keys& strings = {});
 
   private:
     class Batch;
 
-    Keys receive_page();
     void send(std::string_view requests);
     std::vector<redis::Value> receive(size_t count);
     redis::Value try_call(std::initializer_list<std::string_view> words, std::span<const std::string> more = {});

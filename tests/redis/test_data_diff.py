@@ -138,7 +138,7 @@ class Differences(Diffing):
     def test_equal_data_is_identical_and_nothing_is_written(self):
         master, replica = self.pair("repl-ping-replica-period 3600")
         keys = fill(master)
-        replica.command("PFCOUNT", "hll")  # changes the cached count on the replica only
+        replica.wait_linked().command("PFCOUNT", "hll")  # changes the cached count on the replica only
         offset = master.info()["master_repl_offset"]
         item = self.diff(master, "--read-only")
         self.assertEqual((item["result"], item["all"], item["equal"], item["sourceKeys"], item["hint"]), ("identical", True, keys, keys, None))

@@ -138,6 +138,16 @@ TEST_CASE("data diff: a key that changes during the read is torn") {
     CHECK(denied.error().message.ends_with("LRANGE"));
 }
 
+TEST_CASE("data diff: an assumed string is read in one step, and is torn if it is absent") {
+    KeyReader present("key", {}, true), absent("key", {}, true);
+    CHECK(next_request(present) == redis::encode({"GETRANGE", "key", "0", "1023"}) + redis::encode({"PTTL", "key"}));
+    REQUIRE(present.take(std::vector{text(""), number(500)}, 1000));
+    CHECK((present.done() && !present.state().torn));
+    CHECK(present.state().expires_at == 1500);
+    REQUIRE(absent.take(std::vector{text(""), number(-2)}, 1000));
+    CHECK(absent.state().torn);
+}
+
 TEST_CASE("data diff: larger elements make shorter pieces") {
     CHECK(next_request(collection("list", 1000, 10'000)) == redis::encode({"LRANGE", "key", "0", "31"}));
     CHECK(next_request(collection("list", 1000, 1'000'000'000)) == redis::encode({"LRANGE", "key", "0", "0"}));
