@@ -120,14 +120,22 @@ void about_config_file(topology::Findings& out, const failover::Facts& facts, co
                         out.command("exec", "--node", node.name, "--", "CONFIG", "REWRITE")));
 }
 
-// The users that a link or a client is refused for on the master. The replicas must not be made like it.
+bool would_allow(const redis::AclUser& user, const redis::AclUser* refusing, const redis::AclDenial& denial,
+                 const Inspection& node) {
+    if (!user.enabled || refusing == nullptr) return user.enabled;
+    if (denial.reason == "auth") return !refusing->enabled || user.password_hashes != refusing->password_hashes;
+    if (denial.reason != "command") return user.keys != refusing->keys || user.channels != refusing->channels;
+    const CommandEntry* command = node.command(denial.object);
+    return user.may_run(denial.object, command != nullptr ? command->categories : std::vector<std::string>());
+}
+
+// Returns the users for which the master is no model: the fault of a link names them, or the master refuses them.
 std::set<std::string> about_users_refused_by(topology::Findings& out, const failover::Facts& facts,
                                              const std::string& master) {
     std::set<std::string> users;
     constexpr std::string_view prefix = "user ";
     for (const Link& link : links_of(facts))
-        if (const auto fault = diagnose(facts, link);
-            fault && fault->node == master && fault->setting.starts_with(prefix))
+        if (const auto fault = diagnose(facts, link); fault && fault->setting.starts_with(prefix))
             users.insert(fault->setting.substr(prefix.size()));
     const Inspection* own = facts.inspection_of(master);
     if (own == nullptr || !own->users) return users;
@@ -137,7 +145,8 @@ std::set<std::string> about_users_refused_by(topology::Findings& out, const fail
         const auto other = std::ranges::find_if(facts.instance.nodes, [&](const fleet::Node& node) {
             const Inspection* found = facts.inspection_of(node.name);
             const redis::AclUser* there = found != nullptr ? found->user(denial.user) : nullptr;
-            return there != nullptr && there->enabled && (here == nullptr || *here != *there);
+            return there != nullptr && (here == nullptr || *here != *there) &&
+                   would_allow(*there, here, denial, *found);
         });
         if (other == facts.instance.nodes.end()) continue;
         users.insert(denial.user);

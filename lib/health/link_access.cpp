@@ -157,7 +157,12 @@ std::optional<LinkFault> monitoring_login_fault(const InspectedLink& at) {
              std::ranges::find_first_of(here->password_hashes, there->password_hashes) != here->password_hashes.end());
         if (here != nullptr && here->enabled && (shares_password || link.state != LinkState::refused))
             return std::nullopt;
-        return user_fault(at, login->user, login->node);
+        LinkFault fault = user_fault(at, login->user, login->node);
+        // Setting auth-user makes the Sentinel reconnect at once.
+        if (link.state == LinkState::refused)
+            fault.fix += "\n" + at.hints.command("exec", "--node", link.from.name(), "--", "SENTINEL", "SET",
+                                                 link.from.sentinel->master->name, "auth-user", login->user);
+        return fault;
     }
     if (link.state != LinkState::refused || !requires_password(at.to)) return std::nullopt;
     // It is logged in, and may neither name its connection nor PING.
@@ -205,13 +210,12 @@ std::optional<LinkFault> peer_login_fault(const InspectedLink& at) {
                                      link.from.name(), printable(name), printable(owner)),
                          set_on(at.hints, *link.from.node, "sentinel-user", owner)};
     const bool needs_user = (user == nullptr || !user->enabled) && at.from.setting("sentinel-user").empty();
-    return LinkFault{
-        Layer::login, link.from.name(), "sentinel-pass",
-        fmt::format("{} is not accepted by other Sentinels: its sentinel-pass or sentinel-user is missing or wrong",
-                    link.from.name()),
-        (needs_user ? set_on(at.hints, *link.from.node, "sentinel-user", "NAME") + "\n" : "") +
-            at.hints.command("exec", "--node", link.from.name(), "--value-file", "FILE", "--", "SENTINEL", "CONFIG",
-                             "SET", "sentinel-pass")};
+    return LinkFault{Layer::login, link.from.name(), "sentinel-pass",
+                     fmt::format("{} logs in to other Sentinels as {} (sentinel-user, sentinel-pass), which {} there",
+                                 link.from.name(), printable(name), why_refused(user)),
+                     (needs_user ? set_on(at.hints, *link.from.node, "sentinel-user", "NAME") + "\n" : "") +
+                         at.hints.command("exec", "--node", link.from.name(), "--value-file", "FILE", "--", "SENTINEL",
+                                          "CONFIG", "SET", "sentinel-pass")};
 }
 
 }  // namespace

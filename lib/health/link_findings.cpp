@@ -78,7 +78,7 @@ void explain_link_findings(const failover::Facts& facts, std::vector<Finding>& f
                                      : link.is_in_trouble() && link.is_replication();
             constexpr size_t most_causes = 5;
             if (!applies || std::ranges::count(fixes, fault.fix) > 0 || fixes.size() == most_causes) continue;
-            causes.push_back(fault.why);
+            if (std::ranges::count(causes, fault.why) == 0) causes.push_back(fault.why);
             fixes.push_back(fault.fix);
         }
         if (fixes.empty() && !asks_for_diagnosis) continue;

@@ -2,7 +2,6 @@
 #include "base/text.h"
 #include "changes/plan/steps.h"
 #include "failover/access_needed.h"
-#include "failover/pre_checks_parts.h"
 #include "failover/switch_input.h"
 #include "health/one_instance.h"
 #include "password/change.h"
@@ -72,7 +71,6 @@ Result<changes::Ended> copy_users(Context& context, const std::vector<std::strin
         if (found != nullptr && !std::ranges::all_of(users, is_same)) targets.push_back(node.name);
     }
     if (targets.empty()) return change.nothing_to_do();
-    failover::check_other_operations(facts, plan.checks);
     // A plan stores no password hashes, so it cannot restore the previous users.
     changes::Step& copy = changes::add_step(
         plan, "copy-users", fmt::format("Replace the passwords and rules of these users by those on {}.", like), "",

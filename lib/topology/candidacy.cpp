@@ -42,6 +42,8 @@ std::string why_not_promoted(const redis::SentinelMaster& master, const redis::R
 const NodePicture* barred_by_priority(const Picture& picture) {
     const NodePicture* barred = nullptr;
     for (const NodePicture& node : picture.nodes) {
+        // A silent node that nobody follows may be the replica that has a priority.
+        if (!node.view && std::ranges::count(picture.nodes, node.name, &NodePicture::master_node) == 0) return nullptr;
         if (!node.view || node.view->role != redis::Role::replica) continue;
         if (node.view->priority.value_or(1) != 0) return nullptr;
         barred = &node;

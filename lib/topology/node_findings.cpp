@@ -34,6 +34,10 @@ bool heard_by_master(const fleet::Node& node, const Picture& picture) {
     return false;
 }
 
+bool is_tls_error(const Error& error) {
+    return error.reason == reasons::certificate || error.reason == "TLS";
+}
+
 void about_error(Findings& out, const std::string& name, const Error& error, const fleet::Node& node,
                  const Picture& picture) {
     const char* code = "NODE_ERROR";
@@ -64,8 +68,11 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
             hint += "\nto give it the password of the others: " +
                     out.command("password sync", "--to-password-file", "FILE");
     }
-    if (others_answer && error.reason == reasons::certificate)
-        message += "; the others are trusted, so its tls-cert-file differs";
+    if (others_answer && is_tls_error(error))
+        message += error.reason == reasons::certificate
+                       ? "; the others are trusted, so its tls-cert-file differs"
+                       : "; the others accept this client, so compare its tls-ca-cert-file, tls-protocols, tls-ciphers "
+                         "and tls-ciphersuites";
     if (error.reason == reasons::max_clients && node.kind == fleet::NodeKind::redis)
         hint = "close some clients, for example by restarting an application, then: " +
                out.command("config set", "maxclients", "N", "--node", name);
@@ -148,9 +155,10 @@ void about_link(Findings& out, const fleet::Node& asked, const NodePicture& node
     }
     if (view.link_up != false) return;
     auto since = view.link_down_seconds ? fmt::format(" for {} s", *view.link_down_seconds) : std::string();
-    out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name,
-            fmt::format("{} has no link to its master {}{}", node.name, master_text(node), since),
-            master && master->view ? out.command("doctor").text() : out.look_at(asked));
+    std::string message = fmt::format("{} has no link to its master {}{}", node.name, master_text(node), since);
+    if (master && master->view)
+        return out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.command("doctor"));
+    out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.look_at(asked));
 }
 
 void about_history(Findings& out, const NodePicture& node, const NodePicture* top) {
@@ -221,8 +229,8 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         const auto& node = picture.nodes[i];
         const auto& asked = instance.nodes[i];
         // A frozen one takes connections.
-        const bool no_way =
-            node.error && (node.error->code == ErrorCode::unreachable || node.error->reason == "CONNECT_TIMEOUT");
+        const bool no_way = node.error && !is_tls_error(*node.error) &&
+                            (node.error->code == ErrorCode::unreachable || node.error->reason == "CONNECT_TIMEOUT");
         if (no_way && asked.pod.empty() && heard_by_master(asked, picture))
             out.add(Severity::warning, "NODE_UNREACHABLE", node.name,
                     fmt::format("{} follows its master, but it cannot be reached from here: check its bind and port, "

@@ -17,7 +17,8 @@ namespace {
 void about_sentinels(Findings& out, const Picture& picture) {
     const auto hint = out.command("sentinel check");
     std::set<std::string> named;
-    int64_t answered = 0, known = 0, quorum = 0;
+    int64_t answered = 0, known = 0;
+    std::optional<int64_t> quorum;
     bool master_down = false;
     for (const auto& sentinel : picture.sentinels) {
         if (!sentinel.view) continue;
@@ -32,7 +33,8 @@ void about_sentinels(Findings& out, const Picture& picture) {
         named.insert(sentinel.master_node.empty() ? fmt::format("{}:{}", master.host, master.port.value_or(0))
                                                   : sentinel.master_node);
         known = std::max(known, master.known_sentinels.value_or(0) + 1);
-        quorum = std::max(quorum, master.quorum.value_or(0));
+        // The Sentinel with the lowest quorum can lead the failover.
+        quorum = std::min(quorum.value_or(INT64_MAX), master.quorum.value_or(0));
         master_down = master_down || redis::has_flag(master.flags, "o_down");
     }
     if (named.size() > 1) {
@@ -47,7 +49,7 @@ void about_sentinels(Findings& out, const Picture& picture) {
 
     // A failover needs the quorum to see the master down, and a majority of all Sentinels ever known to choose who
     // leads it.
-    auto needed = std::max(quorum, known / 2 + 1);
+    auto needed = std::max(quorum.value_or(0), known / 2 + 1);
     if (known > 0 && known < answered && known < needed)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
                 fmt::format("{} Sentinels answer, but they know only {}: a failover needs {} that know each other",

@@ -58,7 +58,7 @@ def with_passwords(system: System, words: list[str], at_sentinel: bool) -> list[
         if word in ("PASSWORD", ">PASSWORD"):
             filled[index] = word.replace("PASSWORD", password_for(system, words, index, at_sentinel))
         elif word == "FILE" and words[index - 1] == "--value-file":
-            filled[index] = operator_cli.password_file(system, "value", password_for(system, words, index, at_sentinel))
+            filled[index] = operator_cli.password_file(system, "value", password_for(system, words, len(words), at_sentinel))
         elif word == "FILE" and words[index - 1] == "--to-password-file":
             filled[index] = operator_cli.password_file(system, "other-login", logins.WRONG_PASSWORD)
     return filled

@@ -88,7 +88,12 @@ def trial(mutation: Mutation, kind: str, version: str, certificates: Certificate
 
 
 def fix_steps(findings: list[Finding]) -> list[re.Match]:
-    return [step for hint in dict.fromkeys(finding.hint for finding in findings) for step in fixes.steps_in(hint)]
+    """A step that several findings print is carried out once."""
+    steps: dict[str, re.Match] = {}
+    for finding in findings:
+        for step in fixes.steps_in(finding.hint):
+            steps.setdefault(step[0], step)
+    return list(steps.values())
 
 
 def try_fix(fresh: Trial, result: Result, seconds: float) -> str | None:

@@ -41,12 +41,14 @@ def run(system: System, *words: str) -> Answer:
 
 
 def run_confirmed(system: System, words: list[str]) -> Answer:
-    """Adds --yes or --confirm when redisctl asks for it. Not every command accepts these flags."""
+    """Adds --apply, --yes or --confirm when redisctl asks for it. Not every command accepts these flags."""
     end = words.index("--") if "--" in words else len(words)
     added: list[str] = []
     while True:
         answer = run(system, *words[:end], *added, *words[end:])
         asked = re.findall(r"--confirm [^\s']+|--yes", answer.err) if answer.code != 0 and "not confirmed" in answer.err else []
+        if words[0] == "heal" and answer.code == 1 and "--apply" in answer.out + answer.err:
+            asked.append("--apply")
         missing = [flag for flag in asked if flag.split()[0] not in [*words[:end], *added]]
         if not missing:
             return answer

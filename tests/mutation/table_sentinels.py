@@ -3,6 +3,8 @@
 A setting that matters only on the leader of a failover is mutated on all Sentinels, because the leader is chosen by chance.
 """
 import config_file
+from dataclasses import replace
+
 from logins import WRONG_PASSWORD
 from mutation import DROP_CLIENTS, Mutation, Step, read_only, restart_with, restart_without, row, send
 
@@ -61,8 +63,8 @@ ROWS = [
     per_master("sentinel", "longer", ANY, "failover-timeout 4000", harmless=True),
     per_master("sentinels", "many", ANY, "parallel-syncs 10", harmless=True),
     per_master("sentinels", "set", ANY, "master-reboot-down-after-period 5000", harmless=True),
-    *(per_master("sentinels", command.lower(), ANY, f"rename-command {command} UNKNOWN") for command in ("SLAVEOF", "CONFIG", "CLIENT", "EXEC", "INFO")),
-    per_master("sentinel", "ping", ANY, "rename-command PING UNKNOWN"),
+    *(replace(per_master(target, command.lower(), ANY, f"rename-command {command} UNKNOWN"), invisible="a Sentinel does not show its rename-command")
+      for target, command in [*(("sentinels", command) for command in ("SLAVEOF", "CONFIG", "CLIENT", "EXEC", "INFO")), ("sentinel", "PING")]),
     overall("sentinels", "wrong", ANY, "announce-ip 127.0.0.2"),
     overall("sentinel", "wrong", ANY, "announce-ip 127.0.0.2"),
     overall("sentinels", "wrong", ANY, "announce-port {spare_port}"),

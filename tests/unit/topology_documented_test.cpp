@@ -52,7 +52,9 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
         }
     for (const char* reason : {"NOT_RUNNING", "DIAGNOSTIC_MODE"}) codes.erase(reason);
     // Reasons of errors and of refused writes, and the words of a hint.
-    for (const char* reason : {"MISCONF", "NO_KUBECONFIG", "OOM", "PAUSED", "CONNECT_TIMEOUT", "BUSY", "SCRIPT", "KILL"}) codes.erase(reason);
+    for (const char* reason :
+         {"MISCONF", "NO_KUBECONFIG", "OOM", "PAUSED", "CONNECT_TIMEOUT", "BUSY", "SCRIPT", "KILL", "TLS", "FILE", "N"})
+        codes.erase(reason);
     std::set<std::string> explained;
     for (const FindingCode& one : finding_codes()) CHECK(explained.emplace(one.code).second);
     CHECK(explained == codes);

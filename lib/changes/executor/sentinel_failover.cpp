@@ -29,8 +29,8 @@ constexpr Millis other_replicas_poll_interval{20};
 constexpr Millis sentinel_gone_after{2'000};
 // Added to failover-timeout, after which the Sentinel itself gives up (redis src/sentinel.c sentinelFailoverTimeout …).
 constexpr Millis failover_timeout_grace{5'000};
-// The outage limit if the plan has none, and the request timeout after that limit.
-constexpr Millis default_outage_limit{3'000}, final_request_timeout{250};
+constexpr Millis default_outage_limit{3'000};  // for a plan that stores no limit
+constexpr Millis final_request_timeout{250};   // short, because the outage limit has already passed
 
 bool is_master(const Answer& answer) {
     return answer && !answer->front().elements.empty() && answer->front().elements[0].text == "master";

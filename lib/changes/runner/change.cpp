@@ -220,8 +220,10 @@ void Change::check_findings(const Plan& plan, const Proposal& proposal) {
     std::vector<std::string_view> expected = proposal.expected_findings;
     // The master may have left its home pod on purpose, and the plan has already warned about that.
     if (!plan.to.empty()) expected.emplace_back("HOME_DRIFT");
-    // Promoting the last replica leaves none to fail over to; the dead master is the cause.
-    if (plan.mode == Mode::emergency) expected.emplace_back("SENTINEL_CANNOT_FAIL_OVER");
+    // Promoting the last replica leaves none to fail over to, and a replica's data could not be compared with a dead
+    // master's. The change has caused neither.
+    if (plan.mode == Mode::emergency)
+        expected.insert(expected.end(), {"SENTINEL_CANNOT_FAIL_OVER", "REPLICA_DATA_DIFFERS"});
     const Result<std::vector<Finding>> found = await_new_findings(context_, before_, expected);
     if (!found) {
         if (found.error().code != ErrorCode::interrupted)
