@@ -102,6 +102,10 @@ TEST_CASE("Each check has one name and stands there whether it is good or bad") 
                                                "maxclients",
                                                "min-replicas",
                                                "settings",
+                                               "data",
+                                               "replication-errors",
+                                               "features",
+                                               "users",
                                                "commands",
                                                "other-nodes",
                                                "other-redisctl",
@@ -516,7 +520,8 @@ TEST_CASE("What cannot be overridden is not, and says what can") {
         CHECK(checks.error().cause ==
               "--override accepts background-save, last-save, latency, modules, maxmemory-policy, persistence, "
               "backlog-size, "
-              "other-nodes, drift, k8s-node, sentinels-silent, sentinel-rights");
+              "other-nodes, drift, k8s-node, sentinels-silent, sentinel-rights, data, replication-errors, features, "
+              "users");
         return checks.error();
     };
     CHECK(refused("target-link").message == "check target-link cannot be overridden");

@@ -89,7 +89,7 @@ TEST_CASE("states of the node: what it does now, not what it is called") {
                   "the Redis Cluster of this node is down"},
              Case{"MOVED 3999 127.0.0.1:6381", "SERVER_ERROR CLUSTER_MODE", "the node is part of a Redis Cluster"},
              Case{"ERR max number of clients reached", "SERVER_ERROR MAX_CLIENTS",
-                  "the node has reached its limit of clients"},
+                  "the node has reached its limit of clients (maxclients)"},
              Case{"UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
                   "SERVER_ERROR UNBLOCKED", "the node stopped INFO early: its role has changed"},
              Case{"NOGOODSLAVE No suitable replica to promote", "SERVER_ERROR NO_GOOD_REPLICA",

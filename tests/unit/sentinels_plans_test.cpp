@@ -246,8 +246,10 @@ TEST_CASE("a sync points a Sentinel that watches something else at the master") 
     CHECK(refusing(sync_checks(facts, agreement, options)) == Lines{"scripts"});
     facts.picture.sentinels[0].master->host = "127.0.0.1";
     facts.picture.sentinels[0].master->scripts = {"client-reconfig-script"};
+    // A loopback address is not handed on: all three are sent to the master's own address.
+    CHECK(agreement_of(facts).host == agreement.host);
     CHECK(refusing(sync_checks(facts, agreement_of(facts), options)) ==
-          Lines{"scripts", "scripts-elsewhere", "address", "scripts-elsewhere", "address"});
+          Lines{"scripts-elsewhere", "scripts", "scripts-elsewhere", "scripts-elsewhere"});
 }
 
 TEST_CASE("a sync corrects Sentinels that were all restarted with the first master's name") {

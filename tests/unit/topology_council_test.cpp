@@ -230,11 +230,6 @@ TEST_CASE("each difference between Sentinels has its finding") {
          "SENTINEL_EPOCHS",
          "the Sentinels have different configuration epochs (0 on redis-sentinel-5c-a, redis-sentinel-5c-c; "
          "4 on redis-sentinel-5c-b); they agree within seconds if they can reach each other"},
-        {[](auto& s) { s.world.sentinel(0).masters[0].host = "127.0.0.1"; },
-         {"SENTINEL_DISAGREEMENT", "SENTINEL_LOOPBACK redis-sentinel-5c-a"},
-         "SENTINEL_LOOPBACK",
-         "Sentinel redis-sentinel-5c-a names 127.0.0.1:6379 as the master: for every client and every other Sentinel "
-         "that is its own host"},
         {[](auto& s) { s.world.sentinel(0).masters[0].flags = "master,failover_in_progress"; },
          {"SENTINEL_FAILOVER"},
          "SENTINEL_FAILOVER",

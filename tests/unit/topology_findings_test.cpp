@@ -59,7 +59,10 @@ TEST_CASE("Each trouble with a node has its finding") {
              w.silence("redis-2",
                        {ErrorCode::unauthenticated, "redis-2 refused the password", "WRONGPASS", "x", "WRONGPASS"});
          },
-         {"NODE_DENIED", Severity::critical, "redis-2", "redis-2 refused the password (WRONGPASS)", "x"},
+         {"NODE_DENIED", Severity::critical, "redis-2",
+          "redis-2 refused the password (WRONGPASS); the others accept this login, so its requirepass or ACL user "
+          "differs",
+          "x\nto give it the password of the others: redisctl password sync --to-password-file FILE" + at_redis},
          Health::critical},
         {[](auto& w) {
              w.silence("redis-2", {ErrorCode::server, "redis-2 is loading", "", "x", "LOADING"});
@@ -84,7 +87,7 @@ TEST_CASE("Each trouble with a node has its finding") {
              w.view("redis-1").link_down_seconds = 12;
          },
          {"REPLICA_LINK_DOWN", Severity::critical, "redis-1", "redis-1 has no link to its master redis-0 for 12 s",
-          "redisctl resync-replica redis-1" + at_redis},
+          "redisctl doctor" + at_redis},
          Health::critical},
         {[](auto& w) {
              w.view("redis-1").link_up = false;
@@ -109,8 +112,10 @@ TEST_CASE("Each trouble with a node has its finding") {
          Health::degraded},
         {[](auto& w) { w.view("redis-1").read_only = false; },
          {"WRITABLE_REPLICA", Severity::warning, "redis-1",
-          "redis-1 is a replica that accepts writes: they are never replicated and are lost with its next full copy",
-          "redisctl config set replica-read-only yes --node redis-1" + at_redis},
+          "redis-1 is a replica that accepts writes (replica-read-only no): they are never replicated and are lost "
+          "with its next full copy",
+          "redisctl config set replica-read-only yes --node redis-1" + at_redis +
+              "\nthen discard what was written to it: redisctl resync-replica redis-1 --full" + at_redis},
          Health::degraded},
         {[](auto& w) { w.view("redis-1").master_host = "10.9.9.9"; },
          {"ORPHAN", Severity::critical, "redis-1",
