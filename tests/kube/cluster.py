@@ -235,6 +235,8 @@ class Cluster(Fake):
         answer = None
         if found and found["rest"] == "/portforward":
             return self.carry(request, found["name"], port_of(url.query))
+        if found and found["rest"] == "/log":
+            answer = Answer(200, "")
         if found and not found["rest"]:
             answer = self.answer(request, found["kind"], unquote(found["name"] or ""), parse_qs(url.query))
         if answer is None:

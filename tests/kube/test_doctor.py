@@ -138,6 +138,22 @@ class Doctor(Looking):
         self.assertEqual((found["node"], found["severity"]), (THIRD, "critical"))
         self.assertEqual(found["message"], f"{THIRD} is configured to follow {name}, but no pod has this name in DNS: pod {FIRST} has the subdomain \"\"")
 
+    def test_a_cause_that_only_the_pods_log_shows(self):
+        master, _, third = SERVERS
+        line = "2026-01-31T12:00:00Z 1:S # Failed trying to rename the temp DB: No space left on device\n"
+        self.cluster.on("GET", f"/pods/{THIRD}/log", lambda request: Cluster.say(request, Answer(200, line)) or True, for_ever=True)
+        # A directory in the place of its RDB file makes every full resync fail.
+        third.command("CONFIG", "SET", "save", "")
+        (third.folder / "dump.rdb").unlink(missing_ok=True)
+        (third.folder / "dump.rdb").mkdir()
+        self.addCleanup(third.wait_linked)
+        self.addCleanup(third.command, "CONFIG", "SET", "save", "3600 1")
+        self.addCleanup((third.folder / "dump.rdb").rmdir)
+        third.command("REPLICAOF", "NO", "ONE")
+        third.command("REPLICAOF", "127.0.0.1", master.port)
+        answer = self.look(self.cluster, "--json", "--fail-on", "warning", command="doctor", code=1)
+        self.assertIn(f"the log of {THIRD} says: 1:S # Failed trying to rename the temp DB: No space left on device", answer.out)
+
     def test_what_an_operator_was_to_set(self):
         for name in self.cluster.servers:
             self.cluster.change("pods", name, lambda pod: pod["metadata"]["labels"].update({

@@ -247,7 +247,9 @@ TEST_CASE("a sync points a Sentinel that watches something else at the master") 
     facts.picture.sentinels[0].master->host = "127.0.0.1";
     facts.picture.sentinels[0].master->scripts = {"client-reconfig-script"};
     // A loopback address is not handed on: all three are sent to the master's own address.
-    CHECK(agreement_of(facts).host == agreement.host);
+    std::ranges::find(facts.picture.nodes, facts.council.master, &topology::NodePicture::name)->address =
+        "10.0.0.9:6379";
+    CHECK(agreement_of(facts).host == "10.0.0.9");
     CHECK(refusing(sync_checks(facts, agreement_of(facts), options)) ==
           Lines{"scripts-elsewhere", "scripts", "scripts-elsewhere", "scripts-elsewhere"});
 }
