@@ -146,6 +146,7 @@ class Doctor(Looking):
         third.command("CONFIG", "SET", "save", "")
         (third.folder / "dump.rdb").unlink(missing_ok=True)
         (third.folder / "dump.rdb").mkdir()
+        self.addCleanup(master.command, "CONFIG", "RESETSTAT")
         self.addCleanup(third.wait_linked)
         self.addCleanup(third.command, "CONFIG", "SET", "save", "3600 1")
         self.addCleanup((third.folder / "dump.rdb").rmdir)
