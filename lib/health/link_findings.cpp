@@ -76,6 +76,11 @@ void explain_link_findings(const failover::Facts& facts, std::vector<Finding>& f
                                  : of_sentinels
                                      ? !link.is_replication() && (fault.layer != Layer::unknown || asks_for_diagnosis)
                                      : link.is_in_trouble() && link.is_replication();
+            // The count of full resyncs covers the master's whole life, so this one may be an ordinary one.
+            if (applies && finding.code == "REPLICA_SYNCING" && fault.layer == Layer::unknown) {
+                finding.hint += "\nif it keeps starting again: " + fault.fix;
+                continue;
+            }
             constexpr size_t most_causes = 5;
             if (!applies || std::ranges::count(fixes, fault.fix) > 0 || fixes.size() == most_causes) continue;
             if (std::ranges::count(causes, fault.why) == 0) causes.push_back(fault.why);
@@ -94,6 +99,9 @@ std::vector<Finding> find_link_faults(const failover::Facts& facts, const std::v
     std::set<std::pair<std::string, std::string>> reported;
     for (const FaultyLink& one : faulty_links(facts)) {
         const std::string code = code_of(one);
+        // Without Sentinels only redisctl demotes the master, and it sets tls-replication when it does.
+        const bool is_master = one.link.is_replication() && one.link.from.redis->view->role == redis::Role::master;
+        if (is_master && one.fault.setting == "tls-replication" && facts.picture.sentinels.empty()) continue;
         if (one.fault.layer == Layer::unknown || !reported.emplace(one.fault.node, one.fault.setting).second) continue;
         const auto names_it = [&](const Finding& finding) {
             return finding.message.find(one.fault.why) != std::string::npos;
