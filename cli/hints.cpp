@@ -3,6 +3,7 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "cli/flags.h"
+#include "cli/words.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -98,14 +99,6 @@ std::vector<Option> all_options(const Command& command) {
     return options;
 }
 
-const Option* find_option(const std::vector<Option>& options, std::string_view name) {
-    const auto found = std::ranges::find_if(options, [&](const Option& option) {
-        const auto names = split(option.names, ',');
-        return std::ranges::find(names, name) != names.end();
-    });
-    return found == options.end() ? nullptr : &*found;
-}
-
 std::string render_kubernetes_tool(const Hint& hint, const Globals& globals) {
     std::vector<TargetFlag> flags = target_flags(globals);
     std::erase_if(flags, [](const TargetFlag& flag) {
@@ -129,7 +122,7 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
     const Command* command = find_command(all_commands(), hint.command());
     std::vector<TargetFlag> flags;
     if (const auto dir = std::ranges::find(globals.own_typed, "--dir");
-        command != nullptr && globals.own_typed.end() - dir > 1 && find_option(all_options(*command), "--dir"))
+        command != nullptr && globals.own_typed.end() - dir > 1 && option_named(all_options(*command), "--dir"))
         flags.push_back({"--dir", dir[1]});
     if (command != nullptr && command->uses == Uses::target)
         std::ranges::move(target_flags(globals), std::back_inserter(flags));
@@ -150,13 +143,13 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
 std::string render_again(const Hint& hint, const Command& running, const Globals& globals, std::string_view program) {
     const Hint::Words& typed = globals.own_typed;
     const std::vector<Option> options = all_options(running);
-    const Option* option = find_option(options, hint.arguments().front());
+    const Option* option = option_named(options, hint.arguments().front());
     // The change that has this flag is a step of the running command.
     if (option == nullptr) return shell_line(hint.arguments());
     const bool repeatable = std::holds_alternative<std::vector<std::string>*>(option->target);
     Hint::Words words = hint.arguments();
     for (size_t i = 0; i < typed.size(); i++) {
-        if (repeatable || find_option(options, typed[i]) != option)
+        if (repeatable || option_named(options, typed[i]) != option)
             words.push_back(typed[i]);
         else if (!option->value.empty())
             i++;

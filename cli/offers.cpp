@@ -20,13 +20,6 @@ struct Typed {
     bool over = false;                   // behind "--"
 };
 
-const Option* option_named(const std::vector<Option>& options, std::string_view name) {
-    for (const Option& option : options)
-        for (const std::string& each : flag_names(option))
-            if (each == name) return &option;
-    return nullptr;
-}
-
 const Completable* command_named(const std::vector<Completable>& all, const std::string& name) {
     auto found = std::find_if(all.begin(), all.end(), [&](const Completable& each) {
         return std::find(each.names.begin(), each.names.end(), name) != each.names.end();

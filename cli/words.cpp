@@ -12,6 +12,13 @@ std::vector<std::string> flag_names(const Option& option) {
     return names;
 }
 
+const Option* option_named(const std::vector<Option>& options, std::string_view flag) {
+    for (const Option& option : options)
+        for (const std::string& name : flag_names(option))
+            if (name == flag) return &option;
+    return nullptr;
+}
+
 void KnownFlags::add(const std::vector<Option>& options) {
     for (const Option& option : options)
         for (const std::string& name : flag_names(option))

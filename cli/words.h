@@ -15,6 +15,8 @@ namespace redisctl::cli {
 
 // "-n,--namespace" → "-n", "--namespace"
 std::vector<std::string> flag_names(const Option& option);
+// nullptr if no option has this flag.
+const Option* option_named(const std::vector<Option>& options, std::string_view flag);
 
 // Which flags there are, and which of them take a value.
 class KnownFlags {

@@ -81,13 +81,13 @@ class BackgroundSave {
         console.shows_plan = has_shown_plan_ = console.is_dry_run();
         changes::Change change(context_, &kind_ == &snapshot_saving ? "bgsave" : "aof-rewrite", console);
         change.examined(instance, picture);
-        // It changes nothing that a finding is about, and reports a failed save itself.
-        const changes::Proposal proposal{.consent = {.is_implied = true},
-                                         .lock_is_optional = true,
-                                         .writes_lock_key = false,
-                                         .checks_findings = false};
-        return console.unless_refused(change.run(change.empty_plan(), proposal, tasks)).map([](const changes::Ended&) {
-        });
+        const changes::Proposal proposal{
+            .consent = {.is_implied = true}, .lock_is_optional = true, .writes_lock_key = false};
+        TRY_ASSIGN(const changes::Ended ended,
+                   console.unless_refused(change.run(change.empty_plan(), proposal, tasks)));
+        if (!ended) return {};
+        for (const Error& finding : ended->new_findings) new_findings_.emplace_back(picture.full_name(), finding);
+        return {};
     }
 
     void look_before(size_t i) {
@@ -165,9 +165,11 @@ class BackgroundSave {
                                                    seconds_cell(saving.seconds), bytes_cell(saving.bytes)});
                 return saving.error;
             });
+        for (const auto& [instance, finding] : new_findings_) document.add_error({instance, "", finding});
         TRY(context_.output().print(document));
         const auto failed = [](const Saving& saving) { return saving.state == SavingState::failed; };
         if (std::ranges::any_of(savings_, failed)) return ExitCode::bad_answer;
+        if (!new_findings_.empty()) return ExitCode::incomplete;
         const auto refused = [](const Saving& saving) {
             return saving.error && saving.error->code == ErrorCode::refused;
         };
@@ -180,6 +182,7 @@ class BackgroundSave {
     std::string_view document_;
     Asked asked_;
     std::vector<Saving> savings_;
+    std::vector<std::pair<std::string, Error>> new_findings_;  // by instance
     bool has_shown_plan_ = false;
 };
 

@@ -178,7 +178,10 @@ Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Cha
     };
     if (rewrite) tasks.push_back({.id = "rewrite", .why = "Save the configuration files.", .run = rewrite_files});
 
-    changes::Proposal proposal{.lock_is_optional = true};
+    // A new password on all nodes locks this run out on purpose.
+    const auto passwords = std::ranges::count(changes, "requirepass", &SettingChange::parameter);
+    changes::Proposal proposal{.lock_is_optional = true,
+                               .reconnects = passwords < std::ssize(seen.pictures.front().nodes)};
     TRY_ASSIGN(proposal.consent.warning, warning_for(context, changes));
     proposal.describe = [&](changes::OperationResult& result) {
         for (const SettingChange& one : changes)

@@ -85,15 +85,14 @@ class Drill {
         changes::Plan plan = change_.empty_plan();
         TRY_ASSIGN(const GuardFacts facts, gather_guard_facts(context_, subject_, options_, times_));
         TRY_ASSIGN(plan.checks, guards(facts, options_.overrides));
-        // The step "count" compares the findings, and the report has the differences.
         const changes::Proposal proposal{
             .what = "the drill",
             .consent = {fmt::format("Clients of {} will lose their master for a while. ", picture().name)},
-            .about = fmt::format("{} {}", fault_name(options_.fault), master().name),
-            .checks_findings = false};
+            .about = fmt::format("{} {}", fault_name(options_.fault), master().name)};
         TRY_ASSIGN(const changes::Ended ended, change_.run(std::move(plan), proposal, tasks()));
         if (!ended) return std::nullopt;
         if (!has_fault_) return fail(ended->report.errors.front());
+        report_.errors.insert(report_.errors.end(), ended->new_findings.begin(), ended->new_findings.end());
         for (const std::string& name : unmeasured_) report_.clients.push_back({name});
         expect(options_.expected, report_);
         compare(report_, read_all(context_.environment()));

@@ -57,6 +57,8 @@ class Fleet {
     // From now on connections stay open for the next exec(); a change asks the same few nodes again and again. One that
     // was closed meanwhile is made anew; one that breaks under a request is an outcome, never a silent second try.
     void keep_connections() { keep_ = true; }
+    // Closes the connections that are kept; the next exec() connects and logs in again.
+    void close_idle();
     // From now on a changing command that is given up cannot run after a later batch to its node (abandoned.h).
     void track_changes() { track_ = true; }
     // Whether such a command may still run there, because the node has not answered since.
@@ -101,7 +103,6 @@ class Fleet {
     std::unique_ptr<Link> link_for(const Call& call, Deadline deadline);
     Outcome conclude(const Node& node, const Link* link, std::span<const redis::Request> kills, Outcome outcome);
     void put_away(const Call& call, std::unique_ptr<Link> link);
-    void close_idle();
 
     Dialer& dialer_;
     Keyring& keyring_;

@@ -340,11 +340,9 @@ class Migration {
             if (!plan.other.hosts.empty()) plan.other.sentinels.push_back(name);
         }
         change_.examined(instance, one_->facts.picture);
-        // The findings of `status` are about one instance. Two masters, or a detached one, are intended here.
-        return change_.run(std::move(plan), {.what = std::string(what),
-                                             .consent = {std::move(warning)},
-                                             .supersedes = std::move(superseded_),
-                                             .checks_findings = false});
+        return change_.run(
+            std::move(plan),
+            {.what = std::string(what), .consent = {std::move(warning)}, .supersedes = std::move(superseded_)});
     }
 
     const fleet::Node& node(const std::string& name) const { return node_named(one_->facts, name); }

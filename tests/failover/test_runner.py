@@ -34,6 +34,14 @@ class Runner(Changing):
         self.assertEqual([error["code"] for error in document["errors"]], self.codes(nodes, 1)[:1])
         self.answer("config set", "hz", "20", "--yes", nodes=nodes)
 
+    def test_the_final_check_logs_in_again(self):
+        nodes = self.written()
+        (self.state / "new").write_text(PASSWORD)
+        change = ["requirepass", "--value-file", self.state / "new", "--confirm", nodes[0].address]
+        document = self.answer("config set", *change, "--node", nodes[1].address, nodes=nodes, code=9).document
+        self.assertEqual(document["items"][0]["outcome"], "incomplete")
+        self.assertIn(nodes[1].address, document["errors"][0]["message"])
+
     def test_node_is_obeyed_or_refused(self):
         nodes = self.written()
         self.answer("flush", "--all", "--node", nodes[1].address, "--confirm", nodes[0].address, nodes=nodes, code=6)

@@ -48,3 +48,17 @@ TEST_CASE("A Sentinel that went silent is a new finding, except after a switch")
     CHECK(changes::new_critical_findings(state("a", {}), after, {}).size() == 1);
     CHECK(changes::new_critical_findings(state("b", {}), after, {}).empty());
 }
+
+TEST_CASE("After a step of a migration only the system with the master is judged") {
+    changes::Plan plan;
+    plan.to = "new-0";
+    plan.others = {"old-0", "old-1", "new-1"};
+    plan.new_nodes = {"new-0", "new-1"};
+    CHECK_FALSE(changes::is_intended(plan, finding("WRITES_REFUSED", "new-0")));
+    CHECK_FALSE(changes::is_intended(plan, finding("REPLICA_LINK_DOWN", "new-1")));
+    CHECK_FALSE(changes::is_intended(plan, finding("NO_MASTER", "")));
+    CHECK(changes::is_intended(plan, finding("ORPHAN", "old-0")));
+    CHECK(changes::is_intended(plan, finding("UNRELATED_MASTERS", "")));
+    plan.new_nodes.clear();
+    CHECK_FALSE(changes::is_intended(plan, finding("ORPHAN", "old-0")));
+}

@@ -215,16 +215,9 @@ Result<void> Change::open_journal(const Plan& plan, const Proposal& proposal, bo
 
 void Change::check_findings(const Plan& plan, const Proposal& proposal) {
     Report& report = result_.report;
-    if (report.outcome != Outcome::done || !proposal.checks_findings) return;
-    if (parent_ != nullptr || observer_.keeps_watching()) return;
-    std::vector<std::string_view> expected = proposal.expected_findings;
-    // The master may have left its home pod on purpose, and the plan has already warned about that.
-    if (!plan.to.empty()) expected.emplace_back("HOME_DRIFT");
-    // Promoting the last replica leaves none to fail over to, and a replica's data could not be compared with a dead
-    // master's. The change has caused neither.
-    if (plan.mode == Mode::emergency)
-        expected.insert(expected.end(), {"SENTINEL_CANNOT_FAIL_OVER", "REPLICA_DATA_DIFFERS"});
-    const Result<std::vector<Finding>> found = await_new_findings(context_, before_, expected);
+    if (report.outcome != Outcome::done || parent_ != nullptr || observer_.keeps_watching()) return;
+    if (proposal.reconnects) context_.fleet().close_idle();
+    const Result<std::vector<Finding>> found = await_new_findings(context_, before_, plan, proposal.expected_findings);
     if (!found) {
         if (found.error().code != ErrorCode::interrupted)
             report.warnings.push_back({found.error().code, "the state after the change could not be read",

@@ -48,7 +48,8 @@ struct Proposal {
 
     // Critical findings that are the intended result; any other new one makes the outcome incomplete.
     std::vector<std::string_view> expected_findings = {};
-    bool checks_findings = true;
+    // The change can lock new connections out while the open ones still work, so the final check connects again.
+    bool reconnects = false;
 
     // For tasks: the command line that continues them; empty: the line as it was typed.
     std::string continue_with = {};

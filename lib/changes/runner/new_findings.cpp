@@ -52,12 +52,29 @@ std::vector<Finding> new_critical_findings(const topology::Picture& before, cons
     return found;
 }
 
-Result<std::vector<Finding>> await_new_findings(Context& context, const topology::Picture& before,
+bool is_intended(const Plan& plan, const Finding& finding) {
+    // A migration has two systems, and one of them is being filled or shut down. Only the one with the master counts.
+    if (!plan.new_nodes.empty()) {
+        const auto is_new = [&](const std::string& node) { return std::ranges::count(plan.new_nodes, node) > 0; };
+        const std::string& master = plan.to.empty() ? plan.master : plan.to;
+        const bool is_node = finding.node == master || std::ranges::count(plan.others, finding.node) > 0;
+        return is_node ? is_new(finding.node) != is_new(master) : finding.code != "NO_MASTER";
+    }
+    // The master may have left its home pod on purpose, and the plan has already warned about that.
+    if (finding.code == "HOME_DRIFT") return !plan.to.empty();
+    // Promoting the last replica leaves none to fail over to, and a replica's data could not be compared with a dead
+    // master's. The change has caused neither.
+    return plan.mode == Mode::emergency &&
+           (finding.code == "SENTINEL_CANNOT_FAIL_OVER" || finding.code == "REPLICA_DATA_DIFFERS");
+}
+
+Result<std::vector<Finding>> await_new_findings(Context& context, const topology::Picture& before, const Plan& plan,
                                                 const std::vector<std::string_view>& expected) {
     constexpr Millis settle_timeout{10'000}, poll_interval{300};
     for (const Deadline end = Deadline::after(settle_timeout);;) {
         TRY_ASSIGN(const topology::Picture after, observe_again(context, before));
         std::vector<Finding> found = new_critical_findings(before, after, expected);
+        std::erase_if(found, [&](const Finding& finding) { return is_intended(plan, finding); });
         if (found.empty() || end.passed()) return found;
         context.messages().progress("waiting until this is over: " + found.front().message);
         if (!context.loop().pause(Deadline::after(poll_interval))) return found;

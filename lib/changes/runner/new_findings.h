@@ -3,6 +3,7 @@
 
 #include "base/finding.h"
 #include "base/result.h"
+#include "changes/plan/plan.h"
 #include "session/context.h"
 #include "topology/picture.h"
 
@@ -15,9 +16,12 @@ namespace redisctl::changes {
 std::vector<Finding> new_critical_findings(const topology::Picture& before, const topology::Picture& after,
                                            const std::vector<std::string_view>& expected);
 
+// Whether the plan itself explains the finding.
+bool is_intended(const Plan& plan, const Finding& finding);
+
 // Polls for some seconds until no new finding is left, because Sentinels and endpoints follow a change with a delay.
 // Errors: those of the observation.
-Result<std::vector<Finding>> await_new_findings(Context& context, const topology::Picture& before,
+Result<std::vector<Finding>> await_new_findings(Context& context, const topology::Picture& before, const Plan& plan,
                                                 const std::vector<std::string_view>& expected);
 
 }  // namespace redisctl::changes

@@ -263,8 +263,7 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     // that out.
     if (held_by(plan) && !two_masters) recorded->final_offset.reset();
     change.resume(std::move(*recorded), how);
-    // The findings of `status` do not apply to the two instances of a migration.
-    return change.run(plan, {.checks_findings = plan.new_nodes.empty()});
+    return change.run(plan, {});
 }
 
 }  // namespace redisctl::changes
