@@ -226,7 +226,10 @@ void Change::check_findings(const Plan& plan, const Proposal& proposal) {
     }
     for (const Finding& finding : *found) {
         report.outcome = Outcome::incomplete;
-        report.errors.push_back({ErrorCode::conflict, finding.message, "this critical finding is new since the change",
+        const bool names_node = finding.message.find(finding.node) != std::string::npos;
+        report.errors.push_back({ErrorCode::conflict,
+                                 names_node ? finding.message : finding.node + ": " + finding.message,
+                                 "this critical finding is new since the change",
                                  finding.hint.empty() ? Hint("status").text() : finding.hint, finding.code});
         result_.new_findings.push_back(report.errors.back());
     }
