@@ -13,26 +13,36 @@ namespace {
 struct PasswordChangeFlags {
     password::PasswordOptions options;
     bool finish = false;
+    std::string trial;
 };
 
 void bind_password_rotate(Spec& spec) {
     auto flags = std::make_shared<PasswordChangeFlags>();
-    spec.options = {{"--new-password-file",
-                     "FILE",
-                     "Read the new password from FILE (-: stdin). Default: make one; outside Kubernetes it is saved in "
-                     "FILE, which must not exist then",
-                     &flags->options.file,
-                     {},
-                     "file"},
-                    {"--sentinels", "", "Also change the password that the Sentinels themselves ask for",
-                     &flags->options.sentinels},
-                    {"--finish", "", "Remove the old password, when all clients have the new one", &flags->finish},
-                    {"--override", "CHECK", "Ignore this failed check (only pods-restarted, with --finish)",
-                     &flags->options.overrides}};
+    spec.options = {
+        {"--new-password-file",
+         "FILE",
+         "Read the new password from FILE (-: stdin). Default: make one; outside Kubernetes it is saved in "
+         "FILE, which must not exist then",
+         &flags->options.file,
+         {},
+         "file"},
+        {"--acl-user", "NAME", "Change this ACL user's password (default: the user that redisctl logs in as)",
+         &flags->options.user},
+        {"--sentinels", "", "Also change the password that the Sentinels themselves ask for",
+         &flags->options.sentinels},
+        {"--finish", "", "Remove the old password, when all clients have the new one", &flags->finish},
+        {"--trial", "DURATION",
+         "With --finish: how long one replica is watched for failed logins first (default: 5s; 0s: not at all)",
+         &flags->trial},
+        {"--override", "CHECK", "Ignore this failed check (only pods-restarted, with --finish)",
+         &flags->options.overrides}};
     spec.examples = {"redisctl password rotate --dry-run", "redisctl password rotate --instance redis --yes",
                      "redisctl password rotate --host db1:6379 --password-file FILE --new-password-file NEW-FILE",
                      "redisctl password rotate --finish"};
-    spec.run = [flags](Context& context) {
+    spec.run = [flags](Context& context) -> Result<ExitCode> {
+        if (!flags->finish && !flags->trial.empty())
+            return fail(ErrorCode::usage, "--trial needs --finish", "it is part of removing the old password");
+        TRY(read_duration(flags->trial, flags->options.trial));
         const auto change = flags->finish ? password::finish_rotation : password::rotate_password;
         Console console(context);
         return console.ended(change(context, flags->options, console));

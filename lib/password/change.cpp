@@ -39,17 +39,33 @@ bool reads_at_start(const kube::Pod& pod, const fleet::SecretRef& secret) {
     });
 }
 
+bool mounts_secret(const kube::Pod& pod, const fleet::SecretRef& secret) {
+    return std::ranges::any_of(pod.volumes, [&](const kube::Volume& volume) {
+        return volume.secret_name == secret.name &&
+               (volume.secret_items.empty() || volume.secret_items.contains(secret.key));
+    });
+}
+
+std::string user_or_default(std::string_view user) {
+    return std::string(user.empty() ? "default" : user);
+}
+
+std::string value_in(const redis::Value& config_get) {
+    return config_get.elements.size() == 2 ? config_get.elements[1].text : std::string();
+}
+
 class PasswordChange {
   public:
     PasswordChange(Context& context, changes::ChangeObserver& observer, std::string_view command)
         : context_(context), change_(context, std::string(command), observer) {}
 
-    Result<PasswordFacts> observe() {
+    Result<PasswordFacts> observe(const std::string& user) {
         TRY_ASSIGN(one_, one_instance(context_));
-        find_secret();
+        const std::string own_user = user_or_default(context_.globals().redis.user);
+        if (user.empty() || user == own_user) find_secret();
         TRY(survey(context_, one_, [this](const Facts& facts) { return access(facts); }));
         change_.examined(one_.facts.instance, one_.facts.picture);
-        PasswordFacts state{std::move(one_.facts), {}, {}, secret_, {}, {}};
+        PasswordFacts state{.facts = std::move(one_.facts), .user = user.empty() ? own_user : user, .secret = secret_};
         TRY(read_since(state));
         TRY(ask_nodes(state));
         ask_sentinels(state);
@@ -89,8 +105,7 @@ class PasswordChange {
                             deadline));
             const auto found = secret.data.find(since_key(secret_->key));
             if (found != secret.data.end()) state.since = found->second.reveal();
-            find_pods_to_restart(state);
-            return {};
+            return find_secret_readers(state, deadline);
         }
         const changes::SystemId system = changes::system_of(state.facts.instance, state.facts.picture);
         const auto is_rotation = [](const changes::JournalSummary& one) { return one.command == rotate; };
@@ -103,71 +118,84 @@ class PasswordChange {
         return {};
     }
 
-    void find_pods_to_restart(PasswordFacts& state) const {
+    // Proxies and applications read the Secret too, so all pods of the namespace count.
+    Result<void> find_secret_readers(PasswordFacts& state, Deadline deadline) const {
+        const auto listing = kube::list_pods(*context_.client(), state.facts.instance.ns, "", [](const kube::Pod& pod) {
+            return pod.phase != "Succeeded" && pod.phase != "Failed";
+        });
+        TRY_ASSIGN(const std::vector<kube::Pod> pods, kube::await(*context_.client(), *listing, deadline));
         const std::optional<int64_t> since = parse_rfc3339(state.since);
-        if (!since) return;
-        const bool mount_updated = std::time(nullptr) - *since > mount_delay_seconds;
-        for (const kube::Pod& pod : one_.found.inventory.pods) {
-            const bool ours = std::ranges::any_of(state.facts.instance.nodes,
-                                                  [&](const fleet::Node& node) { return node.uid == pod.meta.uid; });
-            const std::optional<int64_t> created = parse_rfc3339(pod.created);
-            if (ours && created && *created <= *since && (!mount_updated || reads_at_start(pod, *secret_)))
+        for (const kube::Pod& pod : pods) {
+            const bool at_start = reads_at_start(pod, *secret_);
+            if (!at_start && !mounts_secret(pod, *secret_)) continue;
+            state.secret_readers.push_back(pod.meta.name);
+            if (since && parse_rfc3339(pod.created) <= since &&
+                (at_start || std::time(nullptr) - *since <= mount_delay_seconds))
                 state.pods_to_restart.push_back(pod.meta.name);
         }
+        return {};
+    }
+
+    // The first request of each call is ACL GETUSER.
+    ProcessLogins logins_of(const PasswordFacts& state, const fleet::Node& node, const fleet::Outcome& outcome) {
+        ProcessLogins process{node.name, outcome.replies.and_then([](const std::vector<redis::Value>& replies) {
+                                  return redis::read_user_passwords(replies.front());
+                              })};
+        const redis::Login login = context_.login(node).value_or(std::nullopt).value_or(redis::Login{});
+        if (user_or_default(login.user) == state.user) process.ours = login.password;
+        return process;
+    }
+
+    std::vector<fleet::Outcome> ask_all(const std::vector<fleet::Node>& nodes,
+                                        const std::vector<redis::Request>& requests) {
+        std::vector<fleet::Call> calls;
+        calls.reserve(nodes.size());
+        for (const fleet::Node& node : nodes) calls.push_back({&node, requests});
+        return context_.ask(calls);
     }
 
     Result<void> ask_nodes(PasswordFacts& state) {
         const Facts& facts = state.facts;
-        std::vector<fleet::Call> calls;
-        calls.reserve(facts.instance.nodes.size());
-        for (const fleet::Node& node : facts.instance.nodes)
-            calls.push_back({&node, {{"ACL", "GETUSER", "default"}, {"CONFIG", "GET", "aclfile"}, {"CLIENT", "LIST"}}});
-        const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
+        const std::vector<fleet::Outcome> outcomes = ask_all(
+            facts.instance.nodes, {{"ACL", "GETUSER", state.user}, {"CONFIG", "GET", "aclfile"}, {"CLIENT", "LIST"}});
         const std::optional<int64_t> since = parse_rfc3339(state.since);
         for (size_t i = 0; i < outcomes.size(); i++) {
-            NodePasswords& node = state.nodes.emplace_back();
-            const Result<std::optional<redis::Login>> login = context_.login(facts.instance.nodes[i]);
+            NodeLogins node{logins_of(state, facts.instance.nodes[i], outcomes[i])};
             // Nodes that refuse the first password are reached with --to-password-file.
             node.differs = context_.uses_other_password(facts.instance.nodes[i]);
-            if (!outcomes[i].replies) {
-                node.count = fail(outcomes[i].replies.error());
-                continue;
+            if (const Result<failover::Settings>& settings = facts.nodes[i].settings) {
+                const std::string* user = setting(facts.nodes[i], "masteruser");
+                node.logs_in_as_user = user_or_default(user == nullptr ? "" : *user) == state.user;
+                node.sends = settings->master_password;
             }
-            const std::vector<redis::Value>& replies = *outcomes[i].replies;
-            node.count = changes::count_passwords(replies[0]);
-            if (replies[1].elements.size() == 2) node.acl_file = replies[1].elements[1].text;
-            const Result<failover::Settings>& settings = facts.nodes[i].settings;
-            node.master_auth_is_own =
-                settings && login && settings->master_password == (*login ? (*login)->password : Secret());
-            TRY_ASSIGN(const auto clients, redis::read_client_list(replies[2]));
-            for (const redis::ConnectedClient& client : clients)
-                if (client.type == "normal" && !client.name.starts_with("redisctl:") &&
-                    !client.name.starts_with("sentinel-") &&
-                    (!since || client.age_seconds.value_or(0) > std::time(nullptr) - *since))
-                    node.clients_before.push_back(fmt::format("{} ({} s)",
-                                                              client.name.empty() ? client.host() : client.name,
-                                                              client.age_seconds.value_or(0)));
+            if (const auto& replies = outcomes[i].replies) {
+                node.has_acl_file = !value_in((*replies)[1]).empty();
+                TRY_ASSIGN(const auto clients, redis::read_client_list((*replies)[2]));
+                for (const redis::ConnectedClient& client : clients)
+                    if (client.is_application() && user_or_default(client.user) == state.user &&
+                        (!since || client.age_seconds.value_or(0) > std::time(nullptr) - *since))
+                        node.clients_before[client.name.empty() ? client.host() : client.name]++;
+            }
+            state.nodes.push_back(std::move(node));
         }
         return {};
     }
 
     void ask_sentinels(PasswordFacts& state) {
-        std::vector<fleet::Call> calls;
-        calls.reserve(state.facts.instance.sentinels.size());
-        for (const fleet::Node& node : state.facts.instance.sentinels)
-            calls.push_back({&node, {{"ACL", "GETUSER", "default"}, {"SENTINEL", "CONFIG", "GET", "sentinel-pass"}}});
-        const std::vector<fleet::Outcome> outcomes = context_.ask(calls);
+        const std::vector<fleet::Node>& sentinels = state.facts.instance.sentinels;
+        const std::vector<fleet::Outcome> outcomes =
+            ask_all(sentinels, {{"ACL", "GETUSER", state.user},
+                                {"SENTINEL", "CONFIG", "GET", "sentinel-user"},
+                                {"SENTINEL", "CONFIG", "GET", "sentinel-pass"}});
         for (size_t i = 0; i < outcomes.size(); i++) {
-            SentinelPasswords& sentinel = state.sentinels.emplace_back();
-            const fleet::SecretRef* secret = context_.password_secret(state.facts.instance.sentinels[i]);
+            SentinelLogins sentinel{logins_of(state, sentinels[i], outcomes[i])};
+            const fleet::SecretRef* secret = context_.password_secret(sentinels[i]);
             sentinel.shared = secret && secret_ && secret->name == secret_->name && secret->key == secret_->key;
-            if (!outcomes[i].replies) {
-                sentinel.count = fail(outcomes[i].replies.error());
-                continue;
+            if (const auto& replies = outcomes[i].replies) {
+                sentinel.logs_in_as_user = user_or_default(value_in((*replies)[1])) == state.user;
+                sentinel.sends = Secret(value_in((*replies)[2]));
             }
-            sentinel.count = changes::count_passwords(outcomes[i].replies->front());
-            const redis::Value& pass = outcomes[i].replies->back();
-            sentinel.sends_other = pass.elements.size() == 2 && !pass.elements[1].text.empty();
+            state.sentinels.push_back(std::move(sentinel));
         }
     }
 
@@ -177,7 +205,12 @@ class PasswordChange {
     std::optional<fleet::SecretRef> secret_;
 };
 
-// A missing file will receive the generated password. The path is absolute so that `resume` finds it.
+// `resume` may run in another directory.
+std::string absolute_path(const std::string& file) {
+    return std::filesystem::absolute(file).lexically_normal().string();
+}
+
+// A missing file will receive the generated password.
 Result<RotateRequest> request_for(const PasswordOptions& options, const PasswordFacts& state) {
     RotateRequest request{options.file, false, options.sentinels};
     const bool from_stdin = options.file == "-";
@@ -186,15 +219,29 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
                     "no Secret holds it here, and an interrupted change reads it again",
                     Hint("password rotate", "--new-password-file", "FILE") +
                         ", which makes a new password if there is no such file");
-    if (from_stdin) TRY(changes::new_password_from(options.file));
-    if (options.file.empty() || from_stdin) return request;
-    request.file = std::filesystem::absolute(options.file).lexically_normal().string();
-    request.file_exists = std::filesystem::exists(request.file);
-    if (request.file_exists) TRY(changes::new_password_from(request.file));
-    if (state.secret && !request.file_exists)
+    if (options.file.empty()) return request;
+    if (!from_stdin) request.file = absolute_path(options.file);
+    request.file_exists = !from_stdin && std::filesystem::exists(request.file);
+    if (from_stdin || request.file_exists) {
+        TRY_ASSIGN(const Secret password, changes::new_password_from(request.file));
+        request.needs_quotes = password.reveal().find_first_of(" \t\v\f\"'") != std::string_view::npos;
+    } else if (state.secret) {
         return fail(ErrorCode::usage, fmt::format("there is no file {}", options.file), {},
                     "without --new-password-file a new password is made");
+    }
     return request;
+}
+
+// The password to keep is the one that redisctl logs in with, unless it is another user's.
+Result<FinishRequest> finish_request_for(const PasswordOptions& options, const PasswordFacts& state) {
+    const auto ours = std::ranges::find_if(state.nodes, [](const NodeLogins& node) { return node.user && node.ours; });
+    if (ours != state.nodes.end())
+        return FinishRequest{{.node = ours->name}, *ours->ours, options.trial, options.overrides};
+    if (options.file.empty() || options.file == "-")
+        return fail(ErrorCode::usage, fmt::format("no file is given for the new password of {}", state.user),
+                    "that password is kept, and the other one is removed", Hint::again("--new-password-file", "FILE"));
+    TRY_ASSIGN(Secret password, changes::new_password_from(options.file));
+    return FinishRequest{{.file = absolute_path(options.file)}, std::move(password), options.trial, options.overrides};
 }
 
 }  // namespace
@@ -202,7 +249,7 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
 Result<changes::Ended> rotate_password(Context& context, const PasswordOptions& options,
                                        changes::ChangeObserver& observer) {
     PasswordChange change(context, observer, rotate);
-    TRY_ASSIGN(const PasswordFacts state, change.observe());
+    TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
     TRY_ASSIGN(const RotateRequest request, request_for(options, state));
     return change.run(plan_rotate(state, request), rotate_checks(state, request));
 }
@@ -210,19 +257,21 @@ Result<changes::Ended> rotate_password(Context& context, const PasswordOptions& 
 Result<changes::Ended> finish_rotation(Context& context, const PasswordOptions& options,
                                        changes::ChangeObserver& observer) {
     PasswordChange change(context, observer, "password rotate --finish");
-    TRY_ASSIGN(const PasswordFacts state, change.observe());
-    const auto has_two = [](const auto& node) { return node.count.value_or(1) > 1; };
+    TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
+    const auto has_two = [](const ProcessLogins& process) { return process.count() > 1; };
     if (std::ranges::none_of(state.nodes, has_two) && std::ranges::none_of(state.sentinels, has_two) &&
         (!state.secret || state.since.empty()))
         return change.nothing_to_do();
-    TRY_ASSIGN(std::vector<Check> checks, finish_checks(state, options.overrides));
-    return change.run(plan_finish(state), std::move(checks));
+    TRY_ASSIGN(const FinishRequest request, finish_request_for(options, state));
+    TRY_ASSIGN(std::vector<Check> checks, finish_checks(state, request));
+    return change.run(plan_finish(state, request), std::move(checks));
 }
 
-Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions&, changes::ChangeObserver& observer) {
+Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions& options,
+                                      changes::ChangeObserver& observer) {
     PasswordChange change(context, observer, "password sync");
-    TRY_ASSIGN(const PasswordFacts state, change.observe());
-    if (std::ranges::all_of(state.nodes, &NodePasswords::differs))
+    TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
+    if (std::ranges::all_of(state.nodes, &NodeLogins::differs))
         return fail(ErrorCode::usage, "all nodes refuse the first password", {},
                     "give the one that they are to have with --password-file FILE");
     std::vector<Check> checks = common_checks(state);

@@ -13,7 +13,9 @@ namespace redisctl::password {
 
 struct PasswordOptions {
     std::string file;  // --new-password-file; empty: generate a password
+    std::string user;  // --acl-user; empty: the user that redisctl logs in as
     bool sentinels = false;
+    Millis trial{5'000};  // HAProxy checks every 2 s by default
     std::vector<std::string> overrides;
 };
 

@@ -5,6 +5,9 @@
 #include "topology/findings.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
 
 namespace redisctl::password {
 
@@ -32,37 +35,88 @@ void check_answers(const PasswordFacts& state, Checks& out) {
         answers.good_if(silent.empty(), silent.empty() ? "all" : fmt::format("silent: {}", topology::some_of(silent)));
 }
 
-// Blocks on nodes that cannot have two passwords, or already have two.
-void check_passwords(const PasswordFacts& state, Checks& out) {
+// Blocks on processes that cannot have two passwords, or already have two.
+void check_passwords(const PasswordFacts& state, const RotateRequest& request, Checks& out) {
     std::vector<std::string> two;
-    const auto check_node = [&](const std::string& name, const Result<size_t>& count, std::string_view since) {
-        if (!count) {
-            const bool too_old = count.error().reason == reasons::unknown_command;
-            Verdicts(out, "second-password", name, "ACL: two passwords at a time",
-                     too_old ? fmt::format("upgrade to {} first; or change it with an outage: {}", since,
-                                           Hint("config set", "requirepass", "--value-file", "FILE"))
-                             : std::string())
-                .block(too_old ? fmt::format("a server before {} has one", since) : count.error().message);
-        } else if (*count > 1) {
-            two.push_back(name);
-        }
+    const auto check = [&](const ProcessLogins& process, std::string_view since) {
+        if (process.count() > 1) two.push_back(process.name);
+        if (process.user || process.lacks_user()) return;
+        const bool too_old = process.user.error().reason == reasons::unknown_command;
+        Verdicts(out, "second-password", process.name, "ACL: two passwords at a time",
+                 too_old ? fmt::format("upgrade to {} first; or change it with an outage: {}", since,
+                                       Hint("config set", "requirepass", "--value-file", "FILE"))
+                         : std::string())
+            .block(too_old ? fmt::format("a server before {} has one", since) : process.user.error().message);
     };
     for (size_t i = 0; i < state.nodes.size(); i++)
-        if (state.facts.nodes[i].view) check_node(state.facts.instance.nodes[i].name, state.nodes[i].count, "6.0");
-    for (size_t i = 0; i < state.sentinels.size(); i++)
-        if (state.sentinels[i].shared)
-            check_node(state.facts.picture.sentinels[i].name, state.sentinels[i].count, "6.2");
-    Verdicts(out, "one-password", {}, "one before the change", Hint("password rotate", "--finish"))
+        if (state.facts.nodes[i].view) check(state.nodes[i], "6.0");
+    if (rotates_sentinels(state, request))
+        for (const SentinelLogins& sentinel : state.sentinels) check(sentinel, "6.2");
+    Verdicts(out, "one-password", {}, "one before the change",
+             Hint("password rotate", "--finish",
+                  state.nodes.front().ours ? Hint::Words()
+                                           : Hint::Words{"--acl-user", state.user, "--new-password-file", "FILE"}))
         .good_if(two.empty(), two.empty() ? "one" : fmt::format("two: {}", topology::some_of(two)));
 }
 
-// Only the default user's password is changed; another user's could not be restored.
+// The user must be on all servers, or else on the Sentinels only.
 void check_user(const PasswordFacts& state, Checks& out) {
-    std::string other;
-    for (const NodeFacts& node : state.facts.nodes)
-        if (!node.user.empty() && node.user != "default") other = node.user;
-    Verdicts(out, "user", {}, "default: it is that user's password which is changed", "leave out --user")
-        .good_if(other.empty(), other.empty() ? "default" : other);
+    std::vector<std::string> lacking, disabled;
+    for (const NodeLogins& node : state.nodes) {
+        if (node.lacks_user()) lacking.push_back(node.name);
+        if (node.user && !node.user->enabled) disabled.push_back(node.name);
+    }
+    Verdicts user(out, "user", {}, "exists and is enabled", Hint::again("--acl-user", "NAME"));
+    if (!disabled.empty()) return user.block(fmt::format("{} is off on {}", state.user, topology::some_of(disabled)));
+    if (state.is_on_nodes() && !lacking.empty())
+        return user.hint(Hint("password sync", "--copy-user", state.user))
+            .block(fmt::format("{} is missing on {}", state.user, topology::some_of(lacking)));
+    const bool exists = state.is_on_nodes() || !std::ranges::all_of(state.sentinels, &SentinelLogins::lacks_user);
+    user.good_if(exists, exists ? state.user : fmt::format("there is no user {}", state.user));
+}
+
+void check_sentinel_logins(const PasswordFacts& state, const RotateRequest& request, Checks& out) {
+    const std::set<std::string> users = state.sentinel_users();
+    const bool to_nodes = !state.sentinels.empty() && state.is_on_nodes() && users.contains(state.user);
+    if (to_nodes && users.size() > 1)
+        Verdicts(out, "sentinel-user", {}, "all Sentinels log in to the servers as the same user", Hint("doctor"))
+            .block(fmt::format("{}", fmt::join(users, ", ")));
+    // It writes auth-pass and sentinel-pass without quotes (redis src/sentinel.c rewriteConfigSentinelOption).
+    if (request.needs_quotes && (to_nodes || rotates_sentinels(state, request)))
+        Verdicts(out, "password-characters", {}, "no blanks or quotes: a Sentinel could not read its own file again",
+                 "choose another password")
+            .block("the new password has a blank or a quote");
+    if (!request.sentinels && state.is_on_nodes()) return;
+    for (const SentinelLogins& sentinel : state.sentinels)
+        Verdicts(out, "sentinel-password", sentinel.name, "one, kept where the servers' is", "leave out --sentinels")
+            .good_if(sentinel.user && sentinel.count() > 0 && (!state.secret || sentinel.shared),
+                     !sentinel.user          ? sentinel.user.error().message
+                     : sentinel.count() == 0 ? "it needs none"
+                                             : "kept elsewhere");
+}
+
+// The password to keep must be the one that was added last, and the one that replicas and Sentinels log in with.
+void check_new_password(const PasswordFacts& state, const FinishRequest& request, Checks& out) {
+    std::vector<std::string> older, sending;
+    for (const NodeLogins& node : state.nodes) {
+        if (node.user && !node.user->is_newest(request.password)) older.push_back(node.name);
+        if (node.user && node.logs_in_as_user && node.sends != request.password) sending.push_back(node.name);
+    }
+    for (const SentinelLogins& sentinel : state.sentinels) {
+        if (sentinel.count() < 2 || (state.is_on_nodes() && !sentinel.user->has(request.password))) continue;
+        if (!sentinel.user->is_newest(request.password)) older.push_back(sentinel.name);
+        if (sentinel.logs_in_as_user && sentinel.sends != request.password) sending.push_back(sentinel.name);
+    }
+    Verdicts check(out, "new-password", {}, "redisctl has the new one: the other is removed",
+                   state.secret ? fmt::format("Secret {} has the old password again: {}", state.secret->name,
+                                              Hint("password rotate"))
+                   : request.location.file.empty() ? "--password-file FILE, with the new password"
+                                                   : "--new-password-file FILE, with the new password");
+    if (!older.empty()) return check.block(fmt::format("the newest is another one: {}", topology::some_of(older)));
+    check.hint(Hint("password sync"))
+        .good_if(sending.empty(), sending.empty()
+                                      ? "yes"
+                                      : fmt::format("these log in with another one: {}", topology::some_of(sending)));
 }
 
 }  // namespace
@@ -78,35 +132,19 @@ std::vector<Check> common_checks(const PasswordFacts& state) {
 
 std::vector<Check> rotate_checks(const PasswordFacts& state, const RotateRequest& request) {
     Checks out = common_checks(state);
-    check_passwords(state, out);
-    if (request.sentinels)
-        for (size_t i = 0; i < state.sentinels.size(); i++) {
-            const SentinelPasswords& sentinel = state.sentinels[i];
-            Verdicts(out, "sentinel-password", state.facts.picture.sentinels[i].name, "one, kept where the servers' is",
-                     "leave out --sentinels")
-                .good_if(sentinel.count.value_or(0) > 0 && (!state.secret || sentinel.shared),
-                         !sentinel.count        ? sentinel.count.error().message
-                         : *sentinel.count == 0 ? "it needs none"
-                                                : "kept elsewhere");
-        }
+    check_passwords(state, request, out);
+    check_sentinel_logins(state, request, out);
     return out;
 }
 
-Result<std::vector<Check>> finish_checks(const PasswordFacts& state, const std::vector<std::string>& overrides) {
+Result<std::vector<Check>> finish_checks(const PasswordFacts& state, const FinishRequest& request) {
     Checks out = common_checks(state);
-    std::vector<std::string> others, clients;
-    for (size_t i = 0; i < state.nodes.size(); i++) {
-        const std::string& name = state.facts.instance.nodes[i].name;
-        if (!state.nodes[i].master_auth_is_own) others.push_back(name);
-        for (const std::string& client : state.nodes[i].clients_before)
-            clients.push_back(fmt::format("{} at {}", client, name));
-    }
-    Verdicts(out, "new-password", {}, "redisctl logs in with the new one: the other is removed",
-             state.secret
-                 ? fmt::format("Secret {} has the old password again: {}", state.secret->name, Hint("password rotate"))
-                 : "--password-file FILE, with the new password")
-        .good_if(others.empty(),
-                 others.empty() ? "yes" : fmt::format("masterauth is another one: {}", topology::some_of(others)));
+    check_new_password(state, request, out);
+    std::vector<std::string> clients;
+    for (const NodeLogins& node : state.nodes)
+        for (const auto& [client, count] : node.clients_before)
+            clients.push_back(
+                fmt::format("{}{} at {}", client, count > 1 ? fmt::format(" ({} connections)", count) : "", node.name));
     Verdicts(out, "clients", {}, "connected since the new password came",
              "they need the new password at their next connect: " + Hint("clients"))
         .warn_unless(clients.empty(), clients.empty() ? "all"
@@ -114,14 +152,15 @@ Result<std::vector<Check>> finish_checks(const PasswordFacts& state, const std::
                                           ? fmt::format("not known since when: {}", topology::some_of(clients))
                                           : fmt::format("before {}: {}", state.since, topology::some_of(clients)));
     if (state.secret) {
-        Verdicts(out, std::string(pods_restarted), {}, "their probes log in with the new password", Hint("restart"))
+        Verdicts(out, std::string(pods_restarted), {}, "all that read the Secret have the new password",
+                 "restart their workloads; for the Redis pods: " + Hint("restart"))
             .good_if(state.pods_to_restart.empty(),
                      state.pods_to_restart.empty()
                          ? "all"
-                         : fmt::format("not since the change: {}", topology::some_of(state.pods_to_restart)));
+                         : fmt::format("not since the change: {}", fmt::join(state.pods_to_restart, ", ")));
         out.back().overridable = true;
     }
-    TRY(apply_overrides(out, overrides, {pods_restarted}));
+    TRY(apply_overrides(out, request.overrides, {pods_restarted}));
     return out;
 }
 

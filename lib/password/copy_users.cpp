@@ -22,11 +22,12 @@ changes::Send save_users(const failover::Facts& facts, const std::vector<std::st
     for (const std::string& node : nodes) {
         const health::Inspection& inspection = *facts.inspection_of(node);
         if (!facts.instance.ns.empty() || redis::text_of(inspection.info, "config_file").empty()) continue;
-        const bool is_sentinel = !facts.index_of(node);
-        send.to.push_back({node,
-                           {is_sentinel                             ? changes::Words{"SENTINEL", "FLUSHCONFIG"}
-                            : inspection.setting("aclfile").empty() ? changes::Words{"CONFIG", "REWRITE"}
-                                                                    : changes::Words{"ACL", "SAVE"}}});
+        if (!facts.index_of(node))
+            send.to.push_back({node, {{"ACL", "SAVE"}, {"SENTINEL", "FLUSHCONFIG"}}});
+        else if (inspection.setting("aclfile").empty())
+            send.to.push_back({node, {{"CONFIG", "REWRITE"}}});
+        else
+            send.to.push_back({node, {{"ACL", "SAVE"}}});
     }
     return send;
 }

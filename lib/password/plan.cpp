@@ -6,9 +6,11 @@
 #include "topology/system_traits.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
+#include <span>
 #include <utility>
 
 namespace redisctl::password {
@@ -30,7 +32,7 @@ class PlanBuilder {
 
     Plan& plan() { return plan_; }
 
-    const std::string& name(size_t i) const { return state_.facts.instance.nodes[i].name; }
+    const std::string& name(size_t i) const { return state_.nodes[i].name; }
 
     // Where the node's current password is found.
     PasswordAt old_password(const std::string& node) const {
@@ -62,14 +64,14 @@ class PlanBuilder {
     // Refuses no client, except on nodes that needed no password before.
     void accept(const std::vector<size_t>& nodes) {
         Step step = step_on("second-password", "Accept the new password on every server, beside the old one.", nodes,
-                            {"ACL", "SETUSER", "default", ">…"});
+                            set_user(">…"));
         Send open;
         std::vector<std::string> others;
         for (const size_t i : nodes) {
-            step.after.emplace_back(LogsIn{name(i), new_password_});
-            step.undone.emplace_back(LogsIn{name(i), new_password_, false});
-            if (state_.nodes[i].count.value_or(1) == 0)
-                open.to.push_back({name(i), {{"ACL", "SETUSER", "default", "nopass"}}});
+            step.after.emplace_back(accepts_new(name(i), true));
+            step.undone.emplace_back(accepts_new(name(i), false));
+            if (state_.nodes[i].count() == 0)
+                open.to.push_back({name(i), {set_user("nopass")}});
             else
                 others.push_back(name(i));
         }
@@ -84,11 +86,11 @@ class PlanBuilder {
         Step step = step_on("masterauth", "Let every server log in to its master with the new password.", nodes,
                             config_set("masterauth", "…"));
         Send none;
-        std::map<bool, SendPassword> old;  // by NodePasswords::differs: such nodes have their own old password
+        std::map<bool, SendPassword> old;  // by NodeLogins::differs: such nodes have their own old password
         for (const size_t i : nodes) {
             const PasswordAt own{.node = name(i), .setting = "masterauth"};
             step.after.emplace_back(SamePassword{own, new_password_});
-            if (state_.facts.nodes[i].settings->master_password.empty()) {
+            if (state_.nodes[i].sends.empty()) {
                 none.to.push_back({name(i), {config_set("masterauth", "")}});
                 step.undone.emplace_back(SettingIs{name(i), "masterauth", ""});
             } else {
@@ -122,38 +124,53 @@ class PlanBuilder {
         step.timeout_ms = reconnect_ms;
     }
 
-    // Adds the new password to the Sentinels themselves, then makes them use it with each other.
+    // Adds the new password to the Sentinels themselves, then makes those use it that log in to the others as this
+    // user.
     void rotate_sentinels() {
         SendPassword add_new{{}, new_password_}, use_new{{}, new_password_},
-            use_old{{}, old_password(state_.facts.picture.sentinels[0].name)};
-        Send use_none, flush;
+            use_old{{}, old_password(state_.sentinels.front().name)};
+        Send use_none, save;
         Step accepts;
         std::vector<std::string> names;
-        for (size_t i = 0; i < state_.sentinels.size(); i++) {
-            const std::string& sentinel = state_.facts.picture.sentinels[i].name;
-            const auto sentinel_pass = [](std::string value) {
-                return Words{"SENTINEL", "CONFIG", "SET", "sentinel-pass", std::move(value)};
-            };
-            add_new.to.push_back({sentinel, {{"ACL", "SETUSER", "default", ">…"}, {"SENTINEL", "FLUSHCONFIG"}}});
-            accepts.after.emplace_back(LogsIn{sentinel, new_password_});
-            accepts.undone.emplace_back(LogsIn{sentinel, new_password_, false});
-            names.push_back(sentinel);
-            flush.to.push_back({sentinel, {{"SENTINEL", "FLUSHCONFIG"}}});
-            use_new.to.push_back({sentinel, {sentinel_pass("…")}});
-            if (state_.sentinels[i].sends_other)
-                use_old.to.push_back({sentinel, {sentinel_pass("…")}});
+        const auto sentinel_pass = [](std::string value) {
+            return Words{"SENTINEL", "CONFIG", "SET", "sentinel-pass", std::move(value)};
+        };
+        for (const SentinelLogins& sentinel : state_.sentinels) {
+            add_new.to.push_back({sentinel.name, saved_on_sentinel(set_user(">…"))});
+            accepts.after.emplace_back(accepts_new(sentinel.name, true));
+            accepts.undone.emplace_back(accepts_new(sentinel.name, false));
+            names.push_back(sentinel.name);
+            save.to.push_back({sentinel.name, saved_on_sentinel({})});
+            if (!sentinel.logs_in_as_user) continue;
+            use_new.to.push_back({sentinel.name, {sentinel_pass("…")}});
+            if (sentinel.sends.empty())
+                use_none.to.push_back({sentinel.name, {sentinel_pass("")}});
             else
-                use_none.to.push_back({sentinel, {sentinel_pass("")}});
+                use_old.to.push_back({sentinel.name, {sentinel_pass("…")}});
         }
-        accepts.undo = {remove_new_password(names), std::move(flush)};
+        accepts.undo = {remove_new_password(names), std::move(save)};
         accepts.id = "sentinel-passwords";
         accepts.why = "Accept the new password on every Sentinel, beside the old one.";
         accepts.action = std::move(add_new);
-        add(std::move(accepts));
+        add(accepts);
+        if (use_new.to.empty()) return;
         Step& uses = add_step(plan_, "sentinel-pass", "Let the Sentinels log in to each other with the new password.",
                               "", std::move(use_new));
+        uses.before = std::move(accepts.after);
         if (!use_old.to.empty()) uses.undo.emplace_back(std::move(use_old));
         if (!use_none.to.empty()) uses.undo.emplace_back(std::move(use_none));
+    }
+
+    // Without the old password no login can be set back. Once both passwords work, going on is always safe.
+    void commit_after_accepting() {
+        const auto accepts = std::ranges::find_if(
+            plan_.steps, [](const Step& step) { return std::holds_alternative<SendPassword>(step.action); });
+        if (accepts == plan_.steps.end()) return;
+        accepts->commits = true;
+        for (Step& later : std::span(std::next(accepts), plan_.steps.end())) {
+            later.undo.clear();
+            later.undone.clear();
+        }
     }
 
     void put_in_secret() {
@@ -167,12 +184,29 @@ class PlanBuilder {
         step.undone = {SamePassword{used, old_password({})}};
     }
 
-    // Keeps only the password that redisctl logs in with, because a resumed change does not know the other one.
-    void remove_old_password(const std::string& node, std::vector<Words> commands) {
+    // Sets the password to keep, because the old one is not known.
+    Step& remove_old_password(const std::string& node, bool is_sentinel) {
+        const Words reset{"ACL", "SETUSER", state_.user, "resetpass", ">…"};
+        const std::vector<Words> commands = is_sentinel ? saved_on_sentinel(reset)
+                                            : state_.user == "default"
+                                                ? std::vector<Words>{config_set("requirepass", "…")}
+                                                : std::vector<Words>{reset};
         Step& step = add_step(plan_, "one-password-" + node, fmt::format("Remove the old password from {}.", node),
-                              node, SendPassword{{{node, std::move(commands)}}, {.node = node}});
-        step.already = step.after = {OnePassword{node}};
-        step.commits = plan_.steps.size() == 1;
+                              node, SendPassword{{{node, commands}}, new_password_});
+        step.already = step.after = {OnePassword{node, state_.user}};
+        step.commits = commit_step(plan_) == nullptr;
+        return step;
+    }
+
+    // Clients that log in only briefly are in no CLIENT LIST. They show when a replica refuses them, and that replica
+    // can get the old password back from the master.
+    void try_without_old_password(const std::string& replica, Millis duration) {
+        Step& step = remove_old_password(replica, false);
+        step.commits = false;
+        step.undo = {CopyUsers{.from = plan_.master, .users = {state_.user}, .to = {replica}, .only_passwords = true}};
+        step.undone = {OnePassword{replica, state_.user, false}};
+        add_step(plan_, "trial", fmt::format("Stop if a login on {} fails, such as a proxy's health check.", replica),
+                 replica, WatchLogins{replica, state_.user, duration.count()});
     }
 
     void clean_secret() {
@@ -197,6 +231,18 @@ class PlanBuilder {
     }
 
   private:
+    Words set_user(std::string rule) const { return {"ACL", "SETUSER", state_.user, std::move(rule)}; }
+    LogsIn accepts_new(const std::string& node, bool accepted) const {
+        return {node, new_password_, accepted, state_.user};
+    }
+
+    // FLUSHCONFIG writes no users where there is an ACL file (redis src/config.c rewriteConfigUserOption).
+    static std::vector<Words> saved_on_sentinel(Words command) {
+        std::vector<Words> commands{std::move(command), {"ACL", "SAVE"}, {"SENTINEL", "FLUSHCONFIG"}};
+        std::erase(commands, Words());
+        return commands;
+    }
+
     bool has_file(size_t i) const {
         const Result<redis::NodeView>& view = state_.facts.nodes[i].view;
         return view && !view->config_file.empty();
@@ -206,7 +252,7 @@ class PlanBuilder {
         Send send;
         for (size_t i = 0; plan_.ns.empty() && i < state_.facts.nodes.size(); i++) {
             std::vector<Words> commands;
-            if (!state_.nodes[i].acl_file.empty()) commands.push_back({"ACL", "SAVE"});
+            if (state_.nodes[i].has_acl_file) commands.push_back({"ACL", "SAVE"});
             if (has_file(i)) commands.push_back({"CONFIG", "REWRITE"});
             if (!commands.empty()) send.to.push_back({name(i), std::move(commands)});
         }
@@ -216,8 +262,7 @@ class PlanBuilder {
     // Adds the password before it removes it, because removing a missing password is an error.
     Action remove_new_password(const std::vector<std::string>& nodes) const {
         SendPassword undo{{}, new_password_};
-        for (const std::string& node : nodes)
-            undo.to.push_back({node, {{"ACL", "SETUSER", "default", ">…"}, {"ACL", "SETUSER", "default", "<…"}}});
+        for (const std::string& node : nodes) undo.to.push_back({node, {set_user(">…"), set_user("<…")}});
         if (!state_.secret) undo.spared = {.node = nodes.front()};
         return undo;
     }
@@ -246,25 +291,34 @@ class PlanBuilder {
 std::vector<size_t> answering_nodes(const PasswordFacts& state, auto&& wanted) {
     std::vector<size_t> nodes;
     for (size_t i = 0; i < state.nodes.size(); i++)
-        if (state.facts.nodes[i].view && wanted(i)) nodes.push_back(i);
+        if (state.facts.nodes[i].view && !state.nodes[i].lacks_user() && wanted(i)) nodes.push_back(i);
     return nodes;
 }
 
 // True if the node could not log in to a master that has the common password.
-bool has_other_masterauth(const PasswordFacts& state, size_t i) {
-    return logs_in_as_default(state.facts.nodes[i]) && !state.nodes[i].master_auth_is_own;
+bool has_other_masterauth(const NodeLogins& node) {
+    return node.logs_in_as_user && node.sends != node.ours.value_or(Secret());
 }
 
-// True if the Sentinels log in to the servers as the default user.
-bool sentinels_are_default(const Facts& facts) {
-    return std::ranges::all_of(facts.nodes, [](const NodeFacts& node) {
-        return !node.company || std::ranges::all_of(node.company->sentinel_users, [](const std::string& user) {
-            return user.empty() || user == "default";
-        });
-    });
+// Whether redisctl logs in with the password that is replaced, and so knows it.
+bool knows_old_password(const PasswordFacts& state, const RotateRequest& request) {
+    const auto is_known = [](const ProcessLogins& process) { return !process.user || process.ours.has_value(); };
+    return std::ranges::all_of(state.nodes, is_known) &&
+           (!rotates_sentinels(state, request) || std::ranges::all_of(state.sentinels, is_known));
 }
 
-void add_notes(Plan& plan, const PasswordFacts& state, const PasswordAt& new_password) {
+Hint finish_line(const PasswordFacts& state, const RotateRequest& request, const std::string& file) {
+    Hint::Words words{"--finish"};
+    const auto is_ours = [](const ProcessLogins& process) { return process.user && process.ours; };
+    const bool on_nodes = std::ranges::any_of(state.nodes, is_ours);
+    if (!on_nodes) words.insert(words.end(), {"--acl-user", state.user});
+    if (!file.empty()) words.insert(words.end(), {on_nodes ? "--password-file" : "--new-password-file", file});
+    if (!file.empty() && rotates_sentinels(state, request) && std::ranges::any_of(state.sentinels, is_ours))
+        words.insert(words.end(), {"--sentinel-password-file", file});
+    return Hint("password rotate", words);
+}
+
+void add_notes(Plan& plan, const PasswordFacts& state, const RotateRequest& request, const PasswordAt& new_password) {
     if (state.secret) {
         const std::string_view value = topology::traits_of(plan.system).password_value;
         plan.notes.push_back(
@@ -273,23 +327,41 @@ void add_notes(Plan& plan, const PasswordFacts& state, const PasswordAt& new_pas
                                         "upgrade would set the old one back",
                                         value));
         plan.notes.emplace_back("a pod that restarts accepts the new password only: change the clients first");
+        if (!state.secret_readers.empty())
+            plan.notes.push_back(fmt::format("these pods read Secret {}: {}", state.secret->name,
+                                             fmt::join(state.secret_readers, ", ")));
     } else if (!plan.ns.empty()) {
         plan.notes.emplace_back(
-            "the pods do not read their password from a Secret: change it where they do, or a restart sets the old one "
-            "back");
+            "redisctl knows no Secret with this password: change it where the pods read it, or a restart sets the old "
+            "one back");
     }
-    if (!new_password.file.empty())
+    if (!new_password.file.empty() && knows_old_password(state, request))
         plan.notes.push_back(fmt::format("from then on log in with --password-file {}", shell_word(new_password.file)));
-    if (std::ranges::any_of(state.nodes, [](const NodePasswords& node) { return node.count.value_or(1) == 0; }))
+    if (std::ranges::any_of(state.nodes, [](const NodeLogins& node) { return node.count() == 0; }))
         plan.notes.emplace_back("clients without a password are refused at their next connect");
     else
-        plan.notes.emplace_back(
-            "the old password is accepted until " +
-            Hint("password rotate", "--finish",
-                 new_password.file.empty() ? Hint::Words() : Hint::Words{"--password-file", new_password.file}));
+        plan.notes.emplace_back("the old password is accepted until " + finish_line(state, request, new_password.file));
 }
 
 }  // namespace
+
+bool PasswordFacts::is_on_nodes() const {
+    return !std::ranges::all_of(nodes, &NodeLogins::lacks_user);
+}
+
+std::set<std::string> PasswordFacts::sentinel_users() const {
+    std::set<std::string> users;
+    for (const NodeFacts& node : facts.nodes)
+        if (node.company)
+            for (const std::string& name : node.company->sentinel_users) users.insert(name.empty() ? "default" : name);
+    if (users.empty()) users.insert("default");
+    return users;
+}
+
+bool rotates_sentinels(const PasswordFacts& state, const RotateRequest& request) {
+    return !state.sentinels.empty() &&
+           (request.sentinels || !state.is_on_nodes() || std::ranges::any_of(state.sentinels, &SentinelLogins::shared));
+}
 
 std::string kept_key(const std::string& key) {
     return key + ".new";
@@ -306,36 +378,42 @@ Plan plan_rotate(const PasswordFacts& state, const RotateRequest& request) {
     PlanBuilder builder(state, "password rotate", new_password);
     builder.store(request);
     builder.accept(answering_nodes(state, [](size_t) { return true; }));
-    builder.masterauth(answering_nodes(state, [&](size_t i) { return logs_in_as_default(state.facts.nodes[i]); }));
-    const bool shared = std::ranges::any_of(state.sentinels, &SentinelPasswords::shared);
-    if ((request.sentinels && !state.sentinels.empty()) || shared) builder.rotate_sentinels();
-    if (sentinels_are_default(state.facts)) builder.auth_pass();
+    builder.masterauth(answering_nodes(state, [&](size_t i) { return state.nodes[i].logs_in_as_user; }));
+    if (rotates_sentinels(state, request)) builder.rotate_sentinels();
+    if (state.is_on_nodes() && state.sentinel_users().contains(state.user)) builder.auth_pass();
     if (state.secret) builder.put_in_secret();
-    builder.persist();
-    add_notes(builder.plan(), state, new_password);
+    if (state.is_on_nodes()) builder.persist();
+    if (!knows_old_password(state, request)) builder.commit_after_accepting();
+    add_notes(builder.plan(), state, request, new_password);
     return std::move(builder.plan());
 }
 
-Plan plan_finish(const PasswordFacts& state) {
-    PlanBuilder builder(state, "password rotate --finish", {});
-    std::vector<size_t> nodes = answering_nodes(state, [&](size_t i) { return state.nodes[i].count.value_or(1) > 1; });
+Plan plan_finish(const PasswordFacts& state, const FinishRequest& request) {
+    PlanBuilder builder(state, "password rotate --finish", request.location);
+    std::vector<size_t> nodes = answering_nodes(state, [&](size_t i) { return state.nodes[i].count() > 1; });
     std::ranges::stable_partition(nodes,
                                   [&](size_t i) { return state.facts.nodes[i].view->role != redis::Role::master; });
-    for (const size_t i : nodes) builder.remove_old_password(builder.name(i), {{"CONFIG", "SET", "requirepass", "…"}});
-    for (size_t i = 0; i < state.sentinels.size(); i++)
-        if (state.sentinels[i].count.value_or(1) > 1)
-            builder.remove_old_password(
-                state.facts.picture.sentinels[i].name,
-                {{"ACL", "SETUSER", "default", "resetpass", ">…"}, {"SENTINEL", "FLUSHCONFIG"}});
+    const bool on_master = !nodes.empty() && builder.name(nodes.back()) == state.facts.master;
+    for (const size_t i : nodes)
+        if (i == nodes.front() && nodes.size() > 1 && on_master && request.trial > Millis(0))
+            builder.try_without_old_password(builder.name(i), request.trial);
+        else
+            builder.remove_old_password(builder.name(i), false);
+    if (on_master && nodes.size() == 1)
+        builder.plan().notes.emplace_back(
+            "without a replica for a trial, clients that connect briefly are not seen: health checks, cron jobs");
+    // A Sentinel that lacks the new password was not part of the rotation.
+    for (const SentinelLogins& sentinel : state.sentinels)
+        if (sentinel.count() > 1 && sentinel.user->has(request.password))
+            builder.remove_old_password(sentinel.name, true);
     if (state.secret) builder.clean_secret();
-    builder.persist();
+    if (state.is_on_nodes()) builder.persist();
     return std::move(builder.plan());
 }
 
 bool needs_password_sync(const PasswordFacts& state) {
-    for (size_t i = 0; i < state.nodes.size(); i++)
-        if (state.nodes[i].differs || has_other_masterauth(state, i)) return true;
-    return false;
+    return std::ranges::any_of(state.nodes,
+                               [](const NodeLogins& node) { return node.differs || has_other_masterauth(node); });
 }
 
 Plan plan_password_sync(const PasswordFacts& state) {
@@ -345,7 +423,7 @@ Plan plan_password_sync(const PasswordFacts& state) {
     PlanBuilder builder(state, "password sync", new_password);
     builder.accept(answering_nodes(state, [&](size_t i) { return state.nodes[i].differs; }));
     builder.masterauth(answering_nodes(state, [&](size_t i) {
-        return state.nodes[i].differs ? logs_in_as_default(state.facts.nodes[i]) : has_other_masterauth(state, i);
+        return state.nodes[i].differs ? state.nodes[i].logs_in_as_user : has_other_masterauth(state.nodes[i]);
     }));
     builder.persist();
     return std::move(builder.plan());

@@ -6,9 +6,12 @@
 #include "changes/plan/plan.h"
 #include "fleet/node.h"
 #include "health/facts.h"
+#include "redis/acl.h"
 
 #include <cstddef>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,35 +19,60 @@ namespace redisctl::password {
 
 using namespace failover;
 
-// The passwords of the default user, as one node reports them.
-struct NodePasswords {
-    Result<size_t> count;  // 0: none needed. Errors: no ACL (before 6.0; Sentinels before 6.2), no permission
-    std::string acl_file;
-    bool differs = false;                     // it refuses the password that the others accept
-    bool master_auth_is_own = false;          // masterauth is the password that redisctl logs in with
-    std::vector<std::string> clients_before;  // connected before the second password was added, with their age
+// The chosen user on one server or Sentinel, and the login that this process makes itself.
+struct ProcessLogins {
+    std::string name;
+    // Errors: no answer; no ACL (before 6.0; Sentinels before 6.2); no permission; not_found: no such user.
+    Result<redis::UserPasswords> user;
+    bool logs_in_as_user = false;     // by masteruser, or a Sentinel by sentinel-user
+    Secret sends = {};                // masterauth, or sentinel-pass
+    std::optional<Secret> ours = {};  // what redisctl logs in with, if it does so as this user
+
+    bool lacks_user() const { return !user && user.error().code == ErrorCode::not_found; }
+    size_t count() const { return user ? user->hashes.size() : 1; }
 };
-struct SentinelPasswords {
-    Result<size_t> count;
-    bool shared = false;       // the same key of the same Secret as the servers'
-    bool sends_other = false;  // sentinel-pass is set, with which it logs in to the other Sentinels
+struct NodeLogins : ProcessLogins {
+    bool has_acl_file = false;
+    bool differs = false;                            // it refuses the password that the others accept
+    std::map<std::string, int> clients_before = {};  // connections older than the second password, by client
+};
+struct SentinelLogins : ProcessLogins {
+    bool shared = false;  // the same key of the same Secret as the servers'
 };
 
 struct PasswordFacts {
     Facts facts;
-    std::vector<NodePasswords> nodes;          // in the order of facts.nodes
-    std::vector<SentinelPasswords> sentinels;  // in the order of facts.picture.sentinels
-    std::optional<fleet::SecretRef> secret;    // where the pods and redisctl read the password, if anywhere
-    std::string since;                         // when the second password was added; empty: unknown
-    // Pods older than the new password that read the Secret only at startup, or whose mounted copy may still be stale.
-    std::vector<std::string> pods_to_restart;
+    std::string user = "default";
+    std::vector<NodeLogins> nodes = {};            // in the order of facts.nodes
+    std::vector<SentinelLogins> sentinels = {};    // in the order of facts.picture.sentinels
+    std::optional<fleet::SecretRef> secret = {};   // where the pods and redisctl read the password, if anywhere
+    std::string since = {};                        // when the second password was added; empty: unknown
+    std::vector<std::string> secret_readers = {};  // all pods of the namespace that read it
+    // Those older than the new password that read the Secret only at startup, or whose mounted copy may still be stale.
+    std::vector<std::string> pods_to_restart = {};
+
+    // False for a user that only the Sentinels have.
+    bool is_on_nodes() const;
+    // The users as which Sentinels are logged in to the servers. Their auth-user cannot be read.
+    std::set<std::string> sentinel_users() const;
 };
 
 struct RotateRequest {
     std::string file;  // holds the new password, "-" for stdin; empty: generate one
     bool file_exists = false;
-    bool sentinels = false;  // also change the Sentinels' own password
+    bool sentinels = false;     // also change the Sentinels' own password
+    bool needs_quotes = false;  // in a configuration file
 };
+
+struct FinishRequest {
+    PasswordAt location;  // of the password to keep
+    Secret password;
+    Millis trial{0};  // how long one replica goes without the old password before the others do
+    std::vector<std::string> overrides = {};
+};
+
+// Whether the rotation changes the password that the Sentinels themselves ask for.
+bool rotates_sentinels(const PasswordFacts& state, const RotateRequest& request);
 
 // The Secret keys that hold the new password and the time of the rotation until the old password is removed.
 std::string kept_key(const std::string& key);
@@ -57,8 +85,8 @@ std::vector<Check> rotate_checks(const PasswordFacts& state, const RotateRequest
 Plan plan_rotate(const PasswordFacts& state, const RotateRequest& request);
 
 // Errors: usage, for a check that cannot be overridden.
-Result<std::vector<Check>> finish_checks(const PasswordFacts& state, const std::vector<std::string>& overrides);
-Plan plan_finish(const PasswordFacts& state);
+Result<std::vector<Check>> finish_checks(const PasswordFacts& state, const FinishRequest& request);
+Plan plan_finish(const PasswordFacts& state, const FinishRequest& request);
 
 // Sync adds the common password to the nodes that refuse it, and corrects every masterauth that differs.
 bool needs_password_sync(const PasswordFacts& state);

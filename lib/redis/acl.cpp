@@ -81,6 +81,26 @@ bool rules_permit(std::string_view rules, std::string_view command, const std::v
     return permitted;
 }
 
+bool UserPasswords::has(const Secret& password) const {
+    return std::ranges::count(hashes, sha256_of(password.reveal())) > 0;
+}
+
+bool UserPasswords::is_newest(const Secret& password) const {
+    return !hashes.empty() && hashes.back() == sha256_of(password.reveal());
+}
+
+Result<UserPasswords> read_user_passwords(const Value& reply) {
+    if (reply.is_error()) return fail(reply_error(reply, "ACL GETUSER"));
+    if (reply.elements.empty()) return fail(ErrorCode::not_found, "there is no such user");
+    UserPasswords user;
+    for (size_t i = 0; i + 1 < reply.elements.size(); i += 2)
+        for (const Value& word : reply.elements[i + 1].elements) {
+            if (reply.elements[i].text == "flags" && word.text == "on") user.enabled = true;
+            if (reply.elements[i].text == "passwords") user.hashes.push_back(word.text);
+        }
+    return user;
+}
+
 std::vector<AclDenial> read_acl_log(const Value& reply) {
     std::vector<AclDenial> denials;
     denials.reserve(reply.elements.size());
@@ -92,7 +112,10 @@ std::vector<AclDenial> read_acl_log(const Value& reply) {
             if (name == "object") denial.object = text;
             if (name == "username") denial.user = text;
             if (name == "age-seconds") denial.age_seconds = parse_int(text.substr(0, text.find('.'))).value_or(0);
-            if (name == "client-info") denial.of_redisctl = text.find(" name=redisctl:") != std::string::npos;
+            if (name != "client-info") continue;
+            denial.of_redisctl = text.find(" name=redisctl:") != std::string::npos;
+            for (const std::string_view field : split(text, ' '))
+                if (field.starts_with("addr=")) denial.client = field.substr(5);
         }
     }
     return denials;

@@ -36,9 +36,21 @@ Result<AclUsers> read_acl_users(const Value& reply);
 // Applies command rules from left to right; the last one that matches decides.
 bool rules_permit(std::string_view rules, std::string_view command, const std::vector<std::string>& categories);
 
+struct UserPasswords {
+    bool enabled = false;
+    std::vector<std::string> hashes;  // oldest first; empty: no password is needed
+
+    bool has(const Secret& password) const;
+    bool is_newest(const Secret& password) const;
+};
+
+// The reply to ACL GETUSER. Errors: an error reply; not_found, if there is no such user.
+Result<UserPasswords> read_user_passwords(const Value& reply);
+
 struct AclDenial {
     std::string reason;  // auth, command, key or channel
     std::string object, user;
+    std::string client;  // the address of the last client that was denied
     int64_t age_seconds = 0;
     bool of_redisctl = false;
 };

@@ -1,25 +1,29 @@
 """`redisctl password`: a second password beside the first on real servers, with clients that use either; the old one removed; killed at each step."""
 import json
+import shlex
 import subprocess
 import threading
 import time
+from pathlib import Path
 
 import dying
 from changing import PASSWORD, Change, Changing, is_master
 from council import Council, master
+from program import redisctl
 from resp import ReplyError
 from servers import Server, environment, end_with_parent, eventually
 from versions import INSTALLED
 
 NEW = "pa55-new-of-the-test"
+FINISH = ("--finish", "--trial", "300ms", "--yes")
 # What a rotation sends to servers; questions do not change them.
 CHANGING = ("ACL\r\n$7\r\nSETUSER", "CONFIG\r\n$3\r\nSET", "SENTINEL\r\n$3\r\nSET")
 
 
-def lets_in(node: Server, password: str) -> bool:
+def lets_in(node: Server, password: str, *user: str) -> bool:
     with node.client(authenticate=False) as client:
         try:
-            client.command(*(["AUTH", password] if password else ["PING"]))
+            client.command(*(["AUTH", *user, password] if password else ["PING"]))
         except ReplyError:
             return False
     return True
@@ -83,8 +87,8 @@ class Rotating(Changing):
         node.process.terminate()
         node.process.wait()
         with open(node.folder / "log", "ab") as log:
-            node.process = subprocess.Popen([*node.program, str(node.folder / "server.conf")], cwd=node.folder, env=environment(),
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=end_with_parent)
+            node.process = subprocess.Popen([*node.program, str(node.folder / "server.conf"), *(["--sentinel"] if node.sentinel else [])], cwd=node.folder,
+                                            env=environment(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=end_with_parent)
         eventually("answers again", node.answers)
 
 
@@ -106,7 +110,7 @@ class There(Rotating):
                 self.assertTrue(lets_in(nodes[1], PASSWORD) and lets_in(nodes[1], NEW), "a restart keeps both")
 
                 self.log_in_with(NEW, nodes)
-                self.change("password rotate", "--finish", "--yes", nodes=nodes)
+                self.change("password rotate", *FINISH, nodes=nodes)
                 for node in nodes:
                     self.assertEqual((lets_in(node, PASSWORD), lets_in(node, NEW)), (False, True), node.address)
                 self.restart(nodes[2])
@@ -172,6 +176,82 @@ class There(Rotating):
         eventually("they agree on a new master", lambda: any(is_master(replica) for replica in council.replicas), 30)
 
 
+class Logins(Rotating):
+    """Only the logins of the chosen user change, and every process starts again with them."""
+
+    def rotate_and_finish(self, *flags) -> Change:
+        """Finishes with the line that the plan prints."""
+        flags = (*flags, "--new-password-file", self.file)
+        note, = (note for note in self.plan("password rotate", *flags)["notes"] if "--finish" in note)
+        change = self.change("password rotate", *flags, "--yes")
+        finished = redisctl(*shlex.split(note.partition("redisctl ")[2]), "--trial", "0s", "--yes", env=self.environment())
+        self.assertEqual(finished.code, 0, finished)
+        return change
+
+    def password_file(self, password: str) -> Path:
+        (self.state / password).write_text(password)
+        return self.state / password
+
+    def test_any_user_while_replicas_have_their_own(self):
+        users = ("user app on >of-app ~* +@read", "user link on >of-link +psync +replconf +ping", "masteruser link", "masterauth of-link")
+        master = self.enterContext(Server(*users, password=PASSWORD))
+        nodes = [master, self.enterContext(Server(*users, password=PASSWORD, replica_of=master))]
+        nodes[1].command("CONFIG", "SET", "masterauth", "of-link")
+        flags = ["--host", master.address, "--password-file", self.password_file(PASSWORD)]
+        nodes[1].wait_linked()
+        self.assertNotIn("masterauth", self.rotate_and_finish(*flags, "--acl-user", "app").steps())
+        self.assertIn("masterauth", self.rotate_and_finish(*flags, "--acl-user", "link").steps())
+        self.file.write_text("of-default")
+        self.assertNotIn("masterauth", self.rotate_and_finish(*flags).steps())
+        self.log_in_with("of-default", nodes)
+        for node in nodes:
+            self.restart(node)
+            self.assertEqual([lets_in(node, password, "app") for password in ("of-app", NEW)], [False, True])
+            self.assertEqual([lets_in(node, password) for password in (PASSWORD, "of-default")], [False, True])
+        nodes[1].wait_linked()
+
+    def test_sentinels_with_their_own_user_and_an_acl_file(self):
+        council = self.enterContext(Council(sentinels=0, password=PASSWORD))
+        for number in range(3):
+            users = self.state / f"users-{number}.acl"
+            users.write_text(f"user default on >{PASSWORD} ~* &* +@all\nuser peer on >of-peer &* +@all\n")
+            council.sentinels.append(council.add(council.sentinel(f"aclfile {users}", "sentinel sentinel-user peer", "sentinel sentinel-pass of-peer",
+                                                                  password=PASSWORD)))
+        council.wait_settled()
+        old = self.password_file(PASSWORD)
+        self.assertNotIn("sentinel-pass", self.rotate_and_finish(*council.flags(), "--sentinels", "--password-file", old, "--sentinel-password-file", old).steps())
+        new = self.password_file(NEW)
+        self.file.write_text("next-of-peer")
+        flags = [*council.flags(), "--password-file", new, "--sentinel-password-file", new]
+        self.assertEqual(self.rotate_and_finish(*flags, "--acl-user", "peer").steps(), ["sentinel-passwords", "sentinel-pass"])
+        processes = [council.master, *council.replicas, *council.sentinels]
+        self.log_in_with(NEW, processes)
+        for process in processes:
+            self.restart(process)
+            self.assertFalse(lets_in(process, PASSWORD))
+        self.assertFalse(lets_in(council.sentinels[0], "of-peer", "peer"))
+        council.wait_settled()
+        council.master.stop()
+        eventually("they agree on a new master", lambda: any(is_master(replica) for replica in council.replicas), 30)
+
+    def test_a_password_that_a_sentinel_cannot_read_again(self):
+        council = self.enterContext(Council(sentinels=1, password=PASSWORD))
+        for password in "correct horse", "Xy7'kq":
+            self.file.write_text(password)
+            change = self.change("password rotate", *council.flags(), "--new-password-file", self.file, "--yes", env={"REDISCLI_AUTH": PASSWORD},
+                                 code=6, outcome="refused")
+            self.assert_says(change, "CHECK_FAILED", "refused by: password-characters")
+
+    def test_a_client_that_connects_briefly_stops_the_removal(self):
+        nodes = self.protected(replicas=1)
+        self.rotate(nodes)
+        self.log_in_with(NEW, nodes)
+        with Client(nodes[1], PASSWORD):
+            change = self.change("password rotate", "--finish", "--yes", nodes=nodes, code=8, outcome="rolled-back")
+        self.assert_says(change, "LOGINS_FAIL", "127.0.0.1:")
+        self.assertTrue(all(lets_in(node, PASSWORD) and lets_in(node, NEW) for node in nodes))
+
+
 class Refused(Rotating):
     def test_what_comes_first(self):
         nodes = self.protected(replicas=1)
@@ -196,7 +276,7 @@ class Refused(Rotating):
             plan = self.plan("password rotate", "--finish", nodes=nodes)
             check = next(check for check in plan["checks"] if check["name"] == "clients")
             self.assertEqual(check["verdict"], "warn", check)
-            self.assertRegex(check["value"], rf"^before 20.*: old-app \(\d+ s\) at {nodes[0].address}$")
+            self.assertRegex(check["value"], rf"^before 20.*: old-app at {nodes[0].address}$")
 
     def test_one_that_differs(self):
         nodes = self.protected()
@@ -209,7 +289,7 @@ class Refused(Rotating):
         self.assert_says(change, "CHECK_FAILED", "refused by: nodes-answer", cause=odd.address, hint="password sync")
         self.change("password sync", "--to-password-file", file, "--yes", nodes=nodes)
         self.assertTrue(lets_in(odd, PASSWORD) and lets_in(odd, other))
-        self.change("password rotate", "--finish", "--yes", nodes=nodes)
+        self.change("password rotate", *FINISH, nodes=nodes)
         self.assertFalse(lets_in(odd, other))
         odd.password = PASSWORD
         self.assert_one_master(nodes, nodes[0])
@@ -273,8 +353,7 @@ class Killed(Rotating):
         nodes = self.protected()
         self.rotate(nodes)
         self.log_in_with(NEW, nodes)
-        killed = self.change("password rotate", "--finish", "--yes", nodes=nodes, code=None,
-                             env=dying.at_intent(f"one-password-{nodes[2].address}", "die"))
+        killed = self.change("password rotate", *FINISH, nodes=nodes, code=None, env=dying.at_intent(f"one-password-{nodes[0].address}", "die"))
         self.assertLess(killed.code, 0)
         change = self.change("abort", "--yes", env={"REDISCLI_AUTH": NEW}, code=6, outcome="refused")
         self.assert_says(change, "REFUSED", "is done, so the change cannot be undone", hint="redisctl resume")

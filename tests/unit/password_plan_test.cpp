@@ -1,3 +1,4 @@
+#include "base/sha256.h"
 #include "healthy_facts.h"
 #include "password/plan.h"
 
@@ -5,6 +6,7 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 using namespace redisctl;
 using namespace redisctl::password;
@@ -12,49 +14,85 @@ using namespace redisctl::testing;
 
 namespace {
 
-PasswordFacts with_passwords(const FactsWorld& world, size_t count) {
-    PasswordFacts state{world.facts, {}, {}, {}, {}, {}};
-    state.nodes.resize(world.facts.nodes.size(), {count, "", false, true, {}});
+// Every node accepts these passwords; replicas and redisctl log in with the last one.
+PasswordFacts with_passwords(const FactsWorld& world, const std::vector<std::string>& passwords) {
+    redis::UserPasswords user{true, {}};
+    for (const std::string& one : passwords) user.hashes.push_back(sha256_of(one));
+    PasswordFacts state{world.facts};
+    for (const std::string& name : world.facts.names())
+        state.nodes.push_back({{name, user, true, Secret(passwords.back()), Secret(passwords.back())}});
     return state;
+}
+
+FinishRequest keeping(const std::string& password) {
+    return {{.node = "redis-0"}, Secret(password), Millis(5'000)};
+}
+
+std::vector<std::string> step_ids(const Plan& plan) {
+    std::vector<std::string> ids;
+    ids.reserve(plan.steps.size());
+    for (const Step& step : plan.steps) ids.push_back(step.id);
+    return ids;
 }
 
 }  // namespace
 
 TEST_CASE("A rotation needs every node, each with one password") {
     FactsWorld world;
-    CHECK(std::ranges::none_of(rotate_checks(with_passwords(world, 1), {}), refuses));
-    CHECK(verdict(rotate_checks(with_passwords(world, 2), {}), "one-password").starts_with("block: two"));
+    CHECK(std::ranges::none_of(rotate_checks(with_passwords(world, {"old"}), {}), refuses));
+    CHECK(verdict(rotate_checks(with_passwords(world, {"old", "new"}), {}), "one-password").starts_with("block: two"));
     world.silence("redis-2");
-    CHECK(verdict(rotate_checks(with_passwords(world, 1), {}), "nodes-answer") == "block: silent: redis-2");
+    CHECK(verdict(rotate_checks(with_passwords(world, {"old"}), {}), "nodes-answer") == "block: silent: redis-2");
 }
 
-TEST_CASE("The old password is removed only when the replicas log in with the new one") {
-    const FactsWorld world;
-    PasswordFacts state = with_passwords(world, 2);
-    CHECK(verdict(*finish_checks(state, {}), "new-password") == "ok: yes");
-    state.nodes[1].master_auth_is_own = false;
-    CHECK(verdict(*finish_checks(state, {}), "new-password") == "block: masterauth is another one: redis-1");
+TEST_CASE("A rotation needs the user on every node, enabled") {
+    PasswordFacts state = with_passwords(FactsWorld(), {"old"});
+    state.nodes[1].user = fail(ErrorCode::not_found, "there is no such user");
+    CHECK(verdict(rotate_checks(state, {}), "user") == "block: default is missing on redis-1");
+    state.nodes[2].user->enabled = false;
+    CHECK(verdict(rotate_checks(state, {}), "user") == "block: default is off on redis-2");
 }
 
-TEST_CASE("A new password is stored before any server gets it, and a rotation can be undone") {
-    const FactsWorld world;
-    const Plan plan = plan_rotate(with_passwords(world, 1), {"/new-password", false, false});
+TEST_CASE("Only the newest password is kept, and only if the user's replicas log in with it") {
+    PasswordFacts state = with_passwords(FactsWorld(), {"old", "new"});
+    CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
+    CHECK(verdict(*finish_checks(state, keeping("old")), "new-password").starts_with("block: the newest"));
+    state.nodes[1].sends = Secret("other");
+    CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") ==
+          "block: these log in with another one: redis-1");
+    state.nodes[1].logs_in_as_user = false;
+    CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
+}
+
+TEST_CASE("The old password is removed from one replica on trial, and from the master last") {
+    const Plan plan = plan_finish(with_passwords(FactsWorld(), {"old", "new"}), keeping("new"));
+    const std::vector<std::string> ids = step_ids(plan);
+    CHECK(std::vector(ids.begin(), ids.begin() + 4) ==
+          std::vector<std::string>{"one-password-redis-1", "trial", "one-password-redis-2", "one-password-redis-0"});
+    CHECK_FALSE(plan.steps.front().undo.empty());
+    CHECK(commit_step(plan)->id == "one-password-redis-2");
+}
+
+TEST_CASE("A new password is stored first, and a rotation can be undone if the old one is known") {
+    PasswordFacts state = with_passwords(FactsWorld(), {"old"});
+    const Plan plan = plan_rotate(state, {"/new-password"});
     CHECK(plan.steps.front().id == "keep-password");
-    CHECK(std::ranges::any_of(plan.steps, [](const Step& step) { return !step.undo.empty(); }));
-    CHECK(commit_step(plan_finish(with_passwords(world, 2))) != nullptr);
+    CHECK(commit_step(plan) == nullptr);
+    for (NodeLogins& node : state.nodes) node.ours.reset();
+    CHECK(commit_step(plan_rotate(state, {"/new-password"}))->id == "second-password");
 }
 
 TEST_CASE("--sentinels adds no step to an instance without Sentinels") {
-    const PasswordFacts state = with_passwords(FactsWorld(), 1);
-    CHECK(plan_rotate(state, {"/new-password", false, true}).steps.size() ==
-          plan_rotate(state, {"/new-password", false, false}).steps.size());
+    const PasswordFacts state = with_passwords(FactsWorld(), {"old"});
+    CHECK(step_ids(plan_rotate(state, {"/new-password", false, true})) ==
+          step_ids(plan_rotate(state, {"/new-password", false, false})));
 }
 
 TEST_CASE("A sync is refused if only nodes with another password answer") {
     FactsWorld world;
     world.silence("redis-1");
     world.silence("redis-2");
-    PasswordFacts state = with_passwords(world, 1);
+    PasswordFacts state = with_passwords(world, {"old"});
     state.nodes[0].differs = true;
     CHECK(plan_password_sync(state).command == "password sync");
     CHECK(verdict(common_checks(state), "nodes-answer").starts_with("block: silent"));

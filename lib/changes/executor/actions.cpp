@@ -59,6 +59,11 @@ bool is_applied_but_not_saved(const redis::Value& reply) {
     return reply.text.starts_with("ERR Failed to save config file");
 }
 
+// A Sentinel does not tell whether it has an ACL file, so it is sent ACL SAVE in any case.
+bool has_no_acl_file(const redis::Value& reply) {
+    return reply.text.find("not configured to use an ACL file") != std::string::npos;
+}
+
 class Performer {
   public:
     Performer(InstanceClient& client, Readings& readings) : client_(client), readings_(readings) {}
@@ -83,7 +88,7 @@ class Performer {
                 // EXEC carries the errors of its commands inside.
                 const auto inner = std::ranges::find_if(reply->elements, &redis::Value::is_error);
                 if (inner != reply->elements.end()) reply = &*inner;
-                if (!reply->is_error() || may_be_refused(send.to[i].commands, c)) continue;
+                if (!reply->is_error() || may_be_refused(send.to[i].commands, c) || has_no_acl_file(*reply)) continue;
                 if (is_applied_but_not_saved(*reply)) continue;
                 Error error = redis::reply_error(*reply, send.to[i].commands[c].front());
                 if (send.to[i].commands[c] == Words{"CONFIG", "REWRITE"}) {
@@ -352,6 +357,8 @@ class Performer {
         TRY_ASSIGN(const Send filled, with_rules(client_, copy, Deadline::after(action_timeout)));
         return (*this)(filled);
     }
+
+    Result<void> operator()(const WatchLogins& watch) { return watch_logins(client_, watch); }
 
     Result<void> operator()(const CopyKeys& copy) { return client_.copy_keys(copy); }
 

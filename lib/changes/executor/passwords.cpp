@@ -1,6 +1,8 @@
 #include "changes/executor/passwords.h"
 
+#include "base/interrupt.h"
 #include "base/text.h"
+#include "redis/acl.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -18,12 +20,6 @@ Holds password_unknown(const Error& error) {
 
 std::string config_get_value(const redis::Value& reply) {
     return reply.elements.size() == 2 ? reply.elements[1].text : std::string();
-}
-
-// ACL GETUSER starts with "flags" and their list.
-bool acl_user_is_off(const redis::Value& reply) {
-    return reply.elements.size() >= 2 &&
-           std::ranges::any_of(reply.elements[1].elements, [](const redis::Value& flag) { return flag.text == "off"; });
 }
 
 bool is_given(const PasswordAt& at) {
@@ -62,8 +58,11 @@ Result<Send> with_rules(InstanceClient& client, const CopyUsers& copy, Deadline 
     for (const redis::Value& line : list.elements) {
         const std::vector<std::string_view> words = split(line.text, ' ');
         if (words.size() < 2 || std::ranges::find(copy.users, words[1]) == copy.users.end()) continue;
-        Words& command = commands.emplace_back(Words{"ACL", "SETUSER", std::string(words[1]), "reset"});
-        for (const std::string_view rule : std::span(words).subspan(2)) command.emplace_back(rule);
+        Words& command = commands.emplace_back(Words{"ACL", "SETUSER", std::string(words[1])});
+        if (!copy.only_passwords) command.emplace_back("reset");
+        for (const std::string_view rule : std::span(words).subspan(2))
+            if (copy.only_passwords ? rule.starts_with('#') : std::ranges::count(copy.dropped_rules, rule) == 0)
+                command.emplace_back(rule);
         command.insert(command.end(), copy.more_rules.begin(), copy.more_rules.end());
     }
     Send send;
@@ -90,25 +89,43 @@ Holds holds(InstanceClient& client, const SamePassword& condition) {
 Holds holds(InstanceClient& client, const LogsIn& condition, Deadline deadline) {
     const Result<Secret> password = client.password(condition.password);
     if (!password) return password_unknown(password.error());
-    const Answer answer = client.ask_as({condition.node, {{"PING"}}}, {"", *password, false}, deadline);
+    const redis::Login login{condition.user == "default" ? "" : condition.user, *password, false};
+    const Answer answer = client.ask_as({condition.node, {{"PING"}}}, login, deadline);
     if (!answer && answer.error().code != ErrorCode::unauthenticated) return password_unknown(answer.error());
     return Holds::yes_if(answer.has_value() == condition.accepted,
                          fmt::format("{} {} the new password", condition.node, answer ? "still accepts" : "rejects"));
 }
 
 Holds holds(InstanceClient& client, const OnePassword& condition, Deadline deadline) {
-    const Answer answer = client.ask_one({condition.node, {{"ACL", "GETUSER", "default"}}}, deadline);
+    const Answer answer = client.ask_one({condition.node, {{"ACL", "GETUSER", condition.user}}}, deadline);
     if (!answer) return password_unknown(answer.error());
-    const Result<size_t> count = count_passwords(answer->front());
-    if (!count) return password_unknown(count.error());
-    return Holds::yes_if(*count == 1, fmt::format("{} accepts {} passwords", condition.node, *count));
+    const Result<redis::UserPasswords> user = redis::read_user_passwords(answer->front());
+    if (!user) return password_unknown(user.error());
+    return Holds::yes_if((user->hashes.size() == 1) == condition.expected,
+                         fmt::format("{} accepts {} passwords", condition.node, user->hashes.size()));
 }
 
-Result<size_t> count_passwords(const redis::Value& reply) {
-    if (reply.is_error()) return fail(redis::reply_error(reply, "ACL GETUSER"));
-    for (size_t i = 0; i + 1 < reply.elements.size(); i += 2)
-        if (reply.elements[i].text == "passwords") return reply.elements[i + 1].elements.size();
-    return fail(ErrorCode::protocol, "ACL GETUSER does not tell the passwords");
+Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch) {
+    const Ask ask{watch.node, {{"ACL", "LOG"}, {"CONFIG", "GET", "acllog-max-len"}}};
+    const TimePoint started = SteadyClock::now();
+    for (const Deadline end = Deadline::after(Millis(watch.duration_ms)); !end.passed();) {
+        TRY(client.pause(Millis(100)));
+        if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted");
+        TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask_one(ask, Millis(3'000)));
+        if (replies[0].is_error() || config_get_value(replies[1]) == "0")
+            return fail(ErrorCode::refused, fmt::format("failed logins cannot be seen on {}", watch.node),
+                        replies[0].is_error() ? replies[0].text : "acllog-max-len is 0", Hint::again("--trial", "0s"));
+        // Both are rounded down, so an entry from before the start never counts.
+        const auto elapsed = std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - started);
+        for (const redis::AclDenial& denial : redis::read_acl_log(replies[0]))
+            if (denial.reason == "auth" && denial.user == watch.user && denial.age_seconds < elapsed.count())
+                return fail(
+                    Error{ErrorCode::conflict,
+                          fmt::format("{} cannot log in to {} without the old password", denial.client, watch.node),
+                          "a client that connects briefly still uses it, such as HAProxy's health check or a cron job",
+                          "give that client the new password, and try again", "LOGINS_FAIL"});
+    }
+    return {};
 }
 
 Result<std::optional<redis::Login>> login_for_sentinels(InstanceClient& client, const std::string& node) {
@@ -120,7 +137,8 @@ Result<std::optional<redis::Login>> login_for_sentinels(InstanceClient& client, 
                    {"CONFIG", "GET", "masteruser"},
                    {"CONFIG", "GET", "masterauth"}}};
     TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask_one(ask, Millis(3'000)));
-    if (const std::string password = config_get_value(replies[1]); !password.empty() && !acl_user_is_off(replies[0]))
+    const Result<redis::UserPasswords> user = redis::read_user_passwords(replies[0]);
+    if (const std::string password = config_get_value(replies[1]); !password.empty() && (!user || user->enabled))
         return redis::Login{"", Secret(password)};
     if (const std::string password = config_get_value(replies[3]); !password.empty())
         return redis::Login{config_get_value(replies[2]), Secret(password)};

@@ -25,8 +25,8 @@ Holds holds(InstanceClient& client, const SamePassword& condition);
 Holds holds(InstanceClient& client, const LogsIn& condition, Deadline deadline);
 Holds holds(InstanceClient& client, const OnePassword& condition, Deadline deadline);
 
-// The number of passwords in a reply to ACL GETUSER; 0: none is required. Errors: the server's; protocol.
-Result<size_t> count_passwords(const redis::Value& reply);
+// Errors: conflict (LOGINS_FAIL), naming the client; those of the node; interrupted.
+Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch);
 
 // The login that a Sentinel is given when it starts to monitor a master; its previous login cannot be read back.
 // It belongs to the instance, and is never the operator's own ACL user: the default user's password, or the login of

@@ -143,10 +143,12 @@ struct LogsIn {
     std::string node;
     PasswordAt password;
     bool accepted = true;
+    std::string user = "default";
 };
-// The default user has exactly one password.
+// Whether the user has exactly one password.
 struct OnePassword {
-    std::string node;
+    std::string node, user = "default";
+    bool expected = true;
 };
 using Condition =
     std::variant<RoleIs, SameProcess, Follows, FollowsAddress, ListedBy, SettingIs, WritesRefused, HandsOver,
@@ -337,7 +339,13 @@ struct SendPassword {
 struct CopyUsers {
     std::string from;
     std::vector<std::string> users, to;
-    Words more_rules = {};
+    Words more_rules = {}, dropped_rules = {};
+    bool only_passwords = false;  // adds them to those that the user has
+};
+// Watches the node's ACL LOG, and fails as soon as a client fails to log in as this user.
+struct WatchLogins {
+    std::string node, user;
+    int64_t duration_ms = 0;
 };
 // Copies values between keys of a Secret. An empty source removes the key.
 struct CopyKeys {
@@ -347,7 +355,7 @@ struct CopyKeys {
 using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, NotifySentinels, Promote,
                             CatchUp, PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe,
                             DeletePod, SaveDivergentWrites, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys,
-                            AwaitFullSync, SetBootstrapNode, CopyUsers, CloseClients>;
+                            AwaitFullSync, SetBootstrapNode, CopyUsers, CloseClients, WatchLogins>;
 
 // A JSON merge patch (RFC 7386) of any Kubernetes object. Actions for a particular operator are translated to this by
 // an overload of merge_patch_of, so that the executor needs no knowledge of operators.

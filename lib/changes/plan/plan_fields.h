@@ -66,6 +66,7 @@ REDISCTL_NAMED(CopyKeys, "copyKeys")
 REDISCTL_NAMED(AwaitFullSync, "awaitCopy")
 REDISCTL_NAMED(SetBootstrapNode, "leadOperator")
 REDISCTL_NAMED(CopyUsers, "copyUsers")
+REDISCTL_NAMED(WatchLogins, "watchLogins")
 REDISCTL_NAMED(CloseClients, "closeClients")
 #undef REDISCTL_NAMED
 
@@ -224,10 +225,10 @@ void fields(auto& f, SamePassword& x) {
     f("one", x.one), f("other", x.other);
 }
 void fields(auto& f, LogsIn& x) {
-    f("node", x.node), f("password", x.password), f("accepted", x.accepted);
+    f("node", x.node), f("password", x.password), f("accepted", x.accepted), f("user", x.user);
 }
 void fields(auto& f, OnePassword& x) {
-    f("node", x.node);
+    f("node", x.node), f("user", x.user), f("expected", x.expected);
 }
 void fields(auto& f, KeepPassword& x) {
     f("at", x.at), f("from", x.from), f("used", x.used), f("before", x.before), f("since", x.since);
@@ -246,7 +247,11 @@ void fields(auto& f, SetBootstrapNode& x) {
         f("node", x.node);
 }
 void fields(auto& f, CopyUsers& x) {
-    f("from", x.from), f("users", x.users), f("to", x.to), f("moreRules", x.more_rules);
+    f("from", x.from), f("users", x.users), f("to", x.to), f("moreRules", x.more_rules),
+        f("droppedRules", x.dropped_rules), f("onlyPasswords", x.only_passwords);
+}
+void fields(auto& f, WatchLogins& x) {
+    f("node", x.node), f("user", x.user), f("durationMs", x.duration_ms);
 }
 void fields(auto& f, DivergentWrites& x) {
     f("node", x.node), f("versus", x.versus), f("bytes", x.bytes), f("writes", x.writes), f("commands", x.commands),

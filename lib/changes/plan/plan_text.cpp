@@ -138,7 +138,7 @@ MergePatch merge_patch_of(const SetBootstrapNode& lead) {
 bool is_changing(const Action& action) {
     return !std::holds_alternative<Wait>(action) && !std::holds_alternative<CatchUp>(action) &&
            !std::holds_alternative<AwaitEndpoints>(action) && !std::holds_alternative<SaveDivergentWrites>(action) &&
-           !std::holds_alternative<AwaitFullSync>(action);
+           !std::holds_alternative<AwaitFullSync>(action) && !std::holds_alternative<WatchLogins>(action);
 }
 
 std::vector<std::string> lines_of(const Action& action) {
@@ -252,8 +252,13 @@ std::vector<std::string> lines_of(const Action& action) {
                 Lines lines;
                 for (const std::string& node : copy.to)
                     for (const std::string& user : copy.users)
-                        lines.push_back(command_line(node, {"ACL", "SETUSER", user}) + " …: its rules on " + copy.from);
+                        lines.push_back(command_line(node, {"ACL", "SETUSER", user}) +
+                                        (copy.only_passwords ? " …: its passwords on " : " …: its rules on ") +
+                                        copy.from);
                 return lines;
+            },
+            [](const WatchLogins& watch) {
+                return Lines{fmt::format("{}> ACL LOG, for {} ms", watch.node, watch.duration_ms)};
             },
             [](const SetBootstrapNode& lead) {
                 return Lines{fmt::format("kubectl patch redisfailover {} -n {} --type=merge -p '{}'", lead.failover,
@@ -348,7 +353,9 @@ std::string sentence_of(const Condition& condition) {
                 return fmt::format("{} {} {}", c.node, c.accepted ? "accepts" : "rejects",
                                    password_location(c.password));
             },
-            [](const OnePassword& c) { return fmt::format("{} accepts one password", c.node); },
+            [](const OnePassword& c) {
+                return fmt::format("{} accepts {}", c.node, c.expected ? "one password" : "both passwords");
+            },
         },
         condition);
 }
