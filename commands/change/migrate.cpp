@@ -147,6 +147,7 @@ template <Verb verb>
 void bind_parting(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
     spec.options = other_system_options(flags->options.target);
+    if (verb == Verb::finish) spec.options.push_back(override_option(flags->options.of_switch.overrides));
     const std::string name = verb == Verb::cancel ? "cancel" : "finish";
     spec.examples = {"redisctl migrate " + name + " --host old:6379 --to-host new:6379"};
     spec.run = [flags](Context& context) { return run(context, *flags, verb); };

@@ -1,5 +1,6 @@
 #include "base/json_values.h"
 #include "health/examine.h"
+#include "migrate/explanation.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
@@ -80,7 +81,8 @@ void add_item(output::Document& document, const topology::Picture& picture, bool
 }
 
 Result<ExitCode> run_doctor(Context& context) {
-    TRY_ASSIGN(const Look seen, examine(context));
+    TRY_ASSIGN(Look seen, examine(context));
+    migrate::explain_migrations(context, seen);
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     output::Document document = begin_document("Doctor", context, seen);
     for (size_t i = 0; i < instances.size(); i++) add_item(document, seen.pictures[i], instances[i].services_known);

@@ -1,6 +1,7 @@
 #include "commands/status/mermaid.h"
 #include "commands/status/status_tables.h"
 #include "health/examine.h"
+#include "migrate/explanation.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "session/command.h"
@@ -23,6 +24,7 @@ Result<ExitCode> run_status(Context& context, bool draw) {
     TRY(look_for_operator(context, seen.pictures));
     TRY(diagnose_trouble(context, seen));
     add_left_changes(context, seen);
+    migrate::explain_migrations(context, seen);
     output::Document document = begin_document("Status", context, seen);
     for (output::Table& table : status_tables(seen.pictures, context.kube_context()))
         document.add_table(std::move(table));

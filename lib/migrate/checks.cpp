@@ -14,6 +14,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 namespace redisctl::migrate {
 
@@ -92,10 +93,9 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
         writer.version = "8.1";
     const std::string both = fmt::format("{} from {}", release(target), release(source));
     const auto can = redis::can_load(reader, writer);
-    if (can)
-        format.good_if(can, both);
-    else
-        format.hint("if it cannot, the copy fails, and everything is undone").warn("not known for " + both);
+    if (can) return format.good_if(can, both);
+    format.hint("try it with empty servers of these versions first").unknown("for " + both);
+    out.back().overridable = true;
 }
 
 void check_lacking(const StartFacts& start, Checks& out) {
@@ -105,7 +105,9 @@ void check_lacking(const StartFacts& start, Checks& out) {
         out, "commands", name, "all writes that the source has run",
         "the target would drop them, and lack their data; check whether clients still use them: " + Hint("stats"));
     if (!start.lacking) {
-        modules.warn("unknown: " + failover::shown(start.lacking.error()));
+        // A server exits when it loads the data of a module that it lacks.
+        modules.hint("compare MODULE LIST on both").unknown(start.lacking.error());
+        std::ranges::find(out, "modules", &Check::name)->overridable = true;
         commands.warn("unknown: " + failover::shown(start.lacking.error()));
         return;
     }
@@ -115,13 +117,21 @@ void check_lacking(const StartFacts& start, Checks& out) {
         modules.good_if(true, "none is missing");
     else if (start.untranslated)
         // Redis 8 has some of its own. A translation stops in front of the first value of one.
-        modules.hint("a value of theirs ends the copy, and everything is undone").warn(missing);
+        modules
+            .hint(
+                "their data outside keys, such as indexes, is left out; a key of theirs ends the copy, and everything "
+                "is undone")
+            .warn(missing);
     else
         modules.block(missing);
     Verdicts(out, "users", name, "those of the source", "their clients could not log in: add --copy-users")
         .warn_unless(lacking.users.empty(), lacking.users.empty()
                                                 ? "none is missing"
                                                 : fmt::format("missing: {}", fmt::join(lacking.users, ", ")));
+    if (!start.refused_rules.empty())
+        Verdicts(out, "user-rules", name, "accepts the rules of the users",
+                 "create these users on the new system by hand; --copy-users copies the others")
+            .block_if_any(start.refused_rules, "");
     commands.warn_unless(lacking.commands.empty(), lacking.commands.empty()
                                                        ? "all are known"
                                                        : fmt::format("unknown: {}", fmt::join(lacking.commands, ", ")));
@@ -239,6 +249,7 @@ std::vector<Check> start_checks(const StartFacts& start) {
     check_databases(start, source, target, out);
     check_format(start, source, target, out);
     check_lacking(start, out);
+    check_way_back(facts, start.sides, out);
     check_buffer(start, source, out);
     if (!start.relayed) check_address(start, out);
     check_encryption(start, out);
@@ -259,6 +270,63 @@ std::vector<Check> start_checks(const StartFacts& start) {
             check.name == failover::check_names::persistence || check.name == failover::check_names::backlog_size ||
             check.name == failover::check_names::maxclients || check.name == failover::check_names::settings)
             out.push_back(std::move(check));
+    return out;
+}
+
+Result<void> override_start_checks(std::vector<Check>& checks, const std::vector<std::string>& overrides) {
+    std::vector<std::string_view> names = failover::overridable_checks();
+    for (const std::string_view name : {"format", "modules"})
+        if (std::ranges::find(checks, name, &Check::name)->verdict != Verdict::block) names.push_back(name);
+    return failover::apply_overrides(checks, overrides, names);
+}
+
+// A newer master replicates some old commands in a new form (redis src/t_hash.c hincrbyfloatCommand, src/t_stream.c
+// streamPropagateGroupID).
+void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<Check>& out) {
+    Verdicts way_back(out, "way-back", sides.source, "can replicate all writes from the new master",
+                      "after the first such command `migrate back` is refused, because the old system lacks its data");
+    const health::Inspection *old = facts.inspection_of(sides.source), *next = facts.inspection_of(sides.target);
+    if (old == nullptr || next == nullptr) return way_back.warn("unknown");
+    const auto has_hsetex = [](const health::Inspection& server) {
+        return server.command("hsetex") != nullptr && server.command("hsetex")->exists;
+    };
+    const auto counts_entries_read = [&](const std::string& node) {
+        return failover::at_least(facts.view_of(node)->version, "7.0") == true;
+    };
+    std::vector<std::string> names = health::lacking_commands(*next, *old);
+    for (const std::string& name : old->commands_run())
+        if ((name == "hincrbyfloat" && has_hsetex(*next) && !has_hsetex(*old)) ||
+            (name == "xreadgroup" && counts_entries_read(sides.target) && !counts_entries_read(sides.source)))
+            if (!is_among(names, name)) names.push_back(name);
+    way_back.warn_unless(names.empty(), names.empty() ? "yes" : fmt::format("not {}", fmt::join(names, ", ")));
+}
+
+Result<std::vector<Check>> finish_checks(const failover::Facts& facts, const std::vector<changes::Monitor>& sentinels,
+                                         const std::vector<std::string>& overrides) {
+    constexpr std::string_view name = "sentinel-clients";
+    Checks out;
+    std::set<std::string> clients, unknown;
+    for (const changes::Monitor& sentinel : sentinels) {
+        const health::Inspection* inspection = facts.inspection_of(sentinel.node);
+        // redisctl's own connection is in every list that could be read.
+        if (inspection == nullptr || inspection->clients.empty()) {
+            unknown.insert(sentinel.node);
+            continue;
+        }
+        for (const redis::ConnectedClient& client : inspection->clients)
+            if (client.is_application() && (client.type == "pubsub" || client.command.starts_with("sentinel")))
+                clients.insert(printable(client.name.empty() ? client.host() : client.name));
+    }
+    if (!sentinels.empty()) {
+        const Verdicts check(out, std::string(name), {}, "none asks the old Sentinels, which will name no master",
+                             "give these clients the new system's address or Sentinels");
+        if (clients.empty() && !unknown.empty())
+            check.unknown(fmt::format("no CLIENT LIST from {}", fmt::join(unknown, ", ")));
+        else
+            check.block_if_any(clients, "none is connected", ", ");
+        out.back().overridable = true;
+    }
+    TRY(failover::apply_overrides(out, overrides, {name}));
     return out;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "changes/plan/check.h"
+#include "changes/plan/plan.h"
 #include "failover/switch_options.h"
 #include "health/facts.h"
 #include "migrate/lacking.h"
@@ -26,16 +27,27 @@ struct StartFacts {
     const std::optional<Error>* untranslated = nullptr;
     bool relayed = false;
     bool source_tls = false, target_tls = false;
+    std::vector<std::string> refused_rules = {};  // of the users to copy
 };
 // Does the target load what the source writes only by a Translation?
 bool needs_translation(const failover::Facts& facts, const Sides& sides);
 std::vector<changes::Check> start_checks(const StartFacts& start);
+// Errors: usage.
+Result<void> override_start_checks(std::vector<changes::Check>& checks, const std::vector<std::string>& overrides);
 
 // A switch to `target`, which follows facts.master. `way_out`: what to type where its data have come to differ.
 // Errors: usage, for --override.
 Result<std::vector<changes::Check>> switch_checks(const failover::Facts& facts, const std::string& target,
                                                   const failover::SwitchOptions& options, Lending lending,
                                                   const std::string& way_out);
+
+// Warns of commands in use that the old system could not replicate from the new one.
+void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<changes::Check>& out);
+
+// `sentinels`: those of the old system, which name no master after the finish. Errors: usage, for --override.
+Result<std::vector<changes::Check>> finish_checks(const failover::Facts& facts,
+                                                  const std::vector<changes::Monitor>& sentinels,
+                                                  const std::vector<std::string>& overrides);
 
 // Commands that a replica got from its master and did not know: what they wrote is missing there. nullopt: its version
 // does not count them.

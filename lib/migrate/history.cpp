@@ -27,16 +27,32 @@ bool History::old_one_returned(const Facts& facts, const Sides& sides) const {
            facts.view_of(sides.target)->replid2 == changes.front().plan.baseline.replid;
 }
 
+std::vector<Recorded> recorded_migrations(const Environment& environment) {
+    const auto is_migration = [](const JournalSummary& one) { return one.command.starts_with("migrate "); };
+    std::vector<Recorded> changes = read_journals(environment, all_journals, is_migration);
+    std::erase_if(changes, [](const Recorded& change) {
+        return change.unreadable || change.outcome == outcome_name(Outcome::rolled_back) ||
+               change.outcome == outcome_name(Outcome::refused);
+    });
+    return changes;
+}
+
+Sides sides_in(const Plan& plan) {
+    Sides sides{plan.to, plan.command == start_command ? plan.replica : plan.from, Stage::follows, plan.ns.empty(),
+                flags_of(plan.other)};
+    if (plan.command != switch_command) return sides;
+    std::swap(sides.source, sides.target);
+    sides.stage = Stage::moved;
+    return sides;
+}
+
 History history_of(const Environment& environment, const Facts& facts, const Sides& sides) {
     const SystemId system = system_of(facts.instance, facts.picture);
     History history;
-    const auto is_migration = [](const JournalSummary& one) { return one.command.starts_with("migrate "); };
-    for (Recorded& change : read_journals(environment, all_journals, is_migration)) {
+    for (Recorded& change : recorded_migrations(environment)) {
         const Plan& plan = change.plan;
         const bool of_these = plan.addresses.contains(sides.target) || is_among(plan.new_nodes, sides.target);
-        if (change.unreadable || !concerns(change, system) || !of_these) continue;
-        if (change.outcome == outcome_name(Outcome::rolled_back) || change.outcome == outcome_name(Outcome::refused))
-            continue;
+        if (!concerns(change, system) || !of_these) continue;
         if (change.ended && (plan.command == finish_command || plan.command == cancel_command)) break;
         history.changes.push_back(std::move(change));
     }

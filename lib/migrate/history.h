@@ -25,6 +25,12 @@ struct History {
     bool old_one_returned(const failover::Facts& facts, const Sides& sides) const;
 };
 
+// The changes of all migrations that were not undone, newest first.
+std::vector<changes::Recorded> recorded_migrations(const Environment& environment);
+
+// The node at the top of each system, as this change named them. Empty for a finish or a cancellation.
+Sides sides_in(const changes::Plan& plan);
+
 History history_of(const Environment& environment, const failover::Facts& facts, const Sides& sides);
 
 }  // namespace redisctl::migrate

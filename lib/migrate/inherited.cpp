@@ -17,9 +17,10 @@ constexpr std::array client_settings{"notify-keyspace-events", "maxmemory-policy
 
 }  // namespace
 
-void add_users(Plan& plan, const Facts& facts, const Sides& sides, const std::vector<std::string>& users) {
+void add_users(Plan& plan, const Facts& facts, const Sides& sides, const std::vector<std::string>& users,
+               const std::vector<std::string>& dropped_rules) {
     if (users.empty()) return;
-    CopyUsers copy{sides.source, users, side_of(facts, sides.target)};
+    CopyUsers copy{sides.source, users, side_of(facts, sides.target), {}, dropped_rules};
     // Before 6.2 every user has all channels; from 7.0 on a new one has none (acl-pubsub-default in redis.conf).
     const auto has_channel_rules = [&](const std::string& node) {
         return at_least(facts.view_of(node)->version, "6.2") == true;

@@ -13,7 +13,7 @@ namespace redisctl::migrate {
 
 // At the end of the plan: all nodes of the new system get them as the source has them.
 void add_users(changes::Plan& plan, const failover::Facts& facts, const Sides& sides,
-               const std::vector<std::string>& users);
+               const std::vector<std::string>& users, const std::vector<std::string>& dropped_rules);
 void add_client_settings(changes::Plan& plan, const failover::Facts& facts, const Sides& sides);
 // The new system is as it was before both.
 void add_disinheriting(changes::Plan& plan, const History& history);

@@ -25,6 +25,7 @@
 #include "migrate/places.h"
 #include "migrate/plans.h"
 #include "migrate/translation.h"
+#include "migrate/user_rules.h"
 #include "migrate/watchers.h"
 
 #include <fmt/core.h>
@@ -139,9 +140,12 @@ class Migration {
         Result<Lacking> lacking = lacking_in(facts, sides_.source, sides_.target);
         // The operator's probes log in as this one (operator/redisfailover/service/generator.go).
         if (lacking && is_led(facts, sides_.source)) std::erase(lacking->users, "pinger");
+        UnknownRules rules;
         if (options_.copy_users) {
             if (!lacking) return change_.refuse(lacking.error());
             start_.users = std::exchange(lacking->users, {});
+            TRY_ASSIGN(rules, try_user_rules(context_, node(sides_.source), node(sides_.target), start_.users));
+            start_.dropped_rules = rules.dropped;
         }
         // As long as the copy takes.
         std::unique_ptr<Translation> translation;
@@ -158,8 +162,8 @@ class Migration {
         const Facts then = options_.copy_settings ? with_client_settings(facts, sides_) : facts;
         std::vector<Check> checks = start_checks({then, sides_, lacking, start_.lending, options_.replace_all,
                                                   translated ? &untranslated : nullptr, options_.relayed,
-                                                  start_.over_tls, has_tls(sides_.target)});
-        TRY(failover::apply_overrides(checks, options_.of_switch.overrides, failover::overridable_checks()));
+                                                  start_.over_tls, has_tls(sides_.target), rules.refused});
+        TRY(override_start_checks(checks, options_.of_switch.overrides));
         Plan plan = plan_start(facts, sides_, start_);
         const int64_t keys = redis::count_keys(target.info);
         if (keys > 0)
@@ -224,6 +228,7 @@ class Migration {
                     (all_left_out || (input.back && !input.councils.new_ones.empty()))) ||
                    (check.name == failover::check_names::tls_replication && input.door);
         });
+        if (!input.back) check_way_back(facts, sides_, checks);
         // Behind NAT the master knows no address of its follower, and could not follow it.
         for (Check& check : checks)
             if (check.name == failover::check_names::target_announced && !input.door && !input.back &&
@@ -290,8 +295,10 @@ class Migration {
         if (sides_.stage == Stage::follows)
             return not_now(fmt::format("{} is still the master", sides_.source), "switch");
         if (sides_.stage == Stage::apart && !returned_) return nothing_to_end();
+        TRY_ASSIGN(std::vector<Check> checks, finish_checks(one_->facts, councils_of(one_->facts, history_).old_ones,
+                                                            options_.of_switch.overrides));
         return run_plan(
-            plan_finish(one_->facts, sides_, history_, own_logins()), {}, "the end",
+            plan_finish(one_->facts, sides_, history_, own_logins()), std::move(checks), "the end",
             returned_ ? fmt::format("What {} has taken since its restart stays there alone. ", sides_.source) : "");
     }
 

@@ -1,11 +1,34 @@
 #include "migrate/places.h"
 
+#include "changes/plan/same_system.h"
+#include "migrate/history.h"
+#include "session/look.h"
+
 #include <utility>
 #include <vector>
 
 namespace redisctl::migrate {
 
 namespace {
+
+// After the switch the Sentinels name the new master, and only the journal knows the old one.
+Result<net::HostPort> source_by_sentinels(Context& context) {
+    Context plain("migrate", context.globals(), context);
+    TRY_ASSIGN(const Look seen, look(plain));
+    const changes::SystemId system = changes::system_of(seen.found.inventory.instances.front(), seen.pictures.front());
+    std::string source = seen.pictures.front().master;
+    for (const changes::Recorded& change : recorded_migrations(context.environment())) {
+        if (!changes::concerns(change, system)) continue;
+        if (change.plan.command == switch_command) source = change.plan.from;
+        break;
+    }
+    if (source.empty())
+        return fail(ErrorCode::not_found, "the Sentinels lead to no single master", {},
+                    Hint::again("--host", "HOST:PORT"));
+    return net::parse_host_port(source, 6379);
+}
+
+}  // namespace
 
 Hint::Words flags_of(const fleet::OtherSystem& system) {
     std::vector<std::string> words;
@@ -16,8 +39,6 @@ Hint::Words flags_of(const fleet::OtherSystem& system) {
         if (!value->empty()) words.insert(words.end(), {flag, *value});
     return words;
 }
-
-}  // namespace
 
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
     if (!target.given())
@@ -30,9 +51,10 @@ Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
     TRY_ASSIGN(const std::vector<net::HostPort> hosts, target.addresses());
     if (!hosts.empty()) places.target = hosts.front();
     if (context.globals().without_kubernetes()) {
-        if (context.globals().hosts.empty())
-            return fail(ErrorCode::usage, "migrate needs a server of the old system", {},
-                        Hint::again("--host", "HOST:PORT"));
+        if (context.globals().hosts.empty()) {
+            TRY_ASSIGN(const net::HostPort source, source_by_sentinels(context));
+            context.add_hosts({source}, {});
+        }
         places.source = context.globals().hosts.front();
         if (places.target) {
             TRY_ASSIGN(const std::vector<net::HostPort> sentinels, target.sentinel_addresses());

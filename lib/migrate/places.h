@@ -16,6 +16,9 @@ struct Places {
     Hint::Words to_instance;  // "--to-namespace new --to-instance valkey"; empty: the new system has hosts
 };
 
+// "--to-namespace new --to-instance valkey"; empty for hosts.
+Hint::Words flags_of(const fleet::OtherSystem& system);
+
 // Before Context::find(), which then finds both systems. Errors: usage.
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target);
 

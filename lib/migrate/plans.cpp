@@ -105,7 +105,7 @@ void add_preparing(Plan& plan, const Facts& facts, const Sides& sides, const Sta
     if (options.other_password && is_led(facts, target))
         add_followers_login(plan, replicas_of(facts, target), source, target);
     add_replication_tls(plan, facts, target, options.over_tls && !options.door);
-    add_users(plan, facts, sides, options.users);
+    add_users(plan, facts, sides, options.users, options.dropped_rules);
     if (options.copy_settings) add_client_settings(plan, facts, sides);
 }
 

@@ -20,6 +20,7 @@ struct StartOptions {
     bool other_password = false;          // the target has another one than the source
     bool second_password = false;         // it can accept the source's too
     std::vector<std::string> users = {};  // that are copied
+    std::vector<std::string> dropped_rules;  // of those users
     bool copy_settings = false;
     std::optional<net::HostPort> copied_through = {};  // a Translation; nullopt: the target copies by itself
     std::optional<net::HostPort> door = {};            // where the target finds the source; nullopt: it reaches it

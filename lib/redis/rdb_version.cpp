@@ -51,7 +51,7 @@ std::optional<int> rdb_version_of(const Release& release) {
 }
 
 bool only_number_differs(const Release& reader, const Release& writer) {
-    return reader.server == "valkey" && writer.server != "valkey" && rdb_version_of(writer) == first_foreign;
+    return reader.server == "valkey" && writer.server != "valkey" && rdb_version_of(writer) >= first_foreign;
 }
 
 std::optional<bool> can_load(const Release& reader, const Release& writer) {

@@ -29,6 +29,8 @@ class RdbVisitor {
     virtual Result<void> value(std::string_view bytes) = 0;  // of the last key, behind its type; piece by piece
     virtual Result<void> value_ends() = 0;
     virtual Result<void> function(std::string_view code) = 0;  // of a library
+    // What a module has saved outside its keys, by its offsets in the file.
+    virtual void module_data(uint64_t /*begin*/, uint64_t /*end*/) {}
 };
 
 }  // namespace redisctl::redis

@@ -19,6 +19,7 @@ constexpr size_t longest_note = 1024, most_notes = 64;
 
 enum Opcode : uint8_t {
     function2 = 245,
+    module_aux = 247,
     idle = 248,
     frequency = 249,
     aux = 250,
@@ -67,6 +68,8 @@ Result<void> Walk::feed(std::string_view bytes) {
             if (in_value) TRY(tell(bytes.substr(0, taken)));
         }
         walked_ += taken;
+        if (module_data_begin_ && frames_.empty())
+            visitor_->module_data(*std::exchange(module_data_begin_, {}), walked_);
         bytes.remove_prefix(taken);
         if (in_ == In::value && frames_.empty()) TRY(end_value());
     }
@@ -112,6 +115,7 @@ Result<void> Walk::header(Front& front) {
 
 Result<void> Walk::opcode(Front& front) {
     const uint8_t code = front.byte();
+    if (code == module_aux && visitor_ != nullptr) module_data_begin_ = walked_;
     switch (code) {
         case eof:
             ended_ = true;

@@ -8,6 +8,7 @@
 #include "redis/rdb_visitor.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,8 @@ class Walk {
     bool going() const { return !ended_ && facts_.not_counted.empty(); }
     uint64_t walked() const { return walked_; }    // bytes
     uint64_t counted() const { return counted_; }  // keys
+    // Where the module data starts that is being read; nullopt outside of it.
+    std::optional<uint64_t> module_data_begin() const { return module_data_begin_; }
     Error broken(std::string_view why) const;
 
   private:
@@ -56,6 +59,7 @@ class Walk {
     uint64_t walked_ = 0, counted_ = 0;
     std::string rest_;      // the begin of something that is not all there
     uint64_t to_skip_ = 0;  // bytes of a value
+    std::optional<uint64_t> module_data_begin_;
     std::vector<Frame> frames_;
     RdbDatabase* database_ = nullptr;
     RdbKey key_;  // what is known of the next one, or of the one whose value is walked over

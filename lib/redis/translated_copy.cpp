@@ -6,6 +6,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <span>
 #include <utility>
 
 namespace redisctl::redis {
@@ -15,6 +17,7 @@ namespace {
 constexpr std::string_view known_header = "REDIS0011";  // the last that both know
 constexpr size_t zeros_size = 8;                        // of zeros: it has none
 constexpr size_t longest_reply = 65'536;
+constexpr size_t max_module_data = 64 << 20;
 constexpr uint8_t of_module = 7;
 constexpr uint8_t expiring_hash = 24, small_expiring_hash = 25;
 
@@ -34,6 +37,17 @@ Result<void> TranslatedCopy::key(const RdbKey& key) {
     if (key.type <= last_common_type && key.type != of_module) return {};
     return fail(
         unknown(fmt::format("key {} of database {} is {}", printable(key.name), key.database, what_it_is(key.type))));
+}
+
+// A server without that module would exit. The data becomes an auxiliary field, which servers ignore, of the same
+// size, because the master may have announced the size of the file.
+void TranslatedCopy::module_data(uint64_t begin, uint64_t end) {
+    const std::span<char> data(held_.data() + (begin - passed_), end - begin);
+    std::string field = "\xfa\x01%\x80";  // the opcode, the name "%", and the mark of a 32-bit length
+    const uint64_t size = data.size() - field.size() - 4;
+    for (int shift = 24; shift >= 0; shift -= 8) field += static_cast<char>(size >> shift);
+    std::ranges::fill(data, '-');
+    std::ranges::copy(field, data.begin());
 }
 
 // A reply, the announcement of the copy, or a newline that only keeps the line alive.
@@ -56,7 +70,11 @@ Result<void> TranslatedCopy::take_copy(std::string& to_replica) {
     TRY(walk_.feed(std::string_view(held_).substr(with_walk_)));
     if (!facts_.not_counted.empty())
         return fail(unknown("the copy has a value that cannot be passed on: " + facts_.not_counted));
-    const size_t done = walk_.walked() - passed_;
+    const size_t done = walk_.module_data_begin().value_or(walk_.walked()) - passed_;
+    if (walk_.module_data_begin() && held_.size() - done > max_module_data)
+        return fail(Error{ErrorCode::refused, "a module has saved more than 64 MiB outside its keys",
+                          "Valkey cannot load that, and redisctl cannot leave out so much",
+                          "unload the module, then start again", "UNKNOWN_VALUE"});
     std::string_view known = std::string_view(held_).substr(0, done);
     if (passed_ == 0 && done > 0) {
         to_replica += known_header;
@@ -94,19 +112,23 @@ Result<void> TranslatedCopy::feed(std::string_view bytes, std::string& to_replic
 }
 
 Result<void> NamelessReplica::feed(std::string_view bytes, std::string& to_master) {
+    // The second connection of Valkey's dual-channel replication ends its handshake with an inline SYNC.
+    if (undecoded_ == 0 && !bytes.empty() && bytes.front() != '*') copies_ = true;
     if (copies_) {
         to_master += bytes;
         return {};
     }
     decoder_.feed(bytes);
+    undecoded_ += bytes.size();
     for (;;) {
         TRY_ASSIGN(const std::optional<Value> command, decoder_.next());
         if (!command) return {};
         Request words;
         for (const Value& word : command->elements) words.push_back(word.text);
         if (words.empty()) return fail(ErrorCode::protocol, "the replica sent something else than a command");
-        if (words.size() > 2 && lower(words[0]) == "replconf" && lower(words[1]) == "listening-port")
-            words[2] = no_listening_port;
+        undecoded_ -= std::min(undecoded_, encode(words).size());
+        for (size_t i = 1; lower(words[0]) == "replconf" && i + 1 < words.size(); i += 2)
+            if (lower(words[i]) == "listening-port") words[i + 1] = no_listening_port;
         to_master += encode(words);
         copies_ = copies_ || lower(words[0]) == "psync";
     }

@@ -29,6 +29,7 @@ class TranslatedCopy final : private RdbVisitor {
     Result<void> value(std::string_view) override { return {}; }
     Result<void> value_ends() override { return {}; }
     Result<void> function(std::string_view) override { return {}; }
+    void module_data(uint64_t begin, uint64_t end) override;
 
     bool take_line(std::string& to_replica);
     Result<void> take_copy(std::string& to_replica);
@@ -50,6 +51,7 @@ class NamelessReplica {
 
   private:
     Decoder decoder_;
+    size_t undecoded_ = 0;  // bytes of an incomplete command
     bool copies_ = false;  // it has asked for the data; newlines come then while it loads them
 };
 

@@ -288,6 +288,20 @@ std::vector<FindingCode> condition_finding_codes() {
          "clients are still connected to the old system, which refuses their writes since the switch",
          "give them the address of the new one",
          {"redisctl clients --host OLD", "redisctl uri --host NEW"}},
+        {"MIGRATION_UNDER_WAY",
+         migration,
+         info,
+         "",
+         "one system follows the other, because a migration was started from this machine",
+         "finish or cancel the migration; `heal` would tear it apart",
+         {"redisctl migrate status --host OLD --to-host NEW"}},
+        {"MIGRATION_FINISHED",
+         migration,
+         warning,
+         "",
+         "this is the old system of a finished migration; it is read-only on purpose",
+         "shut it down, and use the new one",
+         {"redisctl status --host NEW"}},
     };
 }
 

@@ -57,11 +57,13 @@ class Scenario:
 
     def start_haproxy(self, stack: ExitStack) -> str:
         require_haproxy()
-        port = free_port()
-        text = self.redisctl("haproxy", "generate", "--bind", "127.0.0.1", "--write-port", port, "--read-port", free_port())
-        self.haproxy = stack.enter_context(Haproxy(text, port, REDIS_PASSWORD=PASSWORD))
-        first_write(port, PASSWORD)
-        return f"127.0.0.1:{port}"
+        self.write_port, self.read_port = free_port(), free_port()
+        self.haproxy = stack.enter_context(Haproxy(self.haproxy_configuration(), self.write_port, REDIS_PASSWORD=PASSWORD))
+        first_write(self.write_port, PASSWORD)
+        return f"127.0.0.1:{self.write_port}"
+
+    def haproxy_configuration(self) -> str:
+        return self.redisctl("haproxy", "generate", "--bind", "127.0.0.1", "--write-port", self.write_port, "--read-port", self.read_port)
 
     def full_syncs(self) -> int:
         return sum(int(node.info("stats")["sync_full"]) for node in self.nodes)
@@ -80,6 +82,20 @@ class Scenario:
         self.wait_for_progress()
         eventually("both replicas are online", lambda: sum("state=online" in value for value in target.info().values()) == 2)
         self.instance.wait_settled()
+
+    def migrate(self) -> None:
+        """The order of docs/migrate.md for hosts without Sentinels: start, add the new servers to HAProxy, switch, finish."""
+        new = self.stack.enter_context(council.Council(sentinels=0, password=PASSWORD, master_options=(f"masterauth {PASSWORD}",)))
+        self.target = ["--host", self.master.address]
+        flags = ["--to-host", new.master.address, "--yes"]
+        self.redisctl("migrate", "start", *flags)
+        self.haproxy.reload(self.haproxy_configuration())
+        self.switch_times.append(time.time())
+        self.redisctl("migrate", "switch", *flags, "--override", "latency")
+        self.master = new.master
+        time.sleep(SETTLE_SECONDS)
+        self.redisctl("migrate", "finish", *flags)
+        self.wait_for_progress()
 
     def wait_for_progress(self) -> None:
         since = time.time()

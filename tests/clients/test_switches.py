@@ -25,3 +25,12 @@ class Switches(unittest.TestCase):
 
     def test_behind_haproxy(self):
         self.check("haproxy")
+
+    def test_a_migration_behind_haproxy(self):
+        with Scenario("haproxy") as scenario:
+            scenario.migrate()
+            impacts = scenario.finish()
+        for library, impact in impacts.items():
+            with self.subTest(library):
+                self.assertEqual((impact.totals.lost, impact.totals.torn), (0, 0), impact.totals)
+                self.assertLessEqual(len(impact.errors), 1, impact.errors)

@@ -52,6 +52,12 @@ class Migrating(Changing):
             self.assertEqual(self.settings(node), self.before[node])
         self.assert_journals_closed()
 
+    def module(self, code: str) -> Path:
+        """Compiles a module without its header (redis src/redismodule.h RedisModule_Init)."""
+        path = self.state / f"module-{time.monotonic_ns()}.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", path], input=code, text=True, check=True)
+        return path
+
     def take_the_relays_ports(self) -> None:
         """They are always the same: one test at a time."""
         fcntl.flock(self.enterContext(Path(__file__).open()), fcntl.LOCK_EX)
@@ -158,6 +164,71 @@ class There(Migrating):
                     self.assertEqual((moved.result["lostBytes"], moved.result["proof"]["resyncs"]), (0, {other.address: "partial"}), moved)
                     self.assert_one_master([master, other], master)
                 self.assert_nothing_lost(writer, source)
+
+    def test_the_data_of_a_module_outside_its_keys_is_left_out(self):
+        """As the search module saves its indexes. Valkey exits when it loads such data."""
+        code = """static void (*save_number)(void*, unsigned long);
+            static void save(void* io, int when) { save_number(io, 7); }
+            int RedisModule_OnLoad(void** context) {
+                int (*api)(const char*, void*) = context[0];
+                void (*name)(void*, const char*, int, int);
+                void* (*type)(void*, const char*, int, void*);
+                static void* methods[24] = {(void*)2, [8] = save, (void*)3};
+                api("RedisModule_SetModuleAttribs", &name), api("RedisModule_CreateDataType", &type), api("RedisModule_SaveUnsigned", &save_number);
+                return name(context, "index", 1, 1), !type(context, "index-aux", 0, methods); }"""
+        for old, diskless in (("7.4", "yes"), ("8.8", "no")):
+            with self.subTest(old=old):
+                _, target = pair = self.pair(old, "valkey-9", options=(f"loadmodule {self.module(code)}", f"repl-diskless-sync {diskless}"))
+                self.migrate("start", pair)
+                self.assertEqual(target.command("GET", "key:99"), b"99")
+
+    def test_the_relay_carries_dual_channel_replication(self):
+        self.take_the_relays_ports()
+        option = ("dual-channel-replication-enabled yes",)
+        source, target = pair = self.pair("valkey-9", "valkey-9", options=option, to_options=option)
+        self.relay(pair)
+        self.migrate("start", pair, "--link", "relay")
+        source.command("SET", "later", "1")
+        eventually("it follows", lambda: target.command("GET", "later"))
+        self.assertIn("dual channel", (target.folder / "log").read_text().lower().replace("-", " "))
+        self.migrate("switch", pair)
+
+    def test_commands_that_would_close_the_way_back_are_named(self):
+        for old, new, command in (("7.4", "8.8", "hincrbyfloat"), ("6.2", "valkey-9", "xreadgroup")):
+            with self.subTest(command=command):
+                source, _ = pair = self.pair(old, new)
+                source.command("HINCRBYFLOAT", "account", "balance", "1.5")
+                source.command("XGROUP", "CREATE", "jobs", "workers", "$", "MKSTREAM")
+                source.command("XREADGROUP", "GROUP", "workers", "one", "STREAMS", "jobs", ">")
+                self.migrate("start", pair)
+                check, = (one for one in self.plan("migrate switch", *self.places(pair), "--override", "latency")["checks"] if one["name"] == "way-back")
+                self.assertEqual(check["verdict"], "warn")
+                self.assertIn(command, check["value"])
+
+    def test_rules_are_translated_or_named(self):
+        for old, new in (("6.2", "8.8"), ("valkey-9", "8.0")):
+            with self.subTest(old=old):
+                source, target = pair = self.pair(old, new)
+                source.command("ACL", "SETUSER", "writer", "on", ">pa55", "~*", "+@read", "+@write", "-@dangerous")
+                self.migrate("start", pair, "--copy-users")
+                self.assertEqual(target.command("ACL", "DRYRUN", "writer", "SET", "a", "1"), b"OK")
+                self.assertNotEqual(target.command("ACL", "DRYRUN", "writer", "FLUSHALL"), b"OK")
+        source, target = pair = self.pair(INSTALLED, "6.2")
+        source.command("ACL", "SETUSER", "reader", "on", "%R~cache:*", "+@all", "-config|set")
+        refused = self.migrate("start", pair, "--copy-users", code=6, outcome="refused")
+        self.assert_says(refused, "CHECK_FAILED", "user-rules", r"reader: %R~cache:\*; reader: -config\|set")
+        self.assertEqual(target.command("ACL", "USERS"), [b"default"])
+
+    def test_status_explains_a_migration_and_suggests_no_heal(self):
+        source, target = pair = self.pair()
+        replicas = [self.enterContext(Server(replica_of=node)).wait_linked() for node in pair]
+        for verb, code in (("start", "MIGRATION_UNDER_WAY"), ("switch", "MIGRATION_UNDER_WAY"), ("finish", "MIGRATION_FINISHED")):
+            self.migrate(verb, pair)
+            for command in "status", "doctor":
+                findings = json.loads(self.start(command, nodes=[source]).finish().out)["findings"]
+                self.assertEqual(findings[0]["code"], code, verb)
+                self.assertNotIn("heal", str([finding["hint"] for finding in findings]), verb)
+        self.assertEqual(self.start("status", nodes=[target, replicas[1]]).finish().code, 0)
 
     def test_carried_by_redisctl(self):
         """As where no network leads from one to the other: each follows a port of the relay, which also translates, and is killed in the middle.
@@ -397,6 +468,20 @@ class Watched(Migrating):
         self.assertEqual((moved.result["engine"], moved.result["lostBytes"], self.watching([sentinel])), ("sentinel", 0, [target.port]), moved)
         self.assertEqual(self.priorities(source, target), ["0", "100"])
 
+    def test_named_by_a_sentinel_and_not_finished_while_a_client_asks_one(self):
+        (_, target), _, sentinels = self.watched()
+        flags = ["--sentinel", sentinels[0].address, "--to-host", target.address, "--yes"]
+        self.change("migrate start", *flags)
+        for sentinel in sentinels:
+            sentinel.wait_found("orders", 2)
+        self.change("migrate switch", *flags, "--override", "latency", "--handover-timeout", "10s")
+        with sentinels[1].client() as client:
+            client.command("CLIENT", "SETNAME", "shop")
+            client.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "orders")
+            self.assert_says(self.change("migrate finish", *flags, code=6, outcome="refused"), "CHECK_FAILED", "sentinel-clients", "shop")
+        self.change("migrate finish", *flags)
+        self.assertEqual(self.watching(sentinels), [])
+
     def test_finished(self):
         (source, target), replica, sentinels = self.watched()
         pair, named = (source, target), ["--sentinel", sentinels[0].address]
@@ -528,17 +613,11 @@ class Refused(Migrating):
         self.assertRegex(found["output-buffer"], "100B, about .* needed")
 
     def test_a_module_that_the_target_lacks(self):
-        pair = self.pair(options=(f"loadmodule {self.module()}",))
-        self.refuses(pair, "modules", "missing: tiny")
-
-    def module(self) -> Path:
-        """The least that Redis loads: it tells its name (redis src/redismodule.h RedisModule_Init)."""
         code = """int RedisModule_OnLoad(void** context) {
             void (*name)(void*, const char*, int, int);
             ((int (*)(const char*, void*))context[0])("RedisModule_SetModuleAttribs", &name);
             return name(context, "tiny", 1, 1), 0; }"""
-        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", self.state / "tiny.so"], input=code, text=True, check=True)
-        return self.state / "tiny.so"
+        self.refuses(self.pair(options=(f"loadmodule {self.module(code)}",)), "modules", "missing: tiny")
 
     def test_a_copy_that_fails_again_and_again(self):
         """The target cannot keep what it gets: a folder is in the way of its file."""

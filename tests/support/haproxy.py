@@ -49,6 +49,15 @@ class Haproxy:
             raise
         return self
 
+    def reload(self, text: str) -> None:
+        """Another process with this configuration takes over, and the old one closes its connections."""
+        old = self.process
+        (self.folder / "haproxy.cfg").write_text(text)
+        with open(self.folder / "log", "ab") as log:
+            self.process = subprocess.Popen([*old.args[:4], "-st", str(old.pid)], env={"PATH": os.environ["PATH"], **self.variables}, cwd=self.folder,
+                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=end_with_parent)
+        old.wait(10)
+
     def listens(self, port: int) -> bool:
         assert self.process.poll() is None, f"HAProxy ended at once:\n{self.log()}"
         try:

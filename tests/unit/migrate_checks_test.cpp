@@ -1,9 +1,11 @@
 #include "healthy_facts.h"
 #include "migrate/checks.h"
+#include "migrate/user_rules.h"
 
 #include <doctest/doctest.h>
 
 #include <string>
+#include <vector>
 
 using namespace redisctl;
 using namespace redisctl::testing;
@@ -42,6 +44,24 @@ TEST_CASE("The target of a migration is a master with enough databases") {
     CHECK(one.check("databases") == "block: 4, the source has 16");
     one.world.view("redis-1").role = redis::Role::replica;
     CHECK(one.check("target-master") == "block: replica");
+}
+
+TEST_CASE("An unknown pair of versions is refused unless it is overridden") {
+    MigrationCase one;
+    one.world.view("redis-1").version = "12.0.0";
+    std::vector<changes::Check> checks = migrate::start_checks({one.world.facts, one.sides, one.lacking});
+    CHECK(verdict(checks, "format").starts_with("unknown"));
+    CHECK(migrate::override_start_checks(checks, {"format"}));
+    CHECK(verdict(checks, "format").starts_with("warn"));
+}
+
+TEST_CASE("An ACL rule is dropped only if the user keeps the same rights") {
+    CHECK(migrate::rules_of("user a on #12ab ~* (~logs:* +get) +@all") ==
+          std::vector<std::string>{"on", "~*", "(~logs:* +get)", "+@all"});
+    CHECK(migrate::may_drop_rule("+post", "Unknown command or category name in ACL"));
+    CHECK(migrate::may_drop_rule("alldbs", "Syntax error"));
+    CHECK_FALSE(migrate::may_drop_rule("-config|set", "Unknown command or category name in ACL"));
+    CHECK_FALSE(migrate::may_drop_rule("db=1", "Syntax error"));
 }
 
 TEST_CASE("A setting that differs on purpose only warns in a migration") {
