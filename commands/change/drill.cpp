@@ -157,7 +157,7 @@ Result<ExitCode> run(Context& context, const DrillFlags& flags) {
             return fail(ErrorCode::usage, fmt::format("--client: '{}' is not understood", printable(text)), {},
                         Hint::again("--client", "haproxy=db.example.com:6379"));
         const std::string name = text.substr(0, sign);
-        if (name == "sentinel" || name == "node" ||
+        if (name == "sentinel" || name == "node" || name == "no-timeout" ||
             std::ranges::any_of(options.clients, [&](const auto& one) { return one.first == name; }))
             return fail(ErrorCode::usage,
                         fmt::format("--client: there is a client called '{}' already", printable(name)),

@@ -52,10 +52,11 @@ bool Client::hear(Try& one, TimePoint now) {
     if (!reply) return false;
     if (!*reply || (*reply)->is_error()) {
         answers_.refusals[*reply ? std::string((*reply)->error_word()) : std::string(reply->error().name())]++;
-        one.failed = true;
+        one.failed = !(way_.keeps_connection && one.served && *reply);
         return false;
     }
     one.served = true;
+    if (way_.keeps_connection) one.exchange.disable_timeout();
     answers_.times.push_back(now);
     if (does_ == Does::writes) answers_.numbers.push_back(one.number);
     return true;

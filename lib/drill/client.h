@@ -25,6 +25,8 @@ struct Way {
     const fleet::Node* fixed = nullptr;  // always this one, wherever it is; nullptr: whom the Sentinels name
     std::string master_name = {};        // of the master in Sentinel
     bool may_fail = false;               // nobody asked for it: without an answer it is not measured
+    // As Lettuce and ioredis: it leaves a connection only when that is closed, not for silence or an error reply.
+    bool keeps_connection = false;
 };
 
 class Client {

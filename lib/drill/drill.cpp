@@ -144,6 +144,8 @@ class Drill {
         if (!master_name.empty()) ways.push_back({"sentinel", nullptr, master_name});
         for (const fleet::Node& node : whereabouts_->nodes())
             if (node.name == master().name) ways.push_back({"node", &node});
+        if (!master_name.empty())
+            ways.push_back({.name = "no-timeout", .master_name = master_name, .keeps_connection = true});
         // Their addresses work within the cluster only.
         for (const topology::ServicePicture& seen : picture().services) {
             const auto service =

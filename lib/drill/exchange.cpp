@@ -29,7 +29,7 @@ std::optional<Result<redis::Value>> Exchange::hear(TimePoint now) {
         return std::move(replies->back());
     }
     Result<void> there = line_->put({});
-    if (there && !(waits_ && now - asked_at_ > gives_up_after)) return std::nullopt;
+    if (there && !(has_timeout_ && waits_ && now - asked_at_ > gives_up_after)) return std::nullopt;
     line_.reset();
     waits_ = false;
     if (there) return fail(ErrorCode::timeout, node_->name + " does not answer");

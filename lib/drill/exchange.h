@@ -19,6 +19,9 @@ class Exchange {
     // Both outlive it.
     Exchange(Context& context, const fleet::Node& node) : context_(&context), node_(&node) {}
 
+    // From now on it waits for an answer as long as the connection is open.
+    void disable_timeout() { has_timeout_ = false; }
+
     const fleet::Node& node() const { return *node_; }
     bool waits() const { return waits_; }  // for an answer
     TimePoint asked_at() const { return asked_at_; }
@@ -33,7 +36,7 @@ class Exchange {
     Context* context_;
     const fleet::Node* node_;
     std::unique_ptr<fleet::Pipeline> line_;
-    bool waits_ = false;
+    bool waits_ = false, has_timeout_ = true;
     TimePoint asked_at_{};
 };
 

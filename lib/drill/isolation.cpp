@@ -41,10 +41,19 @@ json not_in(const char* label, const std::set<std::string>& values) {
     return {{"key", label}, {"operator", "NotIn"}, {"values", values}};
 }
 
-// All pods but these, in all namespaces.
-json rules(const char* side, const json& kept_out) {
-    return json::array({{{side, json::array({{{"namespaceSelector", json::object()},
-                                              {"podSelector", {{"matchExpressions", kept_out}}}}})}}});
+// All pods but these, in all namespaces, and every address outside the cluster. Some networks match an ipBlock against
+// pods too, so it excepts their IPs.
+json rules(const char* side, const json& kept_out, const std::set<std::string>& ips) {
+    json peers =
+        json::array({{{"namespaceSelector", json::object()}, {"podSelector", {{"matchExpressions", kept_out}}}}});
+    for (const bool is_v6 : {false, true}) {
+        json excepted = json::array();
+        for (const std::string& ip : ips)
+            if (!ip.empty() && (ip.find(':') != std::string::npos) == is_v6)
+                excepted.push_back(ip + (is_v6 ? "/128" : "/32"));
+        peers.push_back({{"ipBlock", {{"cidr", is_v6 ? "::/0" : "0.0.0.0/0"}, {"except", excepted}}}});
+    }
+    return json::array({{{side, peers}}});
 }
 
 Error by_commands(std::string message, std::string cause) {
@@ -127,8 +136,8 @@ Result<void> Isolation::make_policy() {
                       {"spec",
                        {{"podSelector", {{"matchLabels", {{pod_name, master_.pod}}}}},
                         {"policyTypes", {"Ingress", "Egress"}},
-                        {"ingress", rules("from", kept_out)},
-                        {"egress", rules("to", kept_out)}}}};
+                        {"ingress", rules("from", kept_out, {helper_ip_})},
+                        {"egress", rules("to", kept_out, {helper_ip_})}}}};
     TRY_ASSIGN(const std::string made,
                kube::create_object(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
                                    policy.dump(), Deadline::after(asked_in)));
@@ -146,6 +155,7 @@ Result<void> Isolation::await_reach(bool reaches, Millis in) {
                    kube::ask(*context_.client(), {kube::access_to("list", pods, instance_.ns, ""), path},
                              Deadline::after(asked_in)));
         TRY_ASSIGN(const auto found, kube::parse_pods(body));
+        if (!found.items.empty()) helper_ip_ = found.items.front().ip;
         if (!found.items.empty() && found.items.front().ready == reaches) return {};
         if (deadline.passed())
             return fail(ErrorCode::timeout, fmt::format("the helper pod {} does not reach {}", name_, master_.name),
@@ -161,9 +171,10 @@ Result<void> Isolation::begin(Millis lasts) {
                             {{"test", "/metadata/uid", kube::json_text(job_)},
                              {"replace", "/spec/activeDeadlineSeconds", std::to_string(end)}},
                             Deadline::after(asked_in)));
-    std::set<std::string> names, hashes;
+    std::set<std::string> names, hashes, ips{helper_ip_};
     for (const kube::Pod* pod : instance_.pods) {
         if (pod->meta.name == master_.pod) continue;
+        ips.insert(pod->ip);
         if (const auto name = pod->meta.labels.find(pod_name); name != pod->meta.labels.end())
             names.insert(name->second);
         else if (const auto hash = pod->meta.labels.find(template_hash); hash != pod->meta.labels.end())
@@ -174,8 +185,8 @@ Result<void> Isolation::begin(Millis lasts) {
     if (!hashes.empty()) kept_out.push_back(not_in(template_hash, hashes));
     TRY(kube::guarded_patch(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
                             {{"test", "/metadata/uid", kube::json_text(policy_)},
-                             {"replace", "/spec/ingress", rules("from", kept_out).dump()},
-                             {"replace", "/spec/egress", rules("to", kept_out).dump()}},
+                             {"replace", "/spec/ingress", rules("from", kept_out, ips).dump()},
+                             {"replace", "/spec/egress", rules("to", kept_out, ips).dump()}},
                             Deadline::after(asked_in)));
     return {};
 }

@@ -5,13 +5,14 @@ from drilled import TIMES, Drilled
 class Drill(Drilled):
     def test_a_master_that_answers_nobody(self):
         council, flags = self.allowed()
-        report = self.report("hang", *flags, *TIMES)
+        report = self.report("hang", *flags, *TIMES, code=1)
         clients = {client["name"]: client for client in report["clients"]}
         self.assertEqual((clients["sentinel"]["lost"], clients["sentinel"]["cameBack"]), (0, True), report)
         self.assertGreater(clients["sentinel"]["writesAwayMs"], 500, report)
         self.assertLess(clients["sentinel"]["writesAwayMs"], 15_000, report)
         # It kept writing to the old master, which the Sentinels made a replica ten seconds after it had come back.
         self.assertGreater(clients["node"]["lost"], 100, report)
+        self.assertGreater(clients["no-timeout"]["lost"], 100, report)
         self.assertGreater(report["twoMastersMs"], 1_000, report)
         said = [event["what"] for event in report["events"]]
         old = council.master.address
@@ -20,13 +21,13 @@ class Drill(Drilled):
             self.assertIn(what, said)
         self.assertEqual([event["afterMs"] for event in report["events"]], sorted(event["afterMs"] for event in report["events"]))
         self.assertIn(report["master"], [replica.address for replica in council.replicas])
-        self.assertEqual(report["expected"], [{"text": "lost=0", "holds": True}])
+        self.assertEqual(report["expected"], [{"text": "lost=0", "holds": False}])
         self.assert_nothing_left(council)
         self.assertIn(report["id"], [one["id"] for one in self.drill("list").document["items"]])
         shown = self.drill("show", report["id"]).document
         self.assertEqual(shown["items"], [report])
         lost = next(one for one in shown["findings"] if one["code"] == "DRILL_LOST_WRITES")
-        self.assertEqual(lost["message"], f"{clients['node']['lost']} acknowledged writes of the client 'node' were lost")
+        self.assertIn(f"{clients['node']['lost']} acknowledged writes of the client 'node' were lost", lost["message"])
         # `drill show` has no target, and what it prints is pasted all the same.
         self.assertIn(f"redisctl config set min-replicas-to-write 1 --rewrite {' '.join(council.flags())}\n", lost["hint"])
 
@@ -38,7 +39,7 @@ class Drill(Drilled):
         self.assertEqual(([*self.state.glob("redisctl/drills/*")], self.journals(), council.master.command("ROLE")[0]), ([], journals, b"master"))
         self.assert_nothing_left(council)
         report = self.report("switch", *flags, "--baseline", "2s", "--settle", "3s", "--expect", "away<5s", "--expect", "lost=0")
-        self.assertEqual([client["lost"] for client in report["clients"]], [0, 0], report)
+        self.assertEqual([client["lost"] for client in report["clients"]], [0, 0, 0], report)
         self.assertLess(report["twoMastersMs"], 1_000, report)
         self.assertNotEqual(report["master"], council.master.address)
         self.assert_nothing_left(council)

@@ -31,7 +31,7 @@ class Ends(Drilled):
         before = state()
         document = self.drill("isolate", *flags, *BRIEFLY, *NO_FAULT).document
         report = document["items"][0]
-        self.assertEqual([(client["lost"], client["cameBack"]) for client in report["clients"]], [(0, True), (0, True)], report)
+        self.assertEqual([(client["lost"], client["cameBack"]) for client in report["clients"]], [(0, True)] * 3, report)
         self.assertEqual((report["master"], report["twoMastersMs"], document["findings"]), (council.master.address, 0, []))
         eventually("all is as before", lambda: state() == before, 5)
 

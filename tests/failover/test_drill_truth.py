@@ -49,19 +49,19 @@ class Truth(Drilled):
         self.enterContext(Haproxy(text, port))
         words = [*flags, "--client", f"haproxy=127.0.0.1:{port}", "--baseline", "1s", "--hold", "5s", "--settle", "4s"]
 
-        def drilled() -> tuple:
+        def drilled(code: int) -> tuple:
             eventually("a drill may begin", lambda: self.start("drill hang", *words, "--dry-run").finish().code == 0)
-            document = self.drill("hang", *words).document
+            document = self.drill("hang", *words, code=code).document
             return document["items"][0], {finding["code"]: finding["hint"] for finding in document["findings"]}
 
-        first, hints = drilled()
+        first, hints = drilled(1)
         lost = {client["name"]: client["lost"] for client in first["clients"]}
         self.assertEqual((lost["haproxy"], lost["node"] > 50), (0, True), first)
         self.assertIn("the client 'haproxy' writes again", [event["what"] for event in first["events"]])
         self.assertIn(hints["DRILL_TWO_MASTERS"], hints["DRILL_LOST_WRITES"])
         pasted = Walk([], self.environment()).paste(hints["DRILL_TWO_MASTERS"])
         self.assertEqual(pasted.code, 0, pasted)
-        second, hints = drilled()
+        second, hints = drilled(0)
         self.assertEqual((hints, second["comparedWith"]), ({}, first["id"]), second)
         self.assertIn(f"node: 0 writes lost, {lost['node']} then", second["better"])
 
