@@ -96,6 +96,7 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
             instance.sentinels.push_back({&sentinel, std::move(own)});
         }
         for (redis::Metrics* metrics : {&instance.own, &collected.all}) {
+            metrics->add_instance(labels_of(picture.ns, picture.name, ""));
             for (const Finding& finding : picture.findings)
                 if (finding.node.empty() ? everything : wanted.has(finding.node))
                     metrics->add_finding(finding, labels_of(picture.ns, picture.name, finding.node));

@@ -29,6 +29,7 @@ struct Alert {
     std::string_view name, severity, lasts;  // a planned switch is over long before
     std::string_view codes;                  // of findings
     std::string_view summary;                // what is wrong with the instance that it names
+    std::string_view of_severity = "critical";  // of those findings
 };
 
 constexpr std::array alerts{
@@ -37,7 +38,7 @@ constexpr std::array alerts{
     Alert{"RedisSentinelsWithoutMajority", "critical", "2m", "SENTINEL_NO_QUORUM",
           "has too few Sentinels for a failover"},
     Alert{"RedisNodeDown", "critical", "2m", "NODE_UNREACHABLE|NODE_NOT_RUNNING|NODE_DENIED|NODE_ERROR",
-          "has a node that does not answer: {{ $labels.pod }}"},
+          "has a node that does not answer: {{ $labels.pod }}", "critical|warning"},
     Alert{"RedisReplicaLinkDown", "critical", "2m", "REPLICA_LINK_DOWN",
           "has a replica without a link to its master: {{ $labels.pod }}"},
 };
@@ -50,7 +51,9 @@ std::string unless(const std::string& codes) {
 Json rule(std::string_view alert, const std::string& expression, std::string_view lasts, std::string_view severity,
           std::string_view summary, std::string_view next) {
     const std::string whom = "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.instance }}";
-    const std::string target = "{{ with $labels.namespace }} -n {{ . }}{{ end }} --instance {{ $labels.instance }}";
+    const std::string target =
+        "{{ if $labels.namespace }} -n {{ $labels.namespace }} --instance {{ $labels.instance }}"
+        "{{ else }} with the --host or --sentinel flags of redisctl metrics{{ end }}";
     Json out{{"alert", alert}, {"expr", expression}, {"for", lasts}, {"labels", {{"severity", severity}}}};
     out["annotations"] = {{"summary", fmt::format("{} {}", whom, summary)},
                           {"description", fmt::format("redisctl {}{}", next, target)}};
@@ -61,7 +64,8 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
     Json rules = Json::array();
     std::string told;
     for (const Alert& alert : alerts) {
-        std::string expression = fmt::format("redisctl_finding{{severity='critical', code=~'{}'}}", alert.codes);
+        std::string expression =
+            fmt::format("redisctl_finding{{severity=~'{}', code=~'{}'}}", alert.of_severity, alert.codes);
         if (!told.empty()) expression += unless(told);
         rules.push_back(rule(alert.name, expression, alert.lasts, alert.severity, alert.summary, "doctor"));
         told += (told.empty() ? "" : "|") + std::string(alert.codes);
@@ -69,6 +73,15 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
     rules.push_back(rule("RedisCriticalFinding",
                          fmt::format("redisctl_finding{{severity='critical', code!~'{}'}}", told) + unless(told), "5m",
                          "critical", "has a critical problem: {{ $labels.code }}", "doctor"));
+    // A master forgets a dead replica, so no finding may name it. The median ignores backups, which connect as
+    // replicas.
+    rules.push_back(rule("RedisReplicaMissing",
+                         "max by (namespace, instance) (redis_connected_slaves{role='master'}) < "
+                         "floor(quantile_over_time(0.5, max by (namespace, instance) "
+                         "(redis_connected_slaves{role='master'})[1d:1m])) "
+                         "unless on (namespace, instance) redisctl_finding{code=~'" +
+                             told + "'}",
+                         "5m", "warning", "has fewer replicas than usual", "doctor"));
     rules.push_back(rule("RedisReplicaLag",
                          fmt::format("max by (namespace, instance) (redis_master_repl_offset{{role='master'}}) - on "
                                      "(namespace, instance) group_right redis_slave_repl_offset > {}",
@@ -80,7 +93,7 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
                          fmt::format("time() - redisctl_last_backup_timestamp_seconds > {}", max_age.count() / 1000),
                          "10m", "warning", "has no whole backup that is new enough", "backup rdb"));
     // No labels to name: nothing comes from anybody.
-    Json missing{{"alert", "RedisMetricsMissing"}, {"expr", "absent(redis_up)"}, {"for", "10m"}};
+    Json missing{{"alert", "RedisMetricsMissing"}, {"expr", "absent(redisctl_up)"}, {"for", "10m"}};
     missing["labels"] = {{"severity", "critical"}};
     missing["annotations"] = {{"summary", "no metrics of Redis: none of the other alerts can fire"},
                               {"description", "look at the pod or the process that runs redisctl metrics --serve"}};

@@ -161,8 +161,8 @@ void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& lab
         const std::string_view status = has_flag(master.flags, "o_down")   ? "odown"
                                         : has_flag(master.flags, "s_down") ? "sdown"
                                                                            : "ok";
-        add("sentinel_master_status", "What the Sentinel says of the master: ok, sdown, odown", Type::gauge,
-            with(of_master, {{"master_status", std::string(status)}}), 1);
+        add("sentinel_master_status", "The Sentinel considers the master up", Type::gauge,
+            with(of_master, {{"master_status", std::string(status)}}), status == "ok" ? 1 : 0);
         const auto count = [&](const char* name, std::string_view help, std::optional<int64_t> value) {
             if (value) add(name, help, Type::gauge, of_master, static_cast<double>(*value));
         };
@@ -178,6 +178,10 @@ void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& lab
         count("sentinel_master_setting_parallel_syncs", "Replicas that a failover lets copy at the same time",
               master.parallel_syncs);
     }
+}
+
+void Metrics::add_instance(const MetricLabels& labels) {
+    add("redisctl_up", "redisctl observes this instance", Type::gauge, labels, 1);
 }
 
 void Metrics::add_finding(const Finding& finding, const MetricLabels& labels) {
@@ -199,15 +203,19 @@ void Metrics::add_last_backup(int64_t time, const MetricLabels& labels) {
 void Metrics::add_node(const InfoFields& info, const MetricLabels& labels) {
     add("up", "The node answered", Type::gauge, labels, 1);
     const ServerFacts server = server_facts(info);
+    // Dashboards for redis_exporter select this series by the role as INFO spells it.
+    MetricLabels as_in_info = labels;
+    std::ranges::replace(as_in_info, MetricLabels::value_type("role", "replica"),
+                         MetricLabels::value_type("role", "slave"));
     add("instance_info", "Server, version and settings of the node", Type::gauge,
-        with(labels, {{"redis_version", server.version},
-                      {"redis_mode", server.mode},
-                      {"os", text_of(info, "os")},
-                      {"maxmemory_policy", text_of(info, "maxmemory_policy")},
-                      {"tcp_port", text_of(info, "tcp_port")},
-                      {"run_id", server.run_id},
-                      {"process_id", text_of(info, "process_id")},
-                      {"master_replid", text_of(info, "master_replid")}}),
+        with(as_in_info, {{"redis_version", server.version},
+                          {"redis_mode", server.mode},
+                          {"os", text_of(info, "os")},
+                          {"maxmemory_policy", text_of(info, "maxmemory_policy")},
+                          {"tcp_port", text_of(info, "tcp_port")},
+                          {"run_id", server.run_id},
+                          {"process_id", text_of(info, "process_id")},
+                          {"master_replid", text_of(info, "master_replid")}}),
         1);
     for (const KnownField& known : gauges)
         if (const auto value = number_of(info, known.field))

@@ -26,6 +26,8 @@ class Metrics {
     // A node that gave no answer: redis_up is 0, and all else unknown.
     void add_silent(const MetricLabels& labels);
     void add_sentinel(const SentinelView& sentinel, const MetricLabels& labels);
+    // redisctl_up, which no other exporter has.
+    void add_instance(const MetricLabels& labels);
     // redisctl_finding, which is 1 as long as it lasts; labels: of the instance and the node that it is about.
     void add_finding(const Finding& finding, const MetricLabels& labels);
     // When the newest whole backup was made, in seconds since 1970; 0: there is none.

@@ -66,7 +66,31 @@ class Rules(Asking):
     def test_a_healthy_system_and_one_without_metrics(self):
         scrape = self.scrape(*self.hosts(self.system()))
         self.assertEqual(self.fired([scrape] * 50), set())
-        self.assertEqual(self.fired([{}] * 50), {("RedisMetricsMissing", "")})
+        of_another_exporter = {"redis_up": scrape["redis_up"]}
+        self.assertEqual(self.fired([of_another_exporter] * 50), {("RedisMetricsMissing", "")})
+
+    def test_every_alert_has_a_test_in_which_it_fires(self):
+        source = Path(__file__).read_text()
+        self.assertEqual([name for name in self.rules() if f'{{("{name}", ' not in source], [])
+
+    def test_a_dead_replica_that_only_the_sentinels_remember(self):
+        with Council() as council:
+            council.replicas[0].stop()
+            self.assertEqual(self.fired([self.scrape(*council.flags(), code=7)] * 50), {("RedisNodeDown", council.replicas[0].address)})
+
+    def test_a_dead_replica_that_nobody_remembers(self):
+        master, replica = self.system(replicas=1)
+        before = self.scrape("--host", master.address)
+        replica.stop()
+        eventually("the master has noticed", lambda: master.info()["connected_slaves"] == "0")
+        after = self.scrape("--host", master.address)
+        self.assertEqual(self.fired([before] * 60 + [after] * 30), {("RedisReplicaMissing", "")})
+        self.assertEqual(self.fired([after] * 40 + [before] * 10 + [after] * 30), set())
+
+    def test_another_critical_finding(self):
+        servers = self.system(replicas=1)
+        servers[0].command("CONFIG", "SET", "min-replicas-to-write", 2)
+        self.assertEqual(self.fired([self.scrape(*self.hosts(servers))] * 50), {("RedisCriticalFinding", servers[0].address)})
 
     def test_a_dead_master(self):
         servers = self.system()
