@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <ranges>
 #include <set>
 #include <string_view>
 
@@ -120,6 +121,7 @@ std::optional<HaproxyStep> read_step(const HaproxyLine& line) {
     if (verb == "send" || verb == "send-lf" || verb == "send-binary" || verb == "send-binary-lf") {
         step.kind = Kind::send;
         step.text = verb.starts_with("send-binary") ? from_hex(word(words, 2)) : word(words, 2);
+        if (word(words, 3) != "comment") step.stray_word = word(words, 3);
         return step;
     }
     if (verb != "expect") return std::nullopt;
@@ -130,14 +132,14 @@ std::optional<HaproxyStep> read_step(const HaproxyLine& line) {
             step.negated = true;
             match.remove_prefix(1);
         }
-        if (match == "string" || match == "rstring" || match == "string-lf") {
-            step.text = words[i + 1];
-            break;
-        }
-        if (match == "binary" || match == "rbinary" || match == "binary-lf") {
-            step.text = from_hex(words[i + 1]);
-            break;
-        }
+        const bool is_binary = match == "binary" || match == "rbinary" || match == "binary-lf";
+        if (!is_binary && match != "string" && match != "rstring" && match != "string-lf") continue;
+        step.text = is_binary ? from_hex(words[i + 1]) : words[i + 1];
+        step.is_regex = match == "rstring";
+        // The other options of expect have a dash: min-recv, on-error, status-code.
+        if (const std::string& next = word(words, i + 2); next != "comment" && next.find('-') == std::string::npos)
+            step.stray_word = next;
+        break;
     }
     return step;
 }
@@ -209,7 +211,7 @@ struct Reader {
         const auto time = parse_haproxy_time(word(words, 2));
         if (!time) return;
         const std::string& which = word(words, 1);
-        if (which == "tunnel") backend.has_tunnel_timeout = true;
+        if (which == "tunnel") backend.tunnel_timeout = {*time, line};
         if (which == "client") backend.client_timeout = {*time, line};
         if (which == "server") backend.server_timeout = {*time, line};
         if (which == "check") backend.check_timeout = {*time, line};
@@ -285,6 +287,7 @@ std::vector<HaproxyBackend> haproxy_backends(const std::vector<HaproxySection>& 
     const std::optional<std::set<std::string>> used = led_to(sections);
     Reader latest;                        // of the defaults that stand above
     std::map<std::string, Reader> named;  // of those that have a name
+    std::multimap<std::string, std::optional<HaproxyBackend::Time>> client_timeouts;  // of frontends, by backend
     for (const HaproxySection& section : sections) {
         if (section.kind == "defaults") {
             const auto parent = named.find(section.from);
@@ -292,16 +295,28 @@ std::vector<HaproxyBackend> haproxy_backends(const std::vector<HaproxySection>& 
             latest.read(section.lines);
             if (!section.name.empty()) named.insert_or_assign(section.name, latest);
         }
-        if (section.kind != "backend" && section.kind != "listen") continue;
+        if (section.kind != "backend" && section.kind != "listen" && section.kind != "frontend") continue;
         const auto wanted = named.find(section.from);
         Reader reader = wanted != named.end() ? wanted->second : latest;
         reader.backend.kind = section.kind;
         reader.backend.name = section.name;
         reader.backend.line = section.number;
         reader.read(section.lines);
+        if (section.kind == "frontend") {
+            for (const std::string& name : led_to({section}).value_or(std::set<std::string>()))
+                client_timeouts.emplace(name, reader.backend.client_timeout);
+            continue;
+        }
         if (counted.contains(section.name)) reader.backend.counts_servers = true;
         reader.backend.used = section.kind == "listen" || !used || used->contains(section.name);
         backends.push_back(std::move(reader.backend));
+    }
+    for (HaproxyBackend& backend : backends) {
+        const auto [first, last] = client_timeouts.equal_range(backend.name);
+        if (first != last) backend.client_timeout.reset();
+        for (const auto& [name, timeout] : std::ranges::subrange(first, last))
+            if (timeout && (!backend.client_timeout || timeout->time < backend.client_timeout->time))
+                backend.client_timeout = timeout;
     }
     return backends;
 }

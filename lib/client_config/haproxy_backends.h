@@ -40,6 +40,8 @@ struct HaproxyStep {
     bool negated = false;  // expect !
     bool ssl = false;      // connect ssl
     bool bare_variable = false;
+    bool is_regex = false;
+    std::string stray_word = {};  // after the text; HAProxy does not start with it
 };
 
 struct HaproxyBackend {
@@ -55,8 +57,8 @@ struct HaproxyBackend {
         Millis time;
         size_t line;
     };
-    std::optional<Time> client_timeout, server_timeout, check_timeout;  // client: only of a listen
-    bool has_tunnel_timeout = false;  // which counts in place of both as soon as both sides have spoken
+    std::optional<Time> client_timeout, server_timeout, check_timeout;  // client: the shortest of its frontends
+    std::optional<Time> tunnel_timeout;  // replaces the first two once a connection is established
     bool used = true;                 // false: no frontend leads there
 };
 

@@ -1,6 +1,7 @@
 #include "client_config/haproxy_check.h"
 
 #include "base/text.h"
+#include "client_config/haproxy_exchange.h"
 #include "client_config/haproxy_generate.h"
 #include "client_config/haproxy_match.h"
 
@@ -23,33 +24,21 @@ bool contains(std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
 }
 
-// The step whose answer decides the role, of INFO or of ROLE; nullptr when the check asks for none.
-const HaproxyStep* role_step(const HaproxyBackend& backend) {
-    if (backend.tcp_check == 0) return nullptr;
-    bool by_role = false;
-    for (const HaproxyStep& step : backend.steps) {
-        if (step.kind == Kind::send) by_role = by_role || contains(lower(step.text), "role");
-        if (step.kind != Kind::expect) continue;
-        const std::string_view before = by_role ? "" : "role:";
-        for (const char* role : {"master", "slave"})
-            if (contains(step.text, fmt::format("{}{}", before, role))) return &step;
-    }
-    return nullptr;
-}
-
 Lets lets_of(const HaproxyBackend& backend) {
     if (backend.external_check != 0) return Lets::unknown;
-    const HaproxyStep* step = role_step(backend);
-    if (!step) return Lets::all;
-    return contains(step->text, "master") != step->negated ? Lets::master : Lets::replicas;
+    const bool master = !play_check(backend, redis::Role::master, nullptr),
+               replicas = !play_check(backend, redis::Role::replica, nullptr);
+    return master && replicas ? Lets::all : master ? Lets::master : replicas ? Lets::replicas : Lets::none;
 }
 
-bool sends(const HaproxyBackend& backend, std::string_view word, const HaproxyStep* before = nullptr) {
-    for (const HaproxyStep& step : backend.steps) {
-        if (&step == before) return false;
-        if (step.kind == Kind::send && contains(lower(step.text), word)) return true;
-    }
-    return false;
+bool logs_in(const HaproxyBackend& backend) {
+    return std::ranges::any_of(backend.steps, [](const HaproxyStep& step) {
+        return step.kind == Kind::send && (contains(lower(step.text), "auth") || contains(lower(step.text), "hello"));
+    });
+}
+
+bool has_one_server(const HaproxyBackend& backend) {
+    return backend.servers.size() == 1 && backend.servers.front().count == 1;
 }
 
 std::string seconds(Millis time) {
@@ -59,11 +48,17 @@ std::string seconds(Millis time) {
 
 class Judge {
   public:
-    Judge(const HaproxyJudged& judged, const std::optional<Upstream>& upstream, std::vector<HaproxyProblem>& problems)
-        : judged_(judged), backend_(*judged.backend), upstream_(upstream), problems_(problems) {}
+    Judge(const HaproxyJudged& judged, const std::optional<Upstream>& upstream, HaproxyVerdict& verdict)
+        : judged_(judged),
+          backend_(*judged.backend),
+          upstream_(upstream),
+          all_(verdict.backends),
+          problems_(verdict.problems) {}
 
     void judge() {
         mode();
+        never_succeeds();
+        if (judged_.lets == Lets::none) return;
         role();
         unchecked();
         password();
@@ -81,7 +76,12 @@ class Judge {
     bool writes() const { return judged_.lets != Lets::replicas && !judged_.for_reads; }
     bool asks() const { return judged_.lets == Lets::master || judged_.lets == Lets::replicas; }
     // A single node has no other to be confused with.
-    bool alone() const { return backend_.servers.size() == 1 && backend_.servers.front().count == 1; }
+    bool alone() const { return has_one_server(backend_); }
+    // How the check fails on the role that it is to reject.
+    CheckFailure rejection() const {
+        return play_check(backend_, judged_.lets == Lets::master ? redis::Role::replica : redis::Role::master, nullptr)
+            .value_or(CheckFailure());
+    }
     size_t count_of_servers() const {
         size_t count = 0;
         for (const HaproxyServer& server : backend_.servers) count += server.count;
@@ -100,6 +100,18 @@ class Judge {
             add("HAPROXY_HTTP_MODE", Severity::critical, backend_.mode_line,
                 fmt::format("{} treats Redis as HTTP", title()),
                 "in HTTP mode HAProxy closes every connection that does not begin with an HTTP request", "mode tcp");
+    }
+
+    void never_succeeds() {
+        // A missing AUTH has a finding of its own.
+        const bool knows_login = upstream_ && judged_.lets != Lets::none && (logs_in(backend_) || !asks());
+        const auto failure =
+            play_check(backend_, judged_.lets == Lets::replicas ? redis::Role::replica : redis::Role::master,
+                       knows_login ? &upstream_->redis : nullptr);
+        if (failure && std::ranges::any_of(backend_.servers, &HaproxyServer::check))
+            add("HAPROXY_CHECK_FAILS", Severity::critical, failure->line,
+                fmt::format("the check of {} can never succeed, so no client gets through", title()), failure->cause,
+                "for a check that works: " + Hint("haproxy generate"));
     }
 
     void role() {
@@ -155,8 +167,8 @@ class Judge {
                     "tcp-check send \"AUTH \\\"${REDIS_PASSWORD}\\\"\\r\\n…\"");
         }
         if (!upstream_ || !asks()) return;
-        if (upstream_->redis.login && !sends(backend_, "auth") && !sends(backend_, "hello"))
-            add("HAPROXY_NO_AUTH", Severity::critical, role_step(backend_)->line,
+        if (upstream_->redis.login && !logs_in(backend_))
+            add("HAPROXY_NO_AUTH", Severity::critical, rejection().line,
                 fmt::format("the check of {} sends no AUTH, but there is a password for Redis", title()),
                 fmt::format("redisctl takes it from: {}; a server that requires it answers INFO with NOAUTH, and "
                             "counts as down",
@@ -214,10 +226,9 @@ class Judge {
 
     void speed() {
         if (!asks()) return;
-        const HaproxyStep* role = role_step(backend_);
-        const bool waits = !sends(backend_, "quit", role);
+        const bool waits = rejection().times_out;
         if (waits)
-            add("HAPROXY_SLOW_CHECK", Severity::warning, role->line,
+            add("HAPROXY_SLOW_CHECK", Severity::warning, rejection().line,
                 fmt::format("the check of {} notices only at its timeout that a server is not the {} any more ({})",
                             title(), judged_.lets == Lets::master ? "master" : "replica",
                             backend_.check_timeout ? "timeout check " + seconds(backend_.check_timeout->time)
@@ -282,6 +293,12 @@ class Judge {
                     fmt::format("no node has the address {}", printable(address_text(server))),
                     "remove the server, or name the right one; to see the addresses: " + Hint("pods"), server.name);
         }
+        // A frontend can choose among backends of one server each. The first of them reports for all.
+        for (const HaproxyJudged& other : all_) {
+            if (!alone() || !has_one_server(*other.backend) || other.lets != judged_.lets) continue;
+            if (&other < &judged_) return;
+            there.insert(other.nodes.front());
+        }
         if (guess) return;
         for (const UpstreamNode& node : upstream_->nodes)
             if (!there.contains(node.name))
@@ -292,7 +309,7 @@ class Judge {
     }
 
     void two_masters() {
-        if (judged_.lets == Lets::master && !backend_.counts_servers)
+        if (judged_.lets == Lets::master && !backend_.counts_servers && !alone())
             add("HAPROXY_TWO_MASTERS", Severity::info, backend_.line,
                 fmt::format("if two nodes report the role master, {} writes to both", title()),
                 "an old master that comes back does so until it is demoted, and its writes are lost",
@@ -300,12 +317,14 @@ class Judge {
     }
 
     void timeouts() {
-        if (backend_.has_tunnel_timeout) return;
-        for (const auto& timeout : {backend_.client_timeout, backend_.server_timeout})
+        const auto& tunnel = backend_.tunnel_timeout;
+        for (const auto& timeout :
+             {tunnel ? tunnel : backend_.client_timeout, tunnel ? tunnel : backend_.server_timeout})
             if (timeout && timeout->time > Millis(0) && timeout->time <= kShortIdle) {
                 add("HAPROXY_SHORT_TIMEOUT", Severity::info, timeout->line,
                     fmt::format("{} closes idle connections after {}", title(), seconds(timeout->time)),
-                    "pools and subscribers are idle for longer", "timeout client 1h\ntimeout server 1h");
+                    "pools and subscribers are idle for longer",
+                    tunnel ? "timeout tunnel 1h" : "timeout client 1h\ntimeout server 1h");
                 return;
             }
     }
@@ -313,6 +332,7 @@ class Judge {
     const HaproxyJudged& judged_;
     const HaproxyBackend& backend_;
     const std::optional<Upstream>& upstream_;
+    const std::vector<HaproxyJudged>& all_;
     std::vector<HaproxyProblem>& problems_;
 };
 
@@ -326,6 +346,8 @@ std::string_view lets_name(Lets lets) {
             return "replicas";
         case Lets::all:
             return "all";
+        case Lets::none:
+            return "none";
         case Lets::unknown:
             return "unknown";
     }
@@ -357,9 +379,9 @@ HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const 
         HaproxyJudged judged{&backend, lets_of(backend), {}, has_writes_beside(backend, backends)};
         for (const HaproxyServer& server : backend.servers)
             judged.nodes.push_back(upstream ? node_of(server, *upstream) : std::string());
-        Judge(judged, upstream, verdict.problems).judge();
         verdict.backends.push_back(std::move(judged));
     }
+    for (const HaproxyJudged& judged : verdict.backends) Judge(judged, upstream, verdict).judge();
     if (verdict.backends.empty())
         verdict.problems.push_back(
             {"HAPROXY_NO_BACKEND", Severity::critical, backends.empty() ? 1 : backends.front().line, "", "",

@@ -23,7 +23,7 @@ struct HaproxyProblem {
 
 // A backend that leads to Redis, and what its check lets through.
 struct HaproxyJudged {
-    enum class Lets { master, replicas, all, unknown };
+    enum class Lets { master, replicas, all, none, unknown };
     const HaproxyBackend* backend;
     Lets lets = Lets::all;
     std::vector<std::string> nodes;  // of each server: the node that it is; empty when it is none, or cannot be told
@@ -35,7 +35,7 @@ struct HaproxyVerdict {
     std::vector<HaproxyProblem> problems;  // by line
 };
 
-std::string_view lets_name(HaproxyJudged::Lets lets);  // "master", "replicas", "all", "unknown"
+std::string_view lets_name(HaproxyJudged::Lets lets);  // "master", "replicas", "all", "none", "unknown"
 
 // upstream: nullopt when no server was asked; then nothing is said about nodes, passwords and TLS.
 HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const std::optional<Upstream>& upstream);

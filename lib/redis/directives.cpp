@@ -37,12 +37,6 @@ std::optional<std::string> take_word(std::string_view& line) {
     return word;
 }
 
-std::vector<std::string> unquoted_words(std::string_view line) {
-    std::vector<std::string> words;
-    while (std::optional<std::string> word = take_word(line)) words.push_back(std::move(*word));
-    return words;
-}
-
 std::string joined(const std::vector<std::string>& words, size_t first) {
     std::string value;
     for (size_t i = first; i < words.size(); i++) value += (i > first ? " " : "") + words[i];
@@ -98,6 +92,12 @@ std::optional<double> bytes_of(std::string_view text) {
 }
 
 }  // namespace
+
+std::vector<std::string> unquoted_words(std::string_view line) {
+    std::vector<std::string> words;
+    while (std::optional<std::string> word = take_word(line)) words.push_back(std::move(*word));
+    return words;
+}
 
 Directives directives_of_file(std::string_view text) {
     Directives directives;

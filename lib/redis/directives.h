@@ -14,6 +14,9 @@ namespace redisctl::redis {
 // behind the other. Values are words with one blank between, quotes resolved.
 using Directives = std::map<std::string, std::string, std::less<>>;
 
+// The words of a line of redis.conf, or of an inline command. An open quote ends with the line.
+std::vector<std::string> unquoted_words(std::string_view line);
+
 // Lines that are none are passed over; what is behind an `include` is not in it.
 Directives directives_of_file(std::string_view text);
 

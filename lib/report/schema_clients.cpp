@@ -26,7 +26,7 @@ Json haproxy_check_item() {
                 {"node", text_or_null("the node with this address; null if there is none, or if it is unknown")}});
     const Json backend = object({{"name", text()},
                                  {"line", integer()},
-                                 {"lets", one_of({"master", "replicas", "all", "unknown"})},
+                                 {"lets", one_of({"master", "replicas", "all", "none", "unknown"})},
                                  {"servers", array(server)}});
     const Json problem = object({{"code", text()},
                                  {"severity", one_of({"info", "warning", "critical"})},

@@ -26,6 +26,10 @@ std::vector<FindingCode> client_finding_codes() {
          "the check sends the name of a variable instead of its value: HAProxy replaces ${NAME} only between double "
          "quotes",
          "put double quotes around what is sent"},
+        {"HAPROXY_CHECK_FAILS", haproxy, critical, "",
+         "the check fails on every server: a missing line end, wrong quoting, a wrong password, or text that never "
+         "comes",
+         "correct the line that the finding names"},
         {"HAPROXY_NO_TLS", haproxy, critical, "", "Redis uses TLS, but the check does not", "add `ssl` or `check-ssl`"},
         {"HAPROXY_HTTP_MODE", haproxy, critical, "", "HAProxy treats Redis as HTTP", "set `mode tcp`"},
         {"HAPROXY_SESSIONS_STAY", haproxy, critical, "warning for reads",

@@ -1,0 +1,25 @@
+// A backend's health check, played against a model of a Redis server. Pure.
+// Sources: HAProxy 2.6 src/tcpcheck.c; redis src/networking.c. tests/redis/test_haproxy_differential.py compares the
+// model with both.
+#pragma once
+
+#include "client_config/haproxy_backends.h"
+#include "client_config/upstream.h"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+namespace redisctl::clients {
+
+struct CheckFailure {
+    size_t line = 0;
+    std::string cause;
+    bool times_out = false;  // the connection stays open, so HAProxy waits for more
+};
+
+// nullopt: the server counts as up. What the model does not know is assumed to match.
+// `credential`: what the server requires; nullptr: any login succeeds, and none is needed.
+std::optional<CheckFailure> play_check(const HaproxyBackend& backend, redis::Role role, const Credential* credential);
+
+}  // namespace redisctl::clients
