@@ -131,7 +131,8 @@ Error not_whole(const AofSet& set, const std::string& cause) {
 
 Result<void> all_right(const AofSet& set, const std::vector<Check>& checks) {
     for (const Check& check : checks)
-        if (check.has_failed()) return fail(not_whole(set, fmt::format("{}: {}", check.name, check.value)));
+        if (check.has_failed() && check.name != restorable_check)
+            return fail(not_whole(set, fmt::format("{}: {}", check.name, check.value)));
     return {};
 }
 

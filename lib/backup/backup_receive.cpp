@@ -1,5 +1,6 @@
 #include "backup/backup_receive.h"
 
+#include "backup/check.h"
 #include "backup/transfer_progress.h"
 #include "base/interrupt.h"
 #include "base/sha256.h"
@@ -68,6 +69,7 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
     manifest.rdb_version = facts.version;
     if (facts.not_counted.empty()) manifest.keys = facts.databases;
     manifest.not_counted = facts.not_counted;
+    manifest.not_restorable = backup::why_not_restorable(facts);
     manifest.functions = facts.functions;
     manifest.checksum = redis::checksum_name(facts.checksum);
     manifest.sha256 = sha256.hex();

@@ -69,7 +69,12 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, size_t retain) {
     const Manifest& manifest = backup.manifest();
     Saved done{manifest, backup.manifest_path(), backup.manifest_path(), {}, {}, {}};
     if (manifest.has_rdb()) done.path = backup.folder() + "/" + manifest.file;
-    if (retain > 0) let_go(backup.folder(), retain, done);
+    if (!manifest.not_restorable.empty())
+        done.not_deleted = Error{ErrorCode::conflict, "the backup was saved, but cannot be relied on",
+                                 manifest.not_restorable + "; no older backup was deleted",
+                                 manifest.keys ? Hint("status") : Hint("backup verify", done.path), "NOT_RESTORABLE"};
+    else if (retain > 0)
+        let_go(backup.folder(), retain, done);
     return done;
 }
 

@@ -40,6 +40,7 @@ std::optional<uint64_t> size_of(const fs::path& path) {
 CatalogEntry shelved(Manifest manifest, const fs::path& path) {
     CatalogEntry backup{std::move(manifest), path, path, {}};
     if (!backup.manifest.missing.empty()) backup.state = "incomplete";
+    if (!backup.manifest.not_restorable.empty()) backup.state = "unrestorable";
     bool missing = false, other_size = false;
     const auto compare = [&](const std::optional<uint64_t>& now, uint64_t then) {
         missing = missing || !now;

@@ -96,6 +96,13 @@ Result<Check> part_check(const std::string& path, const Part& part, Counted* cou
 
 }  // namespace
 
+std::string why_not_restorable(const redis::RdbFacts& facts) {
+    if (facts.has_restore_record)
+        return "it has only a part of the data, because a restore of the instance was running or had been interrupted";
+    if (facts.not_counted.empty()) return {};
+    return fmt::format("redisctl cannot parse it ({}), so a restore needs a local server that can", facts.not_counted);
+}
+
 bool Checked::whole() const {
     return std::none_of(checks.begin(), checks.end(), [](const Check& check) { return check.has_failed(); });
 }
@@ -145,6 +152,8 @@ Result<Checked> check_rdb(const std::string& path, const std::optional<Manifest>
     else
         checks.push_back({"checksum", changes::Verdict::unknown, "", "it has none (rdbchecksum no)"});
     checks.push_back(keys_check(facts, manifest));
+    if (const std::string why = why_not_restorable(facts); !why.empty())
+        checks.push_back({restorable_check, changes::Verdict::block, "", why});
     return checked;
 }
 

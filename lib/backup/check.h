@@ -12,10 +12,15 @@
 
 namespace redisctl::backup {
 
-// Named size, sha256, rdb, checksum, keys, part, commands or complete.
+// Named size, sha256, rdb, checksum, keys, restorable, part, commands or complete.
 using changes::Check;
 
 inline constexpr const char* complete_check = "complete";
+// Only present if it fails. The file is undamaged, so a restore may still be tried.
+inline constexpr const char* restorable_check = "restorable";
+
+// Why an undamaged RDB with these contents cannot be relied on to bring an instance back; empty if it can.
+std::string why_not_restorable(const redis::RdbFacts& facts);
 
 struct Checked {
     std::vector<Check> checks;

@@ -54,6 +54,7 @@ Json rdb_json(const Manifest& manifest) {
     json["rdbVersion"] = manifest.rdb_version;
     json["keys"] = keys_json(manifest);
     json["notCounted"] = text_or_null(valid_utf8(manifest.not_counted));
+    json["notRestorable"] = text_or_null(valid_utf8(manifest.not_restorable));
     json["functions"] = manifest.functions;
     json["checksum"] = text_or_null(manifest.checksum);
     json["file"] = text_or_null(manifest.file);
@@ -98,6 +99,7 @@ void read_rdb(const Json& json, Manifest& manifest) {
     manifest.rdb_version = json.at("rdbVersion");
     manifest.keys = read_keys(json.at("keys"));
     manifest.not_counted = text_of(json, "notCounted");
+    if (json.contains("notRestorable")) manifest.not_restorable = text_of(json, "notRestorable");
     manifest.functions = json.at("functions");
     manifest.checksum = text_of(json, "checksum");
     manifest.file = json.at("file");

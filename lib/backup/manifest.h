@@ -54,6 +54,7 @@ struct Manifest {
     // nullopt: not counted, and why.
     std::optional<std::map<uint64_t, redis::RdbDatabase>> keys;
     std::string not_counted;
+    std::string not_restorable;  // why_not_restorable(), when it was made; empty: it can be restored
     uint64_t functions = 0;
     std::string checksum;  // good | absent, of the RDB's own
     std::string file;      // its name, as of Part

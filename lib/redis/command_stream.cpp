@@ -6,12 +6,13 @@
 
 #include <algorithm>
 #include <cctype>
+#include <utility>
 
 namespace redisctl::redis {
 
 namespace {
 
-constexpr size_t longest_line = 32, longest_name = 256;
+constexpr size_t longest_line = 32, longest_name = 256, longest_annotation = 1024;
 constexpr int64_t most_bytes_of_one = int64_t{1} << 40;
 
 }  // namespace
@@ -30,6 +31,7 @@ Result<void> CommandStream::feed(std::string_view bytes) {
         const In in = in_;
         const std::string_view rest = bytes.substr(at);
         size_t taken = 0;
+        bool is_annotation = false;
         if (in == In::text) {
             taken = static_cast<size_t>(std::min<uint64_t>(left_, rest.size()));
             if (!named_) name_ += rest.substr(0, taken);
@@ -38,11 +40,17 @@ Result<void> CommandStream::feed(std::string_view bytes) {
         } else {
             const size_t end = rest.find('\n');
             taken = end == std::string_view::npos ? rest.size() : end + 1;
-            line_ += rest.substr(0, std::min(taken, longest_line + 1));
-            if (line_.size() > longest_line) return fail(broken("a line is too long"));
+            line_ += rest.substr(0, std::min(taken, longest_annotation + 1));
+            is_annotation = in == In::count && line_.front() == '#';
+            if (line_.size() > (is_annotation ? longest_annotation : longest_line)) return fail(broken("a line is too long"));
         }
         at += taken;
         read_ += taken;
+        if (is_annotation) {
+            from = at;
+            if (line_.ends_with('\n')) TRY(visitor_.annotation(trim(std::exchange(line_, {}).substr(1))));
+            continue;
+        }
         const bool was_named = named_;
         if (in == In::text ? left_ == 0 : line_.ends_with('\n')) TRY(in == In::text ? text_ends() : line_ends());
         if (named_ && !was_named && !held_.empty()) {

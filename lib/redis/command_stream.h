@@ -17,6 +17,8 @@ class CommandVisitor {
     virtual Result<void> command(std::string_view name) = 0;  // one begins; in upper case
     virtual Result<void> bytes(std::string_view raw) = 0;     // of it, from its first byte on, piece by piece
     virtual Result<void> ends() = 0;
+    // A line of an AOF between two commands, without its '#' and its line end: "TS:1700000000".
+    virtual Result<void> annotation(std::string_view /*text*/) { return {}; }
 };
 
 class CommandStream {
@@ -29,6 +31,7 @@ class CommandStream {
 
     uint64_t read() const { return read_; }  // bytes, all in all
     bool between_commands() const { return in_ == In::count && line_.empty(); }
+    std::string_view held() const { return held_; }  // the start of a command that the visitor has not received yet
 
   private:
     Result<void> line_ends();

@@ -8,6 +8,9 @@
 
 namespace redisctl::redis {
 
+// This key exists while a restore is writing to an instance (session/restore_record.h).
+inline constexpr std::string_view restore_record_key = "redisctl:restore";
+
 struct RdbDatabase {
     uint64_t keys = 0;
     uint64_t expiring = 0;  // of them, those with a time to live; also those whose time has come
@@ -29,6 +32,7 @@ struct RdbFacts {
     // Why keys were counted only up to some point, or not at all: a kind of value that is not known here. Empty: all
     // were. The checksum covers the whole all the same.
     std::string not_counted;
+    bool has_restore_record = false;
     RdbChecksum checksum = RdbChecksum::absent;  // known at the end
 
     uint64_t keys() const;

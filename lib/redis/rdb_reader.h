@@ -1,5 +1,5 @@
 // An RDB as it comes: its keys counted, its checksum checked, nothing of it kept. Values are walked over by their
-// lengths; what is compressed stays so. Formats 1 to 12: Redis up to 8.x, Valkey up to 8.x (src/rdb.h, rdb.c).
+// lengths; what is compressed stays so. A file of any format number is read up to its first unknown type.
 #pragma once
 
 #include "base/result.h"

@@ -38,6 +38,12 @@ std::string_view rdb_value_shape(uint8_t type, bool valkey) {
             return "*(ss)llllllll*(slll*(x8l)*(s8*(x)))";
         case 21:  // and when the consumers were active
             return "*(ss)llllllll*(slll*(x8l)*(s88*(x)))";
+        case 26:  // and the producers of idempotent entries (IDMP), with their IDs and counters
+            return "*(ss)llllllll*(slll*(x8l)*(s88*(x)))ll*(s*(sll))ll";
+        case 27:  // and the entries that each group has released (XNACK)
+            return "*(ss)llllllll*(slll*(x8l)*(s88*(x))*(x))ll*(s*(sll))ll";
+        case 28:
+            return "a";
         case 24:  // hash with a time to live a field
             return "8*(lss)";
         case 25:  // the same as a listpack

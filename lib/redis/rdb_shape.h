@@ -9,12 +9,15 @@ namespace redisctl::redis {
 // A word for each thing that follows:
 //   s  a string: its length (or how it is coded), then its bytes
 //   l  a length
-//   1, 4, 8, x  one, four, eight, sixteen bytes
+//   4, 8, x  four, eight, sixteen bytes
 //   d  a double as text: one byte for its length, 253 to 255 for what is no number
 //   m  what a module saved, piece by piece, up to its end mark
+//   a  an array: the number of elements, a flag and the insert position if it is 1, then "lt" for each element
+//   t  a tag, and the string or the eight bytes that it announces
 //   *(…)  a length, and so many times what is in the brackets
 // Empty: a type that is not known here.
 // Source: redis 8.0 src/rdb.c rdbLoadObject; valkey has the same up to type 21, and from 9.0 on one of its own.
+// Types 26 to 28 are checked against DUMP of Redis 8.8.
 // `valkey`: the file begins with that word.
 std::string_view rdb_value_shape(uint8_t type, bool valkey = false);
 

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -15,14 +16,15 @@ struct Formats {
     Minor since, until;  // both included
     int format;
 };
-constexpr std::array<Formats, 7> redis_formats{{{{3, 2}, {3, 2}, 7},
+constexpr std::array<Formats, 8> redis_formats{{{{3, 2}, {3, 2}, 7},
                                                 {{4, 0}, {4, 0}, 8},
                                                 {{5, 0}, {6, 2}, 9},
                                                 {{7, 0}, {7, 0}, 10},
                                                 {{7, 2}, {7, 2}, 11},
                                                 {{7, 4}, {8, 4}, 12},
-                                                {{8, 6}, {8, 6}, 13}}};
-constexpr std::array<Formats, 2> valkey_formats{{{{7, 2}, {8, 1}, 11}, {{9, 0}, {9, 0}, 80}}};
+                                                {{8, 6}, {8, 6}, 13},
+                                                {{8, 8}, {8, 8}, 14}}};
+constexpr std::array<Formats, 2> valkey_formats{{{{7, 2}, {8, 1}, 11}, {{9, 0}, {9, 1}, 80}}};
 
 // Valkey keeps away from the numbers that Redis took after the two parted, and Redis knows none so high.
 constexpr int first_foreign = 12, last_foreign = 79;
@@ -48,6 +50,14 @@ std::optional<int> rdb_version_of(const Release& release) {
     const auto minor = minor_of(release.version);
     if (!minor) return std::nullopt;
     return release.server == "valkey" ? format_of(valkey_formats, *minor) : format_of(redis_formats, *minor);
+}
+
+int oldest_format_with(uint8_t type, int format) {
+    // The last type of each format, from 9 on.
+    constexpr std::array<uint8_t, 6> last_types{15, 19, last_common_type, 25, 26, 28};
+    const auto* found = std::ranges::lower_bound(last_types, type);
+    if (found == last_types.end() || (type > last_common_type && format > last_foreign)) return format;
+    return std::min(format, 9 + static_cast<int>(found - last_types.begin()));
 }
 
 bool only_number_differs(const Release& reader, const Release& writer) {

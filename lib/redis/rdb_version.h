@@ -13,12 +13,14 @@ struct Release {
     std::string_view version;  // "7.0.15"
 };
 
-// The last format that both Redis and Valkey know, and the last type of a value in it (redis/rdb_shape.cpp).
-inline constexpr int last_common_format = 11;
+// The last type of a value that both Redis and Valkey know (redis/rdb_shape.cpp).
 inline constexpr uint8_t last_common_type = 21;
 
 // nullopt: not known of this release.
 std::optional<int> rdb_version_of(const Release& release);
+
+// The oldest format, from 9 on, that has this value type of a file in `format`; `format` if the type is unknown.
+int oldest_format_with(uint8_t type, int format);
 
 // Could the reader load it if only its number were another one? Valkey loads nothing from Redis 7.4 and later for that.
 bool only_number_differs(const Release& reader, const Release& writer);

@@ -14,10 +14,10 @@ namespace redisctl::redis::rdb {
 namespace {
 
 constexpr size_t header_size = 9;  // REDIS0011, VALKEY080
-constexpr int newest_version = 12, valkeys_version = 80;
 constexpr size_t longest_note = 1024, most_notes = 64;
 
 enum Opcode : uint8_t {
+    key_metadata = 243,  // Redis 8.6; another thing in Valkey
     function2 = 245,
     idle = 248,
     frequency = 249,
@@ -33,6 +33,11 @@ std::optional<std::string> short_string(Front& front) {
     Front head = front;
     const std::optional<uint64_t> size = head.string_head();
     return size && *size <= longest_note ? front.string() : std::nullopt;
+}
+
+// Short names are never compressed.
+bool is_restore_record(Front name) {
+    return name.byte() == restore_record_key.size() && name.take(restore_record_key.size()) == restore_record_key;
 }
 
 }  // namespace
@@ -56,7 +61,7 @@ Result<void> Walk::feed(std::string_view bytes) {
             TRY(tell(bytes.substr(0, taken)));
         } else {
             Front front(bytes);
-            const bool in_value = in_ == In::value;
+            const bool in_value = in_ == In::value || in_ == In::metadata;
             try {
                 TRY(step(front));
             } catch (const Short&) {
@@ -69,11 +74,13 @@ Result<void> Walk::feed(std::string_view bytes) {
         walked_ += taken;
         bytes.remove_prefix(taken);
         if (in_ == In::value && frames_.empty()) TRY(end_value());
+        if (in_ == In::metadata && frames_.empty()) in_ = In::between;
     }
     return {};
 }
 
 Result<void> Walk::tell(std::string_view bytes) {
+    if (visitor_ && in_ == In::metadata) metadata_ += bytes;
     return visitor_ && in_ == In::value && !bytes.empty() ? visitor_->value(bytes) : Result<void>{};
 }
 
@@ -104,9 +111,6 @@ Result<void> Walk::header(Front& front) {
     facts_.version = static_cast<int>(*version);
     begun_ = true;
     valkey_ = valkey;
-    if (facts_.version > (valkey ? valkeys_version : newest_version))
-        facts_.not_counted = fmt::format("its format {} is too new; redisctl can read up to {}", printable(magic),
-                                         valkey ? valkeys_version : newest_version);
     return {};
 }
 
@@ -149,6 +153,12 @@ Result<void> Walk::opcode(Front& front) {
         frames_.push_back({shape});
         return {};
     }
+    if (code == key_metadata && !valkey_) {
+        frames_.push_back({"*(4m)"});  // for each module: its class, then its data
+        in_ = In::metadata;
+        return {};
+    }
+    if (code == 0 && is_restore_record(front)) facts_.has_restore_record = true;
     return begin_value(code);
 }
 
@@ -178,7 +188,11 @@ Result<void> Walk::key_name(Front& front) {
     if (!name) return fail(broken("invalid key name"));
     key_.name = std::move(*name);
     in_ = In::value;
-    return visitor_->key(key_);
+    if (metadata_.empty()) return visitor_->key(key_);
+    // A DUMP starts with the metadata, and the real type follows it.
+    metadata_ += static_cast<char>(std::exchange(key_.type, key_metadata));
+    TRY(visitor_->key(key_));
+    return visitor_->value(std::exchange(metadata_, {}));
 }
 
 Result<void> Walk::function(Front& front) {
@@ -226,14 +240,9 @@ Result<void> Walk::piece(Front& front) {
             if (!length || length->coded) return fail(broken("invalid length"));
             break;
         }
-        case '1':
-            to_skip_ = 1;
-            break;
         case '4':
-            to_skip_ = 4;
-            break;
         case '8':
-            to_skip_ = 8;
+            to_skip_ = static_cast<uint64_t>(frame.shape[frame.at] - '0');
             break;
         case 'x':
             to_skip_ = 16;
@@ -245,6 +254,10 @@ Result<void> Walk::piece(Front& front) {
         }
         case 'm':
             return of_module(front);
+        case 'a':
+            return array(front);
+        case 't':
+            return array_element(front);
         case '*':
             return group(front);
         default:
@@ -263,6 +276,26 @@ Result<void> Walk::of_module(Front& front) {
         frames_.back().at++;
     else
         frames_.push_back({pieces[code->value]});
+    return {};
+}
+
+Result<void> Walk::array(Front& front) {
+    const auto elements = front.length(), has_position = front.length();
+    if (!elements || elements->coded || !has_position || has_position->value > 1) return fail(broken("invalid array"));
+    frames_.back().at++;
+    if (elements->value > 0) frames_.push_back({"lt", elements->value});
+    if (has_position->value == 1) frames_.push_back({"l"});
+    return {};
+}
+
+Result<void> Walk::array_element(Front& front) {
+    static constexpr std::string_view by_tag[] = {"s", "8", "8", "s"};  // string, integer, double, short string
+    const uint8_t tag = front.byte();
+    frames_.back().at++;
+    if (tag < std::size(by_tag))
+        frames_.push_back({by_tag[tag]});
+    else
+        facts_.not_counted = fmt::format("at byte {}: unknown type {} in an array", walked_, tag);
     return {};
 }
 

@@ -47,6 +47,8 @@ class Walk {
     Result<void> key_name(Front& front);
     Result<void> piece(Front& front);
     Result<void> of_module(Front& front);
+    Result<void> array(Front& front);
+    Result<void> array_element(Front& front);
     Result<void> group(Front& front);
     Result<void> tell(std::string_view bytes);
     Result<void> end_value();
@@ -59,7 +61,8 @@ class Walk {
     std::vector<Frame> frames_;
     RdbDatabase* database_ = nullptr;
     RdbKey key_;  // what is known of the next one, or of the one whose value is walked over
-    enum class In { between, name, value } in_ = In::between;
+    std::string metadata_;  // what modules have attached to the next key; only kept for a visitor
+    enum class In { between, metadata, name, value } in_ = In::between;
     bool begun_ = false, ended_ = false, valkey_ = false;
 };
 

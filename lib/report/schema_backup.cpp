@@ -29,6 +29,7 @@ Json with_manifest(const Members& more) {
                       {"additionalProperties", database},
                       {"description", "by database (db0); null if they were not counted"}}},
         {"notCounted", text_or_null("why the keys were not counted; null if they were")},
+        {"notRestorable", text_or_null("why a restore cannot be relied on; null if it can")},
         {"functions", integer_or_null("number of function libraries")},
         {"checksum", or_null(one_of({"good", "absent"}))},
         {"file", text_or_null("name of the RDB file")},
@@ -74,7 +75,7 @@ Json backup_plan_item() {
 Json backup_list_item() {
     return with_manifest({{"path", text()},
                           {"manifest", text("path of the manifest")},
-                          {"state", one_of({"ok", "incomplete", "missing", "size"})}});
+                          {"state", one_of({"ok", "incomplete", "missing", "size", "unrestorable"})}});
 }
 
 Json backup_check_item() {

@@ -7,7 +7,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <chrono>
 
 namespace redisctl {
@@ -27,7 +26,10 @@ class Survey final : public redis::RdbVisitor {
         if (file_.first_key.empty()) file_.first_key = key.name;
         name_ = fmt::format("{} of db{}", printable(key.name.substr(0, 200)), key.database);
         if (key.type == module_value && file_.of_modules++ == 0) file_.first_of_module = name_;
-        if (key.type > redis::last_common_type && file_.first_of_new_type.empty()) file_.first_of_new_type = name_;
+        if (key.type > file_.newest_type) {
+            file_.newest_type = key.type;
+            file_.key_of_newest_type = name_;
+        }
         length_ = 0;
         return {};
     }
@@ -73,7 +75,7 @@ uint64_t RestoreFile::expired() const {
 }
 
 int RestoreFile::payload_format() const {
-    return first_of_new_type.empty() ? std::min(facts.version, redis::last_common_format) : facts.version;
+    return redis::oldest_format_with(newest_type, facts.version);
 }
 
 Result<RestoreFile> read_restore_file(const backup::Named& named) {
@@ -86,7 +88,7 @@ Result<RestoreFile> read_restore_file(const backup::Named& named) {
     Survey survey(file);
     TRY_ASSIGN(backup::Checked checked, backup::check_rdb(named.path, named.manifest, &survey));
     for (const backup::Check& check : checked.checks)
-        if (check.has_failed())
+        if (check.has_failed() && check.name != backup::restorable_check)
             return fail(not_whole(named.path, fmt::format("{}: {}", check.name, check.value), check.hint));
     if (!checked.facts->not_counted.empty()) return fail(not_whole(named.path, checked.facts->not_counted));
     file.facts = std::move(*checked.facts);
@@ -96,7 +98,7 @@ Result<RestoreFile> read_restore_file(const backup::Named& named) {
 }
 
 bool is_over(const redis::RdbKey& key, int64_t now_ms) {
-    return key.name == "redisctl:lock" || key.name == "redisctl:switch" ||
+    return key.name == "redisctl:lock" || key.name == "redisctl:switch" || key.name == redis::restore_record_key ||
            (key.expires_at_ms && *key.expires_at_ms <= now_ms);
 }
 

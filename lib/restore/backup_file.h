@@ -28,7 +28,8 @@ struct RestoreFile {
     uint64_t largest = 0;         // its value, as RESTORE takes it
     std::string first_of_module;  // printable: a key whose value a module made; empty: none
     uint64_t of_modules = 0;
-    std::string first_of_new_type;  // printable: a key of a type that came after Redis and Valkey parted; empty: none
+    uint8_t newest_type = 0;
+    std::string key_of_newest_type;  // printable; empty: all are strings
     // Where the values lie that are too large to be held: by the key's place in the file, from 0 on, the length of the
     // value behind its type.
     std::map<uint64_t, uint64_t> large;

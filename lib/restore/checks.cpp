@@ -95,8 +95,8 @@ class RestoreJudge {
             checks_.push_back(
                 {"restore", Verdict::block, picture_.master,
                  fmt::format(
-                     "{} does not know format {}{}", target_.version, file_.facts.version,
-                     file_.first_of_new_type.empty() ? "" : ", which key " + file_.first_of_new_type + " needs"),
+                     "{} does not know format {}{}", target_.version, file_.payload_format(),
+                     file_.key_of_newest_type.empty() ? "" : ", which key " + file_.key_of_newest_type + " needs"),
                  "a server that knows the format",
                  fmt::format("restore to a server that is not older than the one that saved the file{}", saved_by())});
         else

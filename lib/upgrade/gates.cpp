@@ -134,6 +134,10 @@ changes::Check backup_gate(const topology::Picture& picture, const std::string& 
         gate.value = fmt::format("{} is {}", newest->manifest.id, whole ? "of unknown age" : "incomplete");
         return gate;
     }
+    if (!newest->manifest.not_restorable.empty()) {
+        gate.value = fmt::format("{}: {}", newest->manifest.id, printable(newest->manifest.not_restorable));
+        return gate;
+    }
     const int64_t age = std::max<int64_t>(0, now_seconds - *made);
     gate.value = fmt::format("{}, {} h {} min old", newest->manifest.id, age / 3600, age % 3600 / 60);
     gate.verdict = changes::verdict_if(Millis(std::chrono::seconds(age)) <= max_age);

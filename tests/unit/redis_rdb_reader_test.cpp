@@ -120,14 +120,28 @@ TEST_CASE("what is not known is not counted, and the checksum counts all the sam
     CHECK(read(body + "x12345678").error().reason == "RDB_CUT");
 }
 
-TEST_CASE("a newer format is not counted") {
-    for (const auto& [magic, newest] : {std::pair{"REDIS0013", "12"}, {"VALKEY081", "80"}}) {
+TEST_CASE("a file is judged by its contents, not by its format number") {
+    for (const char* magic : {"REDIS0013", "REDIS0079", "VALKEY081"}) {
         CAPTURE(magic);
         const auto facts = read(sealed(magic + in_db_0.substr(9) + key));
         REQUIRE(facts);
-        CHECK(facts->not_counted == "its format "s + magic + " is too new; redisctl can read up to " + newest);
-        CHECK(facts->keys() == 0);
+        CHECK(facts->not_counted.empty());
+        CHECK(facts->keys() == 1);
     }
+}
+
+TEST_CASE("an array is read with and without an insert position, up to an unknown element type") {
+    const std::string elements = "\0\3"s + text("x") + "\5\1"s + little_endian(7);
+    const auto facts = read(sealed(in_db_0 + "\x1c"s + text("a") + "\2\0"s + elements + "\x1c"s + text("b") +
+                                   "\2\1\5"s + elements + key));
+    REQUIRE(facts);
+    CHECK(facts->keys() == 3);
+    CHECK(read(sealed(in_db_0 + "\x1c"s + text("a") + "\1\0\0\4?"s))->not_counted.ends_with("type 4 in an array"));
+}
+
+TEST_CASE("the record of an unfinished restore is noticed") {
+    CHECK(read(sealed(in_db_0 + key + "\0"s + text("redisctl:restore") + text("{}")))->has_restore_record);
+    CHECK_FALSE(read(sealed(in_db_0 + "\0"s + text("redisctl:restorf") + text("{}")))->has_restore_record);
 }
 
 TEST_CASE("a hash of Valkey 9 with a time to live a field is counted") {

@@ -18,6 +18,17 @@ TEST_CASE("the format that a release writes") {
     CHECK(rdb_version_of({"redis", "unstable"}) == std::nullopt);
 }
 
+TEST_CASE("a value needs only the oldest format that has its type") {
+    CHECK(oldest_format_with(0, 14) == 9);
+    CHECK(oldest_format_with(0, 7) == 7);
+    CHECK(oldest_format_with(18, 80) == 10);
+    CHECK(oldest_format_with(21, 80) == 11);
+    CHECK(oldest_format_with(22, 80) == 80);
+    CHECK(oldest_format_with(25, 14) == 12);
+    CHECK(oldest_format_with(27, 15) == 14);
+    CHECK(oldest_format_with(29, 15) == 15);
+}
+
 TEST_CASE("an older server cannot load what a newer one writes") {
     CHECK(can_load({"redis", "8.0.2"}, {"redis", "7.0.15"}) == true);
     CHECK(can_load({"redis", "7.0.15"}, {"redis", "8.0.2"}) == false);
