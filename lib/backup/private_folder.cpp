@@ -19,7 +19,7 @@ Result<PrivateFolder> PrivateFolder::create(const std::string& above, std::strin
     std::string path = fmt::format("{}/{}-XXXXXX", error ? above : absolute.string(), name);
     if (::mkdtemp(path.data()) == nullptr)
         return fail(ErrorCode::io, fmt::format("no folder can be created in {}", printable(above)),
-                    std::strerror(errno), "use another folder: --work-dir FOLDER");
+                    std::strerror(errno), "set TMPDIR to a writable directory");
     return PrivateFolder(std::move(path));
 }
 

@@ -35,6 +35,7 @@ class RestoreJudge {
         flush();
         replicas();
         durability();
+        record();
         return std::move(checks_);
     }
 
@@ -246,6 +247,16 @@ class RestoreJudge {
                            : target_.saves ? "no AOF, but the server saves an RDB by itself"
                                            : "neither AOF nor save: nothing is written to disk",
                            "AOF, or save", kept ? "" : "afterwards: " + Hint("exec", "--", "BGSAVE")});
+    }
+
+    void record() {
+        if (file_.facts.has_restore_record)
+            checks_.push_back({"complete", Verdict::warn, "", "the file was saved during an unfinished restore",
+                               "all data of its instance", Hint("backup list")});
+        if (!target_.spare_database)
+            checks_.push_back({"record", Verdict::warn, picture_.master,
+                               "no database is unused: only this machine would know of an interruption",
+                               "an unused database among 1 to 15"});
     }
 
     const RestoreFile& file_;

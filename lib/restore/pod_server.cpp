@@ -1,17 +1,16 @@
 #include "restore/pod_server.h"
 
-#include "backup/atomic_file.h"
-#include "backup/backup_receive.h"
 #include "backup/backup_save.h"
 #include "base/interrupt.h"
 #include "base/new_password.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "changes/runner/wait.h"
 #include "kube/own_objects.h"
 #include "kube/recorded_event.h"
 #include "kube/request.h"
 #include "redis/config_file.h"
-#include "session/info_fields.h"
+#include "restore/loading.h"
 
 #include <fmt/core.h>
 
@@ -21,12 +20,16 @@ namespace redisctl {
 
 namespace {
 
-constexpr Millis server_round{10'000}, server_looks_again{500}, server_look{3'000}, removed_in{10'000};
+constexpr Millis server_round{10'000}, removed_in{10'000};
 constexpr uint16_t port = 6379;
 constexpr int64_t least_life_seconds = 3'600;
 
 bool has_ended(const kube::TemporaryState& state) {
     return state.exit_code || state.phase == "Failed" || state.phase == "Succeeded";
+}
+
+std::string why_of(const kube::TemporaryState& state) {
+    return state.why.empty() ? "its phase is " + state.phase : printable(state.why);
 }
 
 }  // namespace
@@ -74,19 +77,9 @@ Result<void> TemporaryServer::start(Deadline deadline) {
 }
 
 Result<backup::Named> TemporaryServer::fetch(const fleet::Instance& instance, const std::string& folder) {
-    const fleet::Call call{&node_, redis::node_view_requests()};
-    const fleet::Outcome outcome = std::move(fleet_.exec({&call, 1}, Deadline::after(server_round)).front());
-    topology::NodePicture state;
-    state.name = node_.name;
-    TRY_ASSIGN(state.view, outcome.replies.and_then(redis::parse_node_view));
     backup::Manifest manifest = begin_manifest(context_, instance, backup::new_id());
     manifest.file = backup::file_stem(manifest) + ".rdb";
-    TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder, manifest.file));
-    fleet::Snapshot stream = fleet_.snapshot(node_, SaveSettings{}.waiting);
-    TRY(receive_rdb(context_, {&node_, &state, "the temporary server"}, stream, fleet::SnapshotOf::rdb, file,
-                    manifest));
-    TRY(file.keep());
-    return backup::Named{file.path(), manifest};
+    return fetch_loaded(context_, fleet_, node_, folder, std::move(manifest));
 }
 
 Result<void> TemporaryServer::make() {
@@ -118,53 +111,38 @@ Result<kube::TemporaryState> TemporaryServer::look() {
 }
 
 Result<void> TemporaryServer::wait_for_pod(Deadline deadline) {
-    for (;;) {
+    const changes::Wait wait{fmt::format("the temporary pod {} did not start", wanted_.name), deadline.left(),
+                             "NOT_STARTED", "--load-wait 1h, or --storage-class NAME"};
+    Result<void> started = changes::wait_until(context_, wait, [&]() -> Result<std::string> {
         TRY_ASSIGN(const kube::TemporaryState state, look());
         if (state.uid != objects_.front().uid)
             return fail(Error{ErrorCode::conflict, fmt::format("pod {} was replaced", wanted_.name),
                               "the first one was deleted", "run the command again", reasons::gone});
         if (has_ended(state)) return fail(ended(state));
-        if (state.running && !state.ip.empty()) {
-            node_.name = node_.pod = wanted_.name;
-            node_.ns = wanted_.ns;
-            node_.uid = state.uid;
-            node_.address = {state.ip, port};
-            node_.spelled_password = password_;
-            return {};
-        }
-        if (deadline.passed()) return fail(not_started(state));
-        context_.messages().progress(fmt::format("{}: {}", wanted_.name,
-                                               state.why.empty() ? "starts" : printable(state.why)));
-        TRY(context_.loop().pause(Deadline::after(server_looks_again).earlier(deadline)));
-    }
+        if (!state.running || state.ip.empty()) return why_of(state);
+        node_.name = node_.pod = wanted_.name;
+        node_.ns = wanted_.ns;
+        node_.uid = state.uid;
+        node_.address = {state.ip, port};
+        node_.spelled_password = password_;
+        return {};
+    });
+    if (!started && started.error().reason == wait.reason)
+        if (const std::string events = events_of_claim(); !events.empty())
+            started.error().cause += "; its volume: " + events;
+    return started;
 }
 
 Result<void> TemporaryServer::wait_for_data(Deadline deadline) {
-    std::string last = "it has not answered yet";
-    for (;;) {
-        const fleet::Call call{&node_, {{"INFO", "persistence"}}};
-        const fleet::Outcome outcome = std::move(fleet_.exec({&call, 1}, Deadline::after(server_look)).front());
-        if (!outcome.replies && outcome.replies.error().code == ErrorCode::interrupted)
-            return fail(outcome.replies.error());
-        if (outcome.replies) {
-            const auto info = redis::read_info(outcome.replies->front(), "persistence");
-            if (info && redis::flag_of(*info, "loading") == false) return {};
-            last = info ? fmt::format("it has loaded {} % of its data",
-                                      redis::text_of(*info, "loading_loaded_perc").empty()
-                                          ? "?"
-                                          : redis::text_of(*info, "loading_loaded_perc"))
-                        : info.error().message;
-        } else {
-            last = outcome.replies.error().message;
-        }
+    const changes::Wait wait{"the temporary server did not load the data", deadline.left(), "NOT_LOADED_IN_TIME",
+                             Hint::again("--load-wait", "1h")};
+    return changes::wait_until(context_, wait, [&]() -> Result<std::string> {
+        TRY_ASSIGN(std::string pending, still_loading(fleet_, node_));
+        if (pending.empty()) return pending;
         TRY_ASSIGN(const kube::TemporaryState state, look());
         if (has_ended(state)) return fail(ended(state));
-        if (deadline.passed())
-            return fail(Error{ErrorCode::timeout, "the temporary server did not load the data in time", last,
-                              Hint::again("--load-wait", "1h"), "NOT_LOADED_IN_TIME"});
-        context_.messages().progress(fmt::format("{}: {}", wanted_.name, printable(last)));
-        TRY(context_.loop().pause(Deadline::after(server_looks_again).earlier(deadline)));
-    }
+        return pending;
+    });
 }
 
 // Its log says why, and goes with it.
@@ -174,17 +152,10 @@ Error TemporaryServer::ended(const kube::TemporaryState& state) {
     const Result<std::string> log =
         kube::ask(*context_.client(), {access, kube::path_of(pods, wanted_.ns, wanted_.name) + "/log?tailLines=3"},
                   Deadline::after(server_round));
-    std::string cause = state.why.empty() ? "its phase is " + state.phase : state.why;
+    std::string cause = why_of(state);
     if (log && !trim(*log).empty()) cause += "; its last log lines: " + printable(trim(*log));
     return {ErrorCode::refused, "the temporary server did not load the data", std::move(cause),
             "check that the server was healthy when the snapshot was made: " + Hint("snapshot list"), "NOT_LOADED"};
-}
-
-Error TemporaryServer::not_started(const kube::TemporaryState& state) {
-    std::string cause = state.why.empty() ? fmt::format("its phase is {}", state.phase) : printable(state.why);
-    if (const std::string events = events_of_claim(); !events.empty()) cause += "; its volume: " + events;
-    return {ErrorCode::timeout, fmt::format("the temporary pod {} did not start in time", wanted_.name),
-            std::move(cause), "--load-wait 1h, or --storage-class NAME", "NOT_STARTED"};
 }
 
 // What the provisioner says of its volume.

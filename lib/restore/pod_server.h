@@ -54,7 +54,6 @@ class TemporaryServer {
     Result<void> wait_for_data(Deadline deadline);
     Result<kube::TemporaryState> look();
     Error ended(const kube::TemporaryState& state);
-    Error not_started(const kube::TemporaryState& state);
     std::string events_of_claim();
 
     Context& context_;

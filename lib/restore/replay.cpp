@@ -5,18 +5,17 @@
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "changes/runner/wait.h"
 #include "redis/rdb_reader.h"
 #include "restore/replay_sender.h"
 
 #include <fmt/core.h>
 
-#include <algorithm>
-
 namespace redisctl {
 
 namespace {
 
-constexpr Millis idle{60'000}, between_tries{500};
+constexpr Millis idle{60'000}, reconnected_in{20'000};
 constexpr int tries_without_progress = 10;
 
 bool line_broke(const Error& error) {
@@ -39,7 +38,7 @@ Result<void> send_by(Context& context, const ReplayTask& task, const Replayed& r
 
 Result<void> send_once(Context& context, const ReplayTask& task, Replayed& replayed) {
     const fleet::Waiting waiting{Deadline::never(), idle};
-    ReplaySender sender(context.pipeline(*task.master, waiting), task, replayed);
+    ReplaySender sender(context, context.pipeline(*task.master, waiting), task, replayed);
     Result<void> sent = send_by(context, task, replayed, sender);
     if (!sent && sent.error().code == ErrorCode::interrupted) {
         const interrupt::Patience patience(2);
@@ -87,11 +86,13 @@ Result<void> replay(Context& context, const ReplayTask& task, Replayed& replayed
         if (!line_broke(error)) return fail(std::move(error));
         tries = replayed.place > before ? 0 : tries + 1;
         if (tries >= tries_without_progress) return fail(std::move(error));
-        TRY(context.loop().pause(Deadline::after(between_tries * std::min(tries + 1, 4))));
-        if (const Result<void> same = same_master(context, task); !same) {
-            if (!line_broke(same.error())) return fail(same.error());
-            continue;  // it may come back
-        }
+        TRY(changes::wait_until(context, {task.master->name + " does not answer", reconnected_in, error.reason, error.hint},
+                                [&]() -> Result<std::string> {
+                                    const Result<void> same = same_master(context, task);
+                                    if (same) return {};
+                                    if (!line_broke(same.error())) return fail(same.error());
+                                    return same.error().message;
+                                }));
         replayed.reconnected++;
         context.messages().note(fmt::format("the connection to {} was interrupted and is back; continuing after {} keys",
                                           printable(task.master->name), replayed.keys()));

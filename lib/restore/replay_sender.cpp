@@ -1,6 +1,7 @@
 #include "restore/replay_sender.h"
 
 #include "base/text.h"
+#include "changes/runner/wait.h"
 #include "redis/info_fields.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
@@ -20,7 +21,7 @@ constexpr size_t most_refusals = 20;
 // and copies all anew. The default's soft limit is 64 MiB.
 constexpr uint64_t replay_looks_every = 8u << 20;
 constexpr int64_t furthest_behind = 32 << 20;
-constexpr Millis replay_between_looks{50}, replay_patience{30'000};
+constexpr Millis replica_stalled_after{30'000};
 constexpr Millis settled_in{2'000}, no_answer_for{500};
 
 std::string head(size_t words) {
@@ -144,13 +145,13 @@ Result<void> ReplaySender::finish() {
 
 // A value that was put in part is never answered.
 void ReplaySender::settle() {
-    const Deadline end = Deadline::after(settled_in);
     Deadline silent = Deadline::after(no_answer_for);
-    while (awaited_ > 0 && !end.passed() && !silent.passed()) {
+    (void)changes::wait_until(context_, {"replies are missing", settled_in}, [&]() -> Result<std::string> {
         const size_t before = awaited_;
-        if (!pipeline_->pause(replay_between_looks) || !take(0)) return;
+        TRY(take(0));
         if (awaited_ < before) silent = Deadline::after(no_answer_for);
-    }
+        return awaited_ == 0 || silent.passed() ? "" : "waiting for the last replies";
+    });
 }
 
 // What is left out needs no answer, but its turn.
@@ -223,17 +224,15 @@ Result<void> ReplaySender::look_at_replicas() {
 Result<void> ReplaySender::let_replicas_follow() {
     TRY(take(awaited_));
     const TimePoint begin = SteadyClock::now();
-    Deadline end = Deadline::after(replay_patience);
-    std::optional<int64_t> least;
-    while (!end.passed()) {
+    Deadline stalled = Deadline::after(replica_stalled_after);
+    TRY(changes::wait_until(context_, {"a replica is behind", std::chrono::hours(24)}, [&]() -> Result<std::string> {
         TRY(pipeline_->put(ask_replicas));
         TRY_ASSIGN(const std::vector<redis::Value> replies, pipeline_->take(1));
         const int64_t behind = furthest_replica(replies.front());
-        if (behind <= furthest_behind) break;
-        // One that takes nothing more is not waited for.
-        if (!least || behind < *least) end = Deadline::after(replay_patience), least = behind;
-        TRY(pipeline_->pause(replay_between_looks));
-    }
+        if (behind < behind_) stalled = Deadline::after(replica_stalled_after);
+        behind_ = std::min(behind_, behind);
+        return behind <= furthest_behind || stalled.passed() ? "" : "waiting for a replica that is far behind";
+    }));
     behind_ = 0;
     replayed_.held_back_ms +=
         static_cast<uint64_t>(std::chrono::duration_cast<Millis>(SteadyClock::now() - begin).count());

@@ -19,8 +19,8 @@ namespace redisctl {
 
 class ReplaySender final : public redis::RdbVisitor {
   public:
-    ReplaySender(std::unique_ptr<fleet::Pipeline> pipeline, const ReplayTask& task, Replayed& replayed)
-        : pipeline_(std::move(pipeline)), task_(task), replayed_(replayed) {}
+    ReplaySender(Context& context, std::unique_ptr<fleet::Pipeline> pipeline, const ReplayTask& task, Replayed& replayed)
+        : context_(context), pipeline_(std::move(pipeline)), task_(task), replayed_(replayed) {}
 
     Result<void> key(const redis::RdbKey& key) override;
     Result<void> value(std::string_view bytes) override;
@@ -49,6 +49,7 @@ class ReplaySender final : public redis::RdbVisitor {
     Result<void> let_replicas_follow();
     Error changed() const;
 
+    Context& context_;
     std::unique_ptr<fleet::Pipeline> pipeline_;
     const ReplayTask& task_;
     Replayed& replayed_;

@@ -13,6 +13,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -83,6 +84,9 @@ class Restore {
     // The tasks, in restore/tasks.cpp.
     std::vector<std::string> replay_lines() const;
     Result<void> begin(changes::TaskRun& run);
+    std::optional<RestoreRecord> record() const;
+    void store_record(changes::TaskRun& run);
+    void remove_record(changes::TaskRun& run);
     Result<void> save_current_data(changes::TaskRun& run);
     Result<void> delete_keys(changes::TaskRun& run);
     Result<void> send_keys(changes::TaskRun& run);
@@ -102,7 +106,8 @@ class Restore {
     std::optional<GoingOn> going_on_;        // nullopt: it begins at its first step
     std::string continue_command_, again_;   // hints: continue this restore; send the whole file again
     std::string safety_dir_;                 // empty: no safety backup is made
-    bool has_begun_ = false;
+    std::set<uint64_t> recorded_in_;         // databases with a restore record
+    bool has_begun_ = false, has_emptied_ = false;
     RestoreResult result_;
 };
 

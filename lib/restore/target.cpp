@@ -9,6 +9,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <iterator>
 
 namespace redisctl {
@@ -49,6 +50,21 @@ std::optional<Error> error_of(const redis::Value& reply, std::string_view comman
     return reply.is_error() ? std::optional(redis::reply_error(reply, command)) : std::nullopt;
 }
 
+// The highest of the default 16 databases, because clients are least likely to start using it.
+std::optional<uint64_t> find_spare_database(Context& context, const fleet::Node& master, const RestoreTarget& target,
+                                            const RestoreFile& file) {
+    for (int64_t number = std::min<int64_t>(target.databases.value_or(16), 16) - 1; number > 0; number--) {
+        const auto database = static_cast<uint64_t>(number);
+        const auto in_file = file.databases.find(database);
+        if (target.keys.contains(database) || (in_file != file.databases.end() && in_file->second.live > 0)) continue;
+        const fleet::Call call{&master, {{"SELECT", std::to_string(number)}}, {}, true};
+        const auto replies = std::move(context.fleet().exec({&call, 1}, Deadline::after(one_answer)).front().replies);
+        if (!replies) break;
+        if (!replies->front().is_error()) return database;
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 int64_t sum_of(const KeyCounts& keys) {
@@ -61,9 +77,8 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
     const uint64_t highest = file.facts.databases.empty() ? 0 : file.facts.databases.rbegin()->first;
     const std::string& name = file.first_key.empty() ? std::string(probe_key) : file.first_key;
     const std::vector<redis::Request> requests{
-        {"INFO"},
         {"TIME"},
-        {"EXISTS", changes::lock_key},
+        {"CONFIG", "GET", "client-query-buffer-limit"},
         {"CONFIG", "GET", "maxmemory-policy"},
         {"CONFIG", "GET", "databases"},
         {"CONFIG", "GET", "proto-max-bulk-len"},
@@ -73,51 +88,50 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
         {"FUNCTION", "LIST"},
         {"MODULE", "LIST"},
         {"SELECT", std::to_string(highest)},
-        {"RESTORE", name, "0", redis::hollow_payload(file.payload_format()), "REPLACE", "ABSTTL"},
-        {"CONFIG", "GET", "client-query-buffer-limit"}};
+        {"RESTORE", name, "0", redis::hollow_payload(file.payload_format()), "REPLACE", "ABSTTL"}};
+    TRY_ASSIGN(const Holding holding, std::move(ask_holdings(context, {&master}).front()));
     // On a connection of its own, because a database is chosen there.
     const std::vector<fleet::Call> calls{{&master, requests, {}, true}};
     const int64_t asked = clock_ms();
     fleet::Outcome outcome = std::move(context.fleet().exec(calls, Deadline::after(one_answer)).front());
     if (!outcome.replies) return fail(outcome.replies.error());
     const std::vector<redis::Value>& replies = *outcome.replies;
-    TRY_ASSIGN(const redis::InfoFields info, redis::read_info(replies[0], "server"));
+    const redis::InfoFields& info = holding.info;
     RestoreTarget target;
-    const redis::ServerFacts server = redis::server_facts(info);
-    target.run_id = server.run_id;
+    target.run_id = holding.view.run_id;
     target.replid = redis::text_of(info, "master_replid");
     target.replid2 = redis::text_of(info, "master_replid2");
-    target.version = fmt::format("{} {}", server.server, server.version);
-    target.keys = keys_of(info, replies[2].integer == 1);
+    target.version = fmt::format("{} {}", holding.view.server, holding.view.version);
+    target.keys = holding.keys;
+    target.record = holding.record;
     target.used_memory = redis::count_of(info, "used_memory");
     target.maxmemory = redis::count_of(info, "maxmemory");
     target.expired_keys = redis::count_of(info, "expired_keys");
     target.evicted_keys = redis::count_of(info, "evicted_keys");
     target.aof = redis::flag_of(info, "aof_enabled");
-    if (replies[1].elements.size() == 2)
-        if (const auto seconds = parse_int(replies[1].elements[0].text))
+    if (replies[0].elements.size() == 2)
+        if (const auto seconds = parse_int(replies[0].elements[0].text))
             target.clock_ahead_ms = *seconds * 1000 - asked;
     // Both clocks show whole seconds to each other.
     if (std::abs(target.clock_ahead_ms) < 2'000) target.clock_ahead_ms = 0;
-    target.policy = setting(replies[3]);
-    target.databases = parse_int(setting(replies[4]));
-    target.max_bulk_bytes = parse_int(setting(replies[5]));
-    target.max_query_bytes = parse_int(setting(replies[13]));
-    target.saves = !setting(replies[6]).empty();
-    target.has_flush = has_command(replies[7]);
-    target.has_functions = has_command(replies[8]);
-    if (!replies[9].is_error()) target.functions = library_names(replies[9]);
-    if (!replies[10].is_error()) target.modules = replies[10].elements.size();
-    target.select_said = error_of(replies[11], "SELECT");
-    if (replies[12].text.find(would_take) == std::string::npos) target.restore_said = error_of(replies[12], "RESTORE");
+    target.policy = setting(replies[2]);
+    target.databases = parse_int(setting(replies[3]));
+    target.max_bulk_bytes = parse_int(setting(replies[4]));
+    target.max_query_bytes = parse_int(setting(replies[1]));
+    target.saves = !setting(replies[5]).empty();
+    target.has_flush = has_command(replies[6]);
+    target.has_functions = has_command(replies[7]);
+    if (!replies[8].is_error()) target.functions = library_names(replies[8]);
+    if (!replies[9].is_error()) target.modules = replies[9].elements.size();
+    target.select_said = error_of(replies[10], "SELECT");
+    if (replies[11].text.find(would_take) == std::string::npos) target.restore_said = error_of(replies[11], "RESTORE");
+    target.spare_database = find_spare_database(context, master, target, file);
     return target;
 }
 
 std::vector<Result<Holding>> ask_holdings(Context& context, const std::vector<const fleet::Node*>& nodes) {
     std::vector<redis::Request> requests = redis::node_view_requests();
-    const size_t of_view = requests.size();
-    requests.push_back({"INFO", "keyspace"});
-    requests.push_back({"INFO", "stats"});
+    requests[2] = {"INFO"};  // instead of one section, so that the offset and the key counts are of the same moment
     requests.push_back({"EXISTS", changes::lock_key});
     std::vector<fleet::Call> calls;
     for (const fleet::Node* node : nodes) calls.push_back({node, requests});
@@ -127,13 +141,11 @@ std::vector<Result<Holding>> ask_holdings(Context& context, const std::vector<co
             TRY(outcome.replies);
             const std::vector<redis::Value>& replies = *outcome.replies;
             Holding holding;
-            TRY_ASSIGN(holding.view, redis::parse_node_view(
-                                         {replies.begin(), std::next(replies.begin(), static_cast<long>(of_view))}));
-            TRY_ASSIGN(const redis::InfoFields keyspace, redis::read_info(replies[of_view], "keyspace"));
-            TRY_ASSIGN(const redis::InfoFields stats, redis::read_info(replies[of_view + 1], "stats"));
-            holding.keys = keys_of(keyspace, replies[of_view + 2].integer == 1);
-            holding.expired_keys = redis::count_of(stats, "expired_keys");
-            holding.evicted_keys = redis::count_of(stats, "evicted_keys");
+            TRY_ASSIGN(holding.view, redis::parse_node_view({replies.begin(), std::prev(replies.end())}));
+            TRY_ASSIGN(holding.info, redis::read_info(replies[2], "server"));
+            holding.keys = keys_of(holding.info, replies.back().integer == 1);
+            holding.record = read_restore_record(context, *nodes[holdings.size()], holding.view);
+            if (holding.record) holding.keys.erase(holding.record->database);
             return holding;
         }());
     }

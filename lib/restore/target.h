@@ -4,8 +4,10 @@
 
 #include "base/result.h"
 #include "fleet/node.h"
+#include "redis/info_fields.h"
 #include "restore/backup_file.h"
 #include "session/context.h"
+#include "session/restore_record.h"
 #include "topology/picture.h"
 
 #include <cstdint>
@@ -16,7 +18,7 @@
 
 namespace redisctl {
 
-// Keys by number of database, without our own lock.
+// Keys by number of database, without redisctl's lock and restore record.
 using KeyCounts = std::map<uint64_t, int64_t>;
 int64_t sum_of(const KeyCounts& keys);
 
@@ -36,6 +38,8 @@ struct RestoreTarget {
     std::optional<Error> select_said;  // to SELECT of the highest database of the file
     // To a RESTORE whose payload has a good footer of the file's version and no value. Nullopt: it would take it.
     std::optional<Error> restore_said;
+    std::optional<RestoreRecord> record;     // of an earlier restore
+    std::optional<uint64_t> spare_database;  // for the record of this one; nullopt: all are in use
     int64_t clock_ahead_ms = 0;  // of this machine's
 };
 
@@ -46,7 +50,8 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
 struct Holding {
     redis::NodeView view;
     KeyCounts keys;
-    std::optional<int64_t> expired_keys, evicted_keys;
+    redis::InfoFields info;
+    std::optional<RestoreRecord> record;
 };
 std::vector<Result<Holding>> ask_holdings(Context& context, const std::vector<const fleet::Node*>& nodes);
 

@@ -2,6 +2,7 @@
 #include "backup/backup_save.h"
 #include "backup/backup_source.h"
 #include "backup/manifest.h"
+#include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/plan/journal.h"
@@ -13,7 +14,9 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <filesystem>
 #include <functional>
+#include <iterator>
 #include <string>
 
 namespace redisctl {
@@ -44,6 +47,31 @@ Result<void> Restore::begin(changes::TaskRun& run) {
     return {};
 }
 
+std::optional<RestoreRecord> Restore::record() const {
+    if (!target_->spare_database) return std::nullopt;
+    return RestoreRecord{*target_->spare_database, change_.id(), options_.command,
+                         file_->manifest ? file_->manifest->id : std::filesystem::path(file_->path).filename().string()};
+}
+
+// The record of an earlier restore is removed together with this one.
+void Restore::store_record(changes::TaskRun& run) {
+    const std::optional<RestoreRecord> ours = record();
+    Result<void> stored = ours ? store_restore_record(context_, *master_, *ours) : Result<void>{};
+    if (!stored)
+        run.add_warning({stored.error().code, "only this machine would know of an interruption of the restore",
+                         stored.error().message, "", "NOT_RECORDED"});
+    if (ours && stored) recorded_in_.insert(ours->database);
+    if (target_->record) recorded_in_.insert(target_->record->database);
+}
+
+void Restore::remove_record(changes::TaskRun& run) {
+    const interrupt::Patience until_second_signal(2);
+    for (const uint64_t database : std::exchange(recorded_in_, {}))
+        if (const Result<void> removed = remove_restore_record(context_, *master_, database); !removed)
+            run.add_warning({removed.error().code, "the master still records the restore as unfinished",
+                             removed.error().message, Hint("status"), "RESTORE_UNFINISHED"});
+}
+
 Result<void> Restore::save_current_data(changes::TaskRun& run) {
     const fleet::Instance& instance = seen_->found.inventory.instances.front();
     TRY_ASSIGN(const BackupSource source,
@@ -51,18 +79,26 @@ Result<void> Restore::save_current_data(changes::TaskRun& run) {
     const SaveSettings settings{.dir = safety_dir_, .id = backup::new_id()};
     TRY_ASSIGN(const Saved saved, save_rdb(context_, instance, source, settings));
     result_.safety_backup = saved.path;
+    if (!saved.manifest.keys && saved.not_deleted) run.add_warning(*saved.not_deleted);
     return run.journal() ? note_safety_backup(*run.journal(), saved.path, undo_command(saved.path)) : Result<void>{};
 }
 
 Result<void> Restore::delete_keys(changes::TaskRun& run) {
-    fleet::Call call{master_, {{"FLUSHALL", "ASYNC"}}};
+    fleet::Call call{master_, {{"FLUSHALL", "ASYNC"}}, {}, true};
     if (target_->functions && !target_->functions->empty()) call.requests.push_back({"FUNCTION", "FLUSH"});
+    const size_t flushes = call.requests.size();
+    // In the same write, so that the master is never empty without the record.
+    const std::optional<RestoreRecord> ours = record();
+    if (ours) std::ranges::move(restore_record_requests(*ours), std::back_inserter(call.requests));
     const fleet::Outcome outcome =
         std::move(context_.fleet().exec(std::span(&call, 1), Deadline::after(flushed_in)).front());
     // It may have arrived.
     if (!outcome.replies) run.mark_changed();
     TRY(outcome.replies);
-    for (size_t i = 0; i < outcome.replies->size(); i++) {
+    has_emptied_ = !outcome.replies->front().is_error();
+    if (ours && !outcome.replies->back().is_error()) recorded_in_.insert(ours->database);
+    if (!has_emptied_ && !target_->record) remove_record(run);
+    for (size_t i = 0; i < flushes; i++) {
         const redis::Value& reply = (*outcome.replies)[i];
         if (reply.is_error()) return fail(redis::reply_error(reply, call.requests[i].front()));
         run.mark_changed();
@@ -90,11 +126,14 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
     result_.begun = true;
     const Replayed& replayed = result_.replayed;
     const uint64_t behind = replayed.place;
+    store_record(run);
     const Result<void> done = replay(context_, task, result_.replayed);
     note();
     const bool unsure =
         !done && (done.error().code == ErrorCode::unreachable || done.error().code == ErrorCode::timeout);
-    if (unsure || replayed.place > behind) run.mark_changed();
+    const bool has_written = unsure || replayed.place > behind;
+    if (has_written) run.mark_changed();
+    if (done || !(has_written || has_emptied_ || going_on_ || target_->record)) remove_record(run);
     if (!done) {
         Error error = done.error();
         if (error.code == ErrorCode::interrupted) error.message = "interrupted before all keys were restored";

@@ -1,6 +1,8 @@
 #include "restore/verify.h"
 
 #include "base/reasons.h"
+#include "changes/runner/wait.h"
+#include "topology/data_difference.h"
 
 #include <fmt/core.h>
 
@@ -9,8 +11,6 @@
 namespace redisctl {
 
 namespace {
-
-constexpr Millis compare_between_looks{100};
 
 std::optional<int64_t> since(const std::optional<int64_t>& before, const std::optional<int64_t>& after) {
     return before && after ? std::optional(*after - *before) : std::nullopt;
@@ -48,6 +48,18 @@ bool has_applied(const Holding& replica, const redis::NodeView& master) {
            replica.view.applied_offset && master.master_offset && *replica.view.applied_offset >= *master.master_offset;
 }
 
+// nullopt: the writes of clients between the two replies can explain the difference.
+std::optional<bool> has_same_keys(const Holding& replica, const Holding& master) {
+    if (replica.keys == master.keys) return true;
+    if (!replica.view.data || !master.view.data || topology::compare_keys(*master.view.data, *replica.view.data))
+        return false;
+    return std::nullopt;
+}
+
+bool is_in_sync(const ReplicaCompared& replica) {
+    return replica.caught_up && replica.same != false;
+}
+
 }  // namespace
 
 Compared compare_restored(Context& context, const fleet::Node& master, const std::vector<const fleet::Node*>& replicas,
@@ -56,44 +68,42 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
     std::vector<const fleet::Node*> nodes{&master};
     nodes.insert(nodes.end(), replicas.begin(), replicas.end());
     for (const fleet::Node* replica : replicas) compared.replicas[replica->name] = {};
-    const Deadline end = Deadline::after(patience);
     std::optional<redis::NodeView> when_done;
-    while (true) {
+    const changes::Wait wait{"the replicas are not in sync", patience, "REPLICA_BEHIND"};
+    const Result<void> waited = changes::wait_until(context, wait, [&]() -> Result<std::string> {
         const std::vector<Result<Holding>> holdings = ask_holdings(context, nodes);
-        if (!holdings[0]) {
-            compared.error = holdings[0].error();
-            return compared;
-        }
+        if (!holdings[0]) return fail(holdings[0].error());
         const Holding& now = *holdings[0];
-        if (now.view.run_id != before.run_id || now.view.role != redis::Role::master) {
-            compared.error = Error{ErrorCode::conflict, fmt::format("{} is not the master any more", master.name),
-                                   "it was restarted, or another node was promoted, right after the restore",
-                                   Hint("master-info"), "ROLE_CHANGED"};
-            return compared;
-        }
+        if (now.view.run_id != before.run_id || now.view.role != redis::Role::master)
+            return fail(Error{ErrorCode::conflict, fmt::format("{} is not the master any more", master.name),
+                              "it was restarted, or another node was promoted, right after the restore",
+                              Hint("master-info"), "ROLE_CHANGED"});
         if (!when_done) {
             when_done = now.view;
             compared.after = now.keys;
-            compared.expired = since(before.expired_keys, now.expired_keys);
-            compared.evicted = since(before.evicted_keys, now.evicted_keys);
+            compared.expired = since(before.expired_keys, redis::count_of(now.info, "expired_keys"));
+            compared.evicted = since(before.evicted_keys, redis::count_of(now.info, "evicted_keys"));
             count(before, replayed, mode, compared);
             compared.error = judge(master, compared);
         }
-        bool all = true;
+        std::string pending;
         for (size_t i = 1; i < nodes.size(); i++) {
             ReplicaCompared& replica = compared.replicas[nodes[i]->name];
-            if (replica.same == true) continue;
-            if (holdings[i]) {
-                replica.caught_up = replica.caught_up || has_applied(*holdings[i], *when_done);
-                replica.keys = sum_of(holdings[i]->keys);
-                replica.same = holdings[i]->keys == now.keys;
-            }
-            all = all && replica.caught_up && replica.same == true;
+            if (!is_in_sync(replica) && holdings[i])
+                replica = {has_applied(*holdings[i], *when_done), sum_of(holdings[i]->keys),
+                           has_same_keys(*holdings[i], now)};
+            if (!is_in_sync(replica)) pending = "waiting for " + nodes[i]->name;
         }
-        if (all || end.passed() || !context.loop().pause(Deadline::after(compare_between_looks))) break;
+        return pending;
+    });
+    // The keys are restored, so replicas that were not waited for to the end are only a warning.
+    if (!waited && waited.error().reason != wait.reason &&
+        (!when_done || waited.error().code != ErrorCode::interrupted)) {
+        compared.error = waited.error();
+        return compared;
     }
     for (const auto& [name, replica] : compared.replicas) {
-        if (replica.caught_up && replica.same == true) continue;
+        if (is_in_sync(replica)) continue;
         const std::string message = !replica.keys ? fmt::format("{} does not answer", name)
                                     : !replica.caught_up
                                         ? fmt::format("{} has not caught up yet", name)

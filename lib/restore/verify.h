@@ -18,7 +18,7 @@ namespace redisctl {
 struct ReplicaCompared {
     bool caught_up = false;       // it has applied all that the master had written when the last key was restored
     std::optional<int64_t> keys;  // nullopt: it does not answer
-    std::optional<bool> same;     // as the master, in every database, at one time
+    std::optional<bool> same;     // as the master, in every database; nullopt also if clients wrote in between
 };
 
 struct Compared {

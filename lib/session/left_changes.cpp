@@ -3,6 +3,7 @@
 #include "changes/executor/live_instance_client.h"
 #include "changes/executor/switch_record.h"
 #include "session/journal_directory.h"
+#include "session/restore_record.h"
 #include "topology/findings.h"
 
 #include <fmt/core.h>
@@ -50,6 +51,26 @@ Finding partial_restore_finding(const changes::Recorded& one, const topology::Pi
                         one.place ? fmt::format(" after {} of {} keys", one.place->done, one.place->of) : ""),
             fmt::format("{}\nto keep the data as it is: {}", one.continue_command,
                         Hint("abort", one.operation, "--forget"))};
+}
+
+// For a restore that this machine has no journal of.
+std::vector<Finding> recorded_restore_findings(Context& context, const fleet::Instance& instance,
+                                               const topology::Picture& picture) {
+    if (std::ranges::count(picture.findings, "RESTORE_UNFINISHED", &Finding::code) > 0) return {};
+    const std::optional<RecordedRestore> restore = find_recorded_restore(context, instance, picture);
+    if (!restore) return {};
+    const RestoreRecord& record = restore->record;
+    const std::string what = fmt::format("{} {} of {}", record.command, record.operation, record.backup);
+    topology::Findings out(instance, picture);
+    if (restore->is_running)
+        out.add(Severity::warning, "CHANGE_UNDER_WAY", "", what + " is running: the data is not complete yet",
+                out.command("status"));
+    else
+        out.add(Severity::critical, "RESTORE_UNFINISHED", "",
+                what + " was interrupted: the instance has only a part of the backup",
+                fmt::format("restore it again, or continue where it was started: {}\nto keep the data as it is: {}",
+                            Hint("history"), out.command("abort").with(record.operation, "--forget")));
+    return out.take();
 }
 
 using SettingValues = std::map<std::string, std::string, std::less<>>;
@@ -163,6 +184,8 @@ void add_left_changes(Context& context, Look& seen) {
         }
         if (findings.empty()) {
             findings = leftover_findings(context, seen.found.inventory.instances[i], picture);
+            for (Finding& one : recorded_restore_findings(context, seen.found.inventory.instances[i], picture))
+                findings.push_back(std::move(one));
             picture.findings.insert(picture.findings.begin(), findings.begin(), findings.end());
             if (!findings.empty()) topology::judge(picture);
             continue;

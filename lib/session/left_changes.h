@@ -8,7 +8,7 @@
 namespace redisctl {
 
 // A finding for each that has to do with the nodes of a picture, before all others there: its hint is the way on.
-// Without one, the servers are checked for what a switch from another machine has left.
+// Without one, the servers are checked for what a switch or a restore from another machine has left.
 void add_left_changes(Context& context, Look& seen);
 
 }  // namespace redisctl

@@ -189,7 +189,7 @@ std::vector<FindingCode> instance_finding_codes() {
          who,
          critical,
          "",
-         "a restore from this machine was interrupted, so the instance has only a part of the backup",
+         "a restore was interrupted, so the instance has only a part of the backup",
          "continue it with the command that `history` shows, restore another backup, or keep the data with `abort "
          "--forget`",
          {"redisctl history"}},

@@ -14,6 +14,7 @@
 #include "net/endpoint.h"
 #include "session/journal_directory.h"
 #include "session/look.h"
+#include "session/restore_record.h"
 
 #include <fmt/core.h>
 
@@ -186,16 +187,32 @@ std::string unfinished_elsewhere(const Context& context) {
     return all.empty() ? "" : "unfinished in other systems: " + list_operations(all);
 }
 
+// The restore with this ID that the target's master has a record of, whichever machine ran it.
+std::optional<RecordedRestore> restore_on_master(Context& context, const Result<Look>& seen,
+                                                 const std::string& operation) {
+    if (!seen) return std::nullopt;
+    auto found = find_recorded_restore(context, seen->found.inventory.instances.front(), seen->pictures.front());
+    return found && found->record.operation == operation ? found : std::nullopt;
+}
+
 }  // namespace
 
 Result<Ended> forget_operation(Context& context, const std::string& operation, ChangeObserver& observer) {
     const std::string path = journal_path(context.environment(), operation);
-    if (operation.empty() || operation.find('/') != std::string::npos || !std::filesystem::exists(path))
-        return fail(ErrorCode::not_found,
-                    operation.empty() ? "--forget needs the ID of the operation"
-                                      : fmt::format("there is no operation {}", printable(operation)),
-                    {}, Hint("history"));
-    TRY_ASSIGN(const Recorded recorded, read_damaged_journal(path));
+    if (operation.empty()) return fail(ErrorCode::not_found, "--forget needs the ID of the operation", {}, Hint("history"));
+    const bool has_journal = operation.find('/') == std::string::npos && std::filesystem::exists(path);
+    TRY_ASSIGN(Recorded recorded, has_journal ? read_damaged_journal(path) : Recorded{});
+    const bool may_be_restore = !has_journal || restores_keys(recorded.plan.command);
+    if (has_journal && may_be_restore) target_instance_of(context, recorded.plan);
+    const Result<Look> seen = may_be_restore ? look_at_one(context, "abort works on one at a time") : fail(Error{});
+    const std::optional<RecordedRestore> restore = restore_on_master(context, seen, operation);
+    if (!has_journal && !restore)
+        return fail(ErrorCode::not_found, fmt::format("there is no operation {}", printable(operation)),
+                    seen ? "" : seen.error().message, Hint("history"));
+    if (restore && restore->is_running)
+        return fail(Error{ErrorCode::refused, fmt::format("operation {} is running", printable(operation)), "",
+                          Hint("status"), reasons::locked});
+    if (!has_journal) recorded.plan.instance = seen->pictures.front().name;
     if (observer.is_dry_run()) {
         const std::vector<Task> steps{{"forget", fmt::format("Close operation {}, and undo nothing.", operation)}};
         Plan plan;
@@ -206,12 +223,15 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
         return Ended();
     }
     TRY(observer.agree(recorded.plan.instance, {.is_implied = true}));
-    TRY_ASSIGN(Journal journal, Journal::reopen(context.environment(), path, operation));
-    TRY(journal.end({{"outcome", "incomplete"}, {"forgotten", true}}));
     OperationResult result;
+    if (has_journal) {
+        TRY_ASSIGN(Journal journal, Journal::reopen(context.environment(), path, operation));
+        TRY(journal.end({{"outcome", "incomplete"}, {"forgotten", true}}));
+        result.journal = path;
+    }
+    if (restore) TRY(remove_restore_record(context, *restore->master, restore->record.database));
     result.operation = operation;
     result.command = "abort";
-    result.journal = path;
     result.lost_bytes = 0;
     result.report.outcome = Outcome::done;
     result.achieved = {"nothing was undone. Other changes are possible again; to remove what this one has left: " +

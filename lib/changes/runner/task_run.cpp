@@ -1,6 +1,7 @@
 #include "changes/runner/task_run.h"
 
 #include "base/interrupt.h"
+#include "changes/runner/wait.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -84,18 +85,8 @@ void TaskRun::report(const Task& task, StepStatus status, TimePoint started, con
 
 Result<void> TaskRun::wait_until(const std::string& what, Millis timeout, const std::function<std::string()>& missing,
                                  const std::string& reason) {
-    constexpr Millis first_pause{50}, longest_pause{400};
-    const Deadline end = Deadline::after(timeout);
-    for (Millis pause = first_pause;; pause = std::min(2 * pause, longest_pause)) {
-        const std::string pending = missing();
-        if (pending.empty()) return {};
-        if (!interrupt::wanted() && end.passed())
-            return fail(Error{ErrorCode::timeout, fmt::format("{} after {} s", what, timeout.count() / 1000), pending,
-                              "", reason});
-        observer_.progress(pending);
-        if (interrupt::wanted() || !loop_.pause(Deadline::after(pause)))
-            return fail(ErrorCode::interrupted, "interrupted: " + what);
-    }
+    return changes::wait_until(loop_, {what, timeout, reason}, missing,
+                               [this](const std::string& pending) { observer_.progress(pending); });
 }
 
 }  // namespace redisctl::changes

@@ -1,0 +1,30 @@
+// The one way in which a change polls for a state. A signal ends the wait at once, and locks renew themselves meanwhile.
+#pragma once
+
+#include "base/result.h"
+#include "base/time.h"
+#include "net/loop.h"
+#include "session/context.h"
+
+#include <functional>
+#include <string>
+
+namespace redisctl::changes {
+
+struct Wait {
+    std::string what;  // the message if it takes too long
+    Millis timeout;
+    std::string reason = "NOT_SETTLED", hint = {};
+};
+
+// Returns what is still missing, or an empty text when the wait is over.
+using Poll = std::function<Result<std::string>()>;
+
+// Errors: those of `missing`; timeout, with its last text as the cause; interrupted.
+Result<void> wait_until(net::Loop& loop, const Wait& wait, const Poll& missing,
+                        const std::function<void(const std::string&)>& show_progress);
+
+// For code that has no TaskRun.
+Result<void> wait_until(Context& context, const Wait& wait, const Poll& missing);
+
+}  // namespace redisctl::changes

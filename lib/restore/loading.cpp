@@ -1,0 +1,39 @@
+#include "restore/loading.h"
+
+#include "backup/atomic_file.h"
+#include "backup/backup_receive.h"
+#include "backup/backup_save.h"
+#include "base/text.h"
+#include "redis/info_fields.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+namespace redisctl {
+
+Result<std::string> still_loading(fleet::Fleet& fleet, const fleet::Node& node) {
+    const fleet::Call call{&node, {{"INFO", "persistence"}}};
+    const auto replies = std::move(fleet.exec({&call, 1}, Deadline::after(Millis(3'000))).front().replies);
+    const auto info = replies ? redis::read_info(replies->front(), "persistence") : fail(replies.error());
+    if (!info && info.error().code == ErrorCode::interrupted) return fail(info.error());
+    if (!info) return printable(info.error().message);
+    if (redis::flag_of(*info, "loading") == false) return {};
+    return fmt::format("it has loaded {} % of its data", printable(redis::text_of(*info, "loading_loaded_perc")));
+}
+
+Result<backup::Named> fetch_loaded(Context& context, fleet::Fleet& fleet, const fleet::Node& node,
+                                   const std::string& folder, backup::Manifest manifest) {
+    const fleet::Call call{&node, redis::node_view_requests()};
+    topology::NodePicture state;
+    state.name = node.name;
+    TRY_ASSIGN(state.view,
+               fleet.exec({&call, 1}, Deadline::after(Millis(10'000))).front().replies.and_then(redis::parse_node_view));
+    TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder, manifest.file));
+    fleet::Snapshot stream = fleet.snapshot(node, SaveSettings{}.waiting);
+    TRY(receive_rdb(context, {&node, &state, "the temporary server"}, stream, fleet::SnapshotOf::rdb, file, manifest));
+    TRY(file.keep());
+    return backup::Named{file.path(), std::move(manifest)};
+}
+
+}  // namespace redisctl
