@@ -66,7 +66,7 @@ void bind_backup_aof(Spec& spec) {
     spec.options = {
         backup_folder_option(options->dir),
         {"--for", "DURATION",
-         "Keep recording writes for this long, or until Ctrl-C (default: until caught up with the master)",
+         "Record writes with their times for this long, or until Ctrl-C (default: until caught up with the master)",
          &options->lasting},
         backup_source_option(options->from),
         {"--retain", "N", "Then keep the newest N AOFs of the instance in the folder, and delete older ones",

@@ -2,6 +2,7 @@
 #include "backup/find.h"
 #include "base/interrupt.h"
 #include "base/json_values.h"
+#include "commands/backup/restore_flags.h"
 #include "session/command.h"
 #include "session/context.h"
 
@@ -18,7 +19,7 @@ using backup::Named;
 
 struct BackupVerifyOptions {
     std::vector<std::string> what;
-    std::string dir;
+    std::string dir, server;
 };
 
 Result<std::vector<Named>> targets_of(const BackupVerifyOptions& options) {
@@ -31,10 +32,11 @@ Result<std::vector<Named>> targets_of(const BackupVerifyOptions& options) {
     return targets;
 }
 
-Result<backup::Checked> check(const Named& target) {
+Result<backup::Checked> check(Context& context, const Named& target, const std::string& server) {
     backup::Checked checked;
     if (!target.manifest || target.manifest->has_rdb()) {
         TRY_ASSIGN(checked, backup::check_rdb(target.path, target.manifest));
+        TRY(check_by_server(context, target, server, checked));
     }
     if (!target.manifest) return checked;
     TRY_ASSIGN(const std::vector<backup::Check> parts, backup::check_parts(target.folder(), *target.manifest));
@@ -76,7 +78,7 @@ Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
     output::Document document("BackupCheck", "");
     bool all_whole = true;
     for (const Named& target : targets) {
-        TRY_ASSIGN(const backup::Checked checked, check(target));
+        TRY_ASSIGN(const backup::Checked checked, check(context, target, options.server));
         all_whole = all_whole && checked.whole();
         document.add_item(item_of(target, checked.checks, checked.whole()));
         document.add_name(target.path);
@@ -89,6 +91,7 @@ Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
 void bind_backup_verify(Spec& spec) {
     auto options = std::make_shared<BackupVerifyOptions>();
     spec.options = {{"--dir", "FOLDER", "Folder with the backup (default: current folder)", &options->dir, {}, "file"}};
+    spec.options.push_back(server_option(options->server));
     spec.positionals = {{"BACKUP", "RDB file, manifest, or ID of a backup", &options->what, true, true, "file"}};
     spec.examples = {"redisctl backup verify dump.rdb",
                      "redisctl backup verify 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --json"};

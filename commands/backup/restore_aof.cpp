@@ -1,3 +1,4 @@
+#include "backup/aof_copy.h"
 #include "backup/aof_set.h"
 #include "backup/private_folder.h"
 #include "base/reasons.h"
@@ -11,6 +12,7 @@
 
 #include <fmt/core.h>
 
+#include <ctime>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -25,7 +27,7 @@ using backup::PrivateFolder;
 struct RestoreAofOptions {
     RestoreOptions restore;
     std::vector<std::string> what;
-    std::string work_dir, server, load_wait;
+    std::string work_dir, load_wait, until;
     bool truncated = false, replay = false;
 };
 
@@ -38,6 +40,7 @@ class RestoreAof {
         TRY(check_restore_options(restore_));
         if (options_.replay) return replay_writes();
         TRY(read_duration(options_.load_wait, loading_.load_wait));
+        if (!options_.until.empty()) TRY(read_until());
         // Long before it is known where to: what is named must be there.
         const std::string folder = restore_.dir.empty() ? "." : restore_.dir;
         TRY_ASSIGN(named_, backup::find_backups(options_.what.front(), folder));
@@ -49,11 +52,22 @@ class RestoreAof {
 
   private:
     Result<ExitCode> replay_writes() {
-        if (restore_.merge || restore_.replace_all || options_.truncated)
-            return fail(ErrorCode::usage, "--replay cannot be used with --merge, --replace-all or --truncated",
+        if (restore_.merge || restore_.replace_all || options_.truncated || !options_.until.empty())
+            return fail(ErrorCode::usage, "--replay cannot be used with --merge, --replace-all, --truncated or --until",
                         "it sends the commands of the file as they are");
         Console console(context_);
         return console.ended(replay_saved_writes(context_, options_.what.front(), console));
+    }
+
+    Result<void> read_until() {
+        const std::string& text = options_.until;
+        until_ = parse_int(text) ? parse_int(text) : parse_rfc3339(text);
+        if (!until_ || *until_ <= 0 || *until_ > std::time(nullptr))
+            return fail(ErrorCode::usage, fmt::format("--until: '{}' is not a time in the past", printable(text)),
+                        "it must be RFC 3339 with a time zone, or Unix seconds", Hint::again("--until", rfc3339_now()));
+        // Timestamps are whole seconds, and the rest of this second may have the write that is to be undone.
+        if (text.find('.') != std::string::npos) --*until_;
+        return {};
     }
 
     std::vector<std::string> words_again() const {
@@ -64,7 +78,7 @@ class RestoreAof {
         const auto add = [&](const char* flag, const std::string& value) {
             if (!value.empty()) words.insert(words.end(), {flag, value});
         };
-        add("--server", options_.server);
+        add("--until", options_.until);
         add("--work-dir", options_.work_dir);
         add("--load-wait", options_.load_wait);
         if (options_.truncated) words.emplace_back("--truncated");
@@ -77,7 +91,7 @@ class RestoreAof {
         TRY_ASSIGN(AofSet set, backup::aof_set(named));
         const bool of_valkey = set.manifest && set.manifest->server == "valkey";
         TRY_ASSIGN(loading_.program,
-                   find_server_program(context_.environment(), options_.server, of_valkey ? "valkey" : "redis"));
+                   find_server_program(context_.environment(), restore_.server, of_valkey ? "valkey" : "redis"));
         context_.output().progress(fmt::format("reading {}", printable(set.path)));
         TRY(backup::verify(set));
         TRY(new_enough(loading_.program, set.notes));
@@ -98,8 +112,10 @@ class RestoreAof {
     }
 
     Result<backup::Named> copy_and_load(const AofSet& set) {
-        TRY(backup::copy_for_server(set, loading_.folder));
-        return load_aof(context_, set, loading_);
+        TRY_ASSIGN(left_out_from_, backup::copy_for_server(set, loading_.folder, until_));
+        TRY_ASSIGN(backup::Named loaded, load_aof(context_, set, loading_));
+        if (left_out_from_ && loaded.manifest) loaded.manifest->time = rfc3339(*until_);
+        return loaded;
     }
 
     // What it sends to replicas is what it was told; for its own AOF it makes it an end in time (src/aof.c of 6.2,
@@ -138,14 +154,19 @@ class RestoreAof {
                               fmt::format("{} are free, but {} are needed to copy and load the AOF", human_bytes(free),
                                           human_bytes(needed)),
                               "use another folder: --work-dir FOLDER", reasons::no_space});
-        TRY_ASSIGN(PrivateFolder made, PrivateFolder::create(above, "redisctl-restore-aof"));
-        work_.emplace(std::move(made));
+        Result<PrivateFolder> made = PrivateFolder::create(above, "redisctl-restore-aof");
+        if (!made) return fail(std::move(made).error().with_hint("use another folder: --work-dir FOLDER"));
+        work_.emplace(std::move(*made));
         loading_.folder = work_->path();
         return {};
     }
 
     std::string note_of(const AofSet& set) const {
         std::string text = fmt::format("{} loaded {}", loading_.program.full_name(), printable(set.path));
+        if (left_out_from_)
+            return fmt::format("{} up to {}; the writes from {} on are left out", text, rfc3339(*until_),
+                               rfc3339(*left_out_from_));
+        if (until_) text += ", all of it because it has no write after --until";
         if (set.manifest && set.manifest->aof)
             text += fmt::format(", with the writes after its base file, up to {}", printable(set.manifest->aof->time));
         return text;
@@ -155,6 +176,7 @@ class RestoreAof {
     const RestoreAofOptions& options_;
     RestoreOptions restore_;
     AofLoading loading_;
+    std::optional<int64_t> until_, left_out_from_;  // Unix seconds
     std::vector<backup::Named> named_;
     std::optional<PrivateFolder> work_;  // until all is restored
 };
@@ -166,12 +188,7 @@ void bind_restore_aof(Spec& spec) {
         options->restore,
         "Folder with the backup, and for the safety backup (default: current folder, and the AOF's folder)");
     const std::vector<Option> own = {
-        {"--server",
-         "PATH",
-         "Server program that loads the AOF on this machine (default: redis-server or valkey-server from PATH)",
-         &options->server,
-         {},
-         "file"},
+        {"--until", "TIME", "Leave out the writes after this second (RFC 3339, or Unix seconds)", &options->until},
         {"--work-dir",
          "FOLDER",
          "Folder for a temporary copy, twice the size of the AOF (default: TMPDIR or /tmp)",
@@ -187,7 +204,7 @@ void bind_restore_aof(Spec& spec) {
     spec.positionals = {{"BACKUP", "ID of a `backup aof`, its folder, a server's appendonlydir, or an appendonly.aof",
                          &options->what, true, false, "file"}};
     spec.examples = {"redisctl restore aof 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
-                     "redisctl restore aof /srv/redis/appendonlydir --instance redis --replace-all",
+                     "redisctl restore aof /srv/redis/appendonlydir --until 2026-11-22T09:14:59Z --replace-all",
                      "redisctl restore aof appendonly.aof --server /opt/redis/bin/redis-server --confirm redis --json"};
     spec.run = [options](Context& context) { return RestoreAof(context, *options).run(); };
 }

@@ -10,7 +10,14 @@ std::vector<Option> restore_options(RestoreOptions& options, std::string dir_hel
             {"--dir", "FOLDER", std::move(dir_help), &options.dir, {}, "file"},
             {"--no-safety-backup", "", "Do not back up the current data first", &options.no_safety_backup},
             {"--override", "CHECK", "Ignore this failed check (only memory)", &options.overrides},
+            server_option(options.server),
             {"--wait", "DURATION", "Longest time for replicas to catch up at the end (default 60s)", &options.wait}};
+}
+
+Option server_option(std::string& server) {
+    constexpr const char* help =
+        "Local server for an AOF, or an RDB that redisctl cannot parse (default: redis-server or valkey-server)";
+    return {"--server", "PATH", help, &server, {}, "file"};
 }
 
 Option resume_option(RestoreOptions& options) {

@@ -12,6 +12,7 @@ namespace redisctl {
 
 // All but --resume; the target must outlive the options. `dir_help`: what the command has --dir for.
 std::vector<Option> restore_options(RestoreOptions& options, std::string dir_help);
+Option server_option(std::string& server);
 // For files that stay.
 Option resume_option(RestoreOptions& options);
 

@@ -11,6 +11,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <ctime>
 
 namespace redisctl {
 
@@ -47,9 +48,16 @@ class AofSaving {
 
     Result<void> run(const fleet::Waiting& waiting, const backup::AtomicFolder& folder) {
         fleet::Snapshot snapshot = context_.fleet().snapshot(*source_.node, waiting);
-        TRY_ASSIGN(const uint64_t database, save_base(snapshot, folder));
+        TRY_ASSIGN(const redis::RdbFacts base, save_base(snapshot, folder));
         TRY_ASSIGN(AtomicFile file, AtomicFile::create(folder.unfinished(), incr_name));
-        IncrFile incr(std::move(file), manifest_.offset, database);
+        const auto number = [&](const char* note) {
+            return base.notes.contains(note) ? parse_int(base.notes.at(note)) : std::nullopt;
+        };
+        const int64_t database = std::max<int64_t>(number("repl-stream-db").value_or(0), 0), now = std::time(nullptr);
+        // A server clock that is ahead must not hide the first annotations.
+        const int64_t base_time = std::min(number("ctime").value_or(now), now);
+        IncrFile incr(std::move(file), manifest_.offset, static_cast<uint64_t>(database),
+                      lasting_ ? std::optional(base_time) : std::nullopt);
         manifest_.aof.emplace();
         if (Result<void> followed = follow(snapshot, incr); !followed) {
             // A file that cannot be written is not whole up to any place.
@@ -68,8 +76,7 @@ class AofSaving {
     std::optional<Error> broke() const { return broke_; }
 
   private:
-    // The database that is selected where the commands begin.
-    Result<uint64_t> save_base(fleet::Snapshot& snapshot, const backup::AtomicFolder& folder) {
+    Result<redis::RdbFacts> save_base(fleet::Snapshot& snapshot, const backup::AtomicFolder& folder) {
         TRY_ASSIGN(AtomicFile base, AtomicFile::create(folder.unfinished(), base_name));
         auto facts = receive_rdb(context_, source_, snapshot, fleet::SnapshotOf::rdb_and_commands, base, manifest_);
         if (!facts) {
@@ -79,9 +86,7 @@ class AofSaving {
         }
         TRY(base.keep());
         manifest_.file = backup::aof_folder_name(manifest_) + "/" + base_name;
-        const auto database = facts->notes.find("repl-stream-db");
-        const auto number = database == facts->notes.end() ? std::nullopt : parse_int(database->second);
-        return static_cast<uint64_t>(std::max<int64_t>(number.value_or(0), 0));
+        return facts;
     }
 
     Result<void> follow(fleet::Snapshot& snapshot, IncrFile& incr) {
@@ -103,7 +108,7 @@ class AofSaving {
                 manifest_.aof->ended = "interrupted";
                 return {};
             }
-            TRY(incr.feed(bytes));
+            TRY(incr.feed(bytes, std::time(nullptr)));
             progress.show(incr.size(), 0);
         }
         manifest_.aof->ended = "caught-up";

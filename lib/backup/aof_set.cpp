@@ -1,6 +1,5 @@
 #include "backup/aof_set.h"
 
-#include "backup/atomic_file.h"
 #include "backup/check.h"
 #include "backup/chunk_reader.h"
 #include "base/shell_words.h"
@@ -17,6 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view list_ending = ".manifest", rdb_ending = ".rdb";
+constexpr const char* aof_folder = "appendonlydir";
 constexpr uint64_t longest_list = 1u << 20;
 
 std::string without_slash(std::string path) {
@@ -64,16 +64,12 @@ Result<void> read_list(const std::string& text, AofSet& set) {
                 set.path, fmt::format("its manifest has an unknown line: {}", printable(line.substr(0, 200))), ""));
         if (type == "h") continue;
         set.files.emplace_back(file);
-        set.list += std::string(line) + '\n';
     }
     return set.files.empty() ? Result<void>(fail(no_set(set.path, "its manifest names no file", ""))) : Result<void>{};
 }
 
 Result<void> measure(AofSet& set) {
-    std::vector<std::string> paths;
-    for (const std::string& file : set.files) paths.push_back(set.path + "/" + file);
-    if (paths.empty()) paths.push_back(set.path);
-    for (const std::string& path : paths) {
+    for (const std::string& path : set.paths()) {
         TRY_ASSIGN(const ChunkReader pieces, ChunkReader::open(path));
         set.bytes += pieces.size();
     }
@@ -122,32 +118,31 @@ Result<AofSet> set_of_file(const std::string& path) {
     return set;
 }
 
-Error not_whole(const AofSet& set, const std::string& cause) {
-    return {ErrorCode::refused, fmt::format("{} cannot be restored", printable(set.path)), cause,
-            set.manifest ? Hint("backup verify", set.path).text()
-                         : "to see where it is damaged, and to cut a copy there: redis-check-aof --fix",
-            "NOT_WHOLE"};
-}
-
 Result<void> all_right(const AofSet& set, const std::vector<Check>& checks) {
     for (const Check& check : checks)
         if (check.has_failed() && check.name != restorable_check)
-            return fail(not_whole(set, fmt::format("{}: {}", check.name, check.value)));
+            return fail(damaged_aof(set, fmt::format("{}: {}", check.name, check.value)));
     return {};
-}
-
-Result<void> copy_one(const std::string& from, const std::string& folder, const std::string& name) {
-    TRY_ASSIGN(ChunkReader pieces, ChunkReader::open(from));
-    TRY_ASSIGN(AtomicFile file, AtomicFile::create(folder, name));
-    TRY(pieces.for_each([&](std::string_view chunk) { return file.write(chunk); }));
-    return file.keep();
 }
 
 }  // namespace
 
+std::vector<std::string> AofSet::paths() const {
+    std::vector<std::string> all;
+    for (const std::string& file : files) all.push_back(path + "/" + file);
+    return all.empty() ? std::vector{path} : all;
+}
+
 std::string AofSet::above() const {
     const std::string parent = fs::path(path).parent_path();
     return parent.empty() ? "." : parent;
+}
+
+Error damaged_aof(const AofSet& set, const std::string& cause) {
+    return {ErrorCode::refused, fmt::format("{} cannot be restored", printable(set.path)), cause,
+            set.manifest ? Hint("backup verify", set.path).text()
+                         : "to see where it is damaged, and to cut a copy there: redis-check-aof --fix",
+            "NOT_WHOLE"};
 }
 
 Result<AofSet> aof_set(const Named& named) {
@@ -172,13 +167,6 @@ Result<void> verify(AofSet& set) {
     if (!set.manifest) return {};
     TRY_ASSIGN(const std::vector<Check> parts, check_parts(set.above(), *set.manifest));
     return all_right(set, parts);
-}
-
-Result<void> copy_for_server(const AofSet& set, const std::string& folder) {
-    if (set.files.empty()) return copy_one(set.path, folder, aof_file);
-    const std::string into = folder + "/" + aof_folder;
-    for (const std::string& file : set.files) TRY(copy_one(set.path + "/" + file, into, file));
-    return AtomicFile::create(into, aof_list, set.list).and_then(&AtomicFile::keep);
 }
 
 }  // namespace redisctl::backup

@@ -16,13 +16,13 @@ namespace redisctl::backup {
 
 struct AofSet {
     std::string path;                  // of its folder, or of the one file
-    std::string list;                  // the lines of its manifest that count; empty: it is one file
     std::vector<std::string> files;    // by their names in the folder, as they are loaded; empty: it is one file
     uint64_t bytes = 0;                // of all of them
     std::optional<Manifest> manifest;  // nullopt: it is none of ours
     // Of its base, where that is an RDB and was read: redis-ver, valkey-ver …
     std::map<std::string, std::string> notes;
 
+    std::vector<std::string> paths() const;
     std::string above() const;  // the folder that it is in
 };
 
@@ -34,12 +34,7 @@ Result<AofSet> aof_set(const Named& named);
 // refused (NOT_WHOLE), with the check that failed; io; interrupted.
 Result<void> verify(AofSet& set);
 
-// A copy of it in a folder of its own below this one, or as one file in it, as a server with the default names finds
-// it. Errors: io; interrupted.
-Result<void> copy_for_server(const AofSet& set, const std::string& folder);
-
-// As servers call them by default.
-inline constexpr const char *aof_folder = "appendonlydir", *aof_file = "appendonly.aof",
-                            *aof_list = "appendonly.aof.manifest";
+// The refusal (NOT_WHOLE) of a set that is damaged.
+Error damaged_aof(const AofSet& set, const std::string& cause);
 
 }  // namespace redisctl::backup

@@ -16,16 +16,21 @@ constexpr size_t incr_piece = 256u << 10, held_at_most = 1u << 20;
 // publishCommand).
 constexpr std::array<std::string_view, 4> only_for_replicas{"PING", "REPLCONF", "PUBLISH", "SPUBLISH"};
 
+std::string timestamp_annotation(int64_t seconds) {
+    return "#TS:" + std::to_string(seconds) + "\r\n";
+}
+
 }  // namespace
 
-IncrFile::IncrFile(AtomicFile file, int64_t offset, uint64_t database)
-    : file_(std::move(file)), begin_(offset), safe_offset_(offset) {
-    buffer_ = redis::encode({"SELECT", std::to_string(database)});
+IncrFile::IncrFile(AtomicFile file, int64_t offset, uint64_t database, std::optional<int64_t> base_time)
+    : file_(std::move(file)), begin_(offset), safe_offset_(offset), annotated_(base_time) {
+    buffer_ = (base_time ? timestamp_annotation(*base_time) : "") + redis::encode({"SELECT", std::to_string(database)});
     safe_ = buffer_.size();
     safe_commands_ = commands_ = 1;
 }
 
-Result<void> IncrFile::feed(std::string_view bytes) {
+Result<void> IncrFile::feed(std::string_view bytes, int64_t now) {
+    now_ = now;
     TRY(stream_.feed(bytes));
     if (safe_ >= incr_piece) TRY(write(safe_));
     return {};
@@ -34,6 +39,7 @@ Result<void> IncrFile::feed(std::string_view bytes) {
 Result<void> IncrFile::command(std::string_view name) {
     left_out_ = std::ranges::find(only_for_replicas, name) != only_for_replicas.end();
     if (left_out_) return {};
+    if (annotated_ && now_ > *annotated_ && !in_transaction_) buffer_ += timestamp_annotation(annotated_.emplace(now_));
     commands_++;
     if (name == "MULTI") in_transaction_ = true;
     if (name == "EXEC" || name == "DISCARD") in_transaction_ = false;

@@ -19,12 +19,14 @@ class IncrFile final : private redis::CommandVisitor {
   public:
     // `offset`: of the RDB, behind which the commands begin. `database`: the one that was selected there (its
     // repl-stream-db): a replica passes on what its master says, which may not select it again.
-    IncrFile(AtomicFile file, int64_t offset, uint64_t database);
+    // `base_time`: of the RDB, in Unix seconds. With it, the first command of each second gets the annotation that
+    // aof-timestamp-enabled writes (redis src/aof.c genAofTimestampAnnotationIfNeeded).
+    IncrFile(AtomicFile file, int64_t offset, uint64_t database, std::optional<int64_t> base_time = {});
     IncrFile(const IncrFile&) = delete;
     IncrFile& operator=(const IncrFile&) = delete;
 
-    // Errors: protocol: these are no commands; io.
-    Result<void> feed(std::string_view bytes);
+    // `now`: when they arrived, in Unix seconds. Errors: protocol: these are no commands; io.
+    Result<void> feed(std::string_view bytes, int64_t now = 0);
 
     int64_t received() const { return begin_ + static_cast<int64_t>(stream_.read()); }  // the offset of all that came
     int64_t offset() const { return safe_offset_; }  // the offset up to which it could end now
@@ -58,6 +60,8 @@ class IncrFile final : private redis::CommandVisitor {
     std::optional<Before> before_;
     int64_t safe_offset_;
     uint64_t safe_commands_ = 0, commands_ = 0;
+    std::optional<int64_t> annotated_;  // the last time that was written
+    int64_t now_ = 0;
     bool left_out_ = false, in_transaction_ = false;
 };
 

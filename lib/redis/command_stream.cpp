@@ -42,7 +42,8 @@ Result<void> CommandStream::feed(std::string_view bytes) {
             taken = end == std::string_view::npos ? rest.size() : end + 1;
             line_ += rest.substr(0, std::min(taken, longest_annotation + 1));
             is_annotation = in == In::count && line_.front() == '#';
-            if (line_.size() > (is_annotation ? longest_annotation : longest_line)) return fail(broken("a line is too long"));
+            if (line_.size() > (is_annotation ? longest_annotation : longest_line))
+                return fail(broken("a line is too long"));
         }
         at += taken;
         read_ += taken;

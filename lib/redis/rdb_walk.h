@@ -1,5 +1,5 @@
 // The way through an RDB, from its header to its end mark: over values by their lengths, in pieces that may end
-// anywhere. Used by rdb_reader, which also sums it up.
+// anywhere. rdb_reader adds the checksum.
 #pragma once
 
 #include "base/result.h"

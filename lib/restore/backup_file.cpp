@@ -1,12 +1,14 @@
 #include "restore/backup_file.h"
 
 #include "backup/check.h"
-#include "base/shell_words.h"
+#include "backup/chunk_reader.h"
 #include "base/text.h"
+#include "redis/rdb_reader.h"
 #include "redis/rdb_version.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
 
 namespace redisctl {
@@ -60,41 +62,82 @@ Error not_whole(const std::string& path, std::string cause, const std::string& w
             way_out.empty() ? Hint("backup verify", path) : way_out, "NOT_WHOLE"};
 }
 
+// Completes `facts`, which end at the first unknown type.
+Result<RestoreFile> read_by_server(Context& context, const std::string& path, const std::string& server,
+                                   redis::RdbFacts& facts) {
+    Result<DumpedKeys> dumped = dump_keys(context, path, facts, server);
+    if (!dumped && dumped.error().code == ErrorCode::refused)
+        return fail(not_whole(path,
+                              fmt::format("redisctl cannot parse it ({}), and no local server has loaded it: {}",
+                                          facts.not_counted, dumped.error().cause),
+                              "name a server that can read it: " + Hint::again("--server", "PATH")));
+    TRY(dumped);
+    RestoreFile file;
+    file.dumped = std::make_shared<const DumpedKeys>(std::move(*dumped));
+    Survey survey(file);
+    TRY_ASSIGN(const redis::RdbFacts found, visit_keys(file, survey, [](uint64_t) {}));
+    facts.version = file.dumped->format;
+    facts.databases = found.databases;
+    facts.functions = found.functions;
+    facts.has_restore_record = found.has_restore_record;
+    return file;
+}
+
 }  // namespace
-
-uint64_t RestoreFile::live() const {
-    uint64_t sum = 0;
-    for (const auto& [number, database] : databases) sum += database.live;
-    return sum;
-}
-
-uint64_t RestoreFile::expired() const {
-    uint64_t sum = 0;
-    for (const auto& [number, database] : databases) sum += database.expired;
-    return sum;
-}
 
 int RestoreFile::payload_format() const {
     return redis::oldest_format_with(newest_type, facts.version);
 }
 
-Result<RestoreFile> read_restore_file(const backup::Named& named) {
+Result<RestoreFile> read_restore_file(Context& context, const backup::Named& named, const std::string& server) {
     if (named.manifest && !named.manifest->has_rdb())
         return fail(ErrorCode::not_found, fmt::format("the backup {} has no RDB", named.manifest->id),
                     fmt::format("it has {}", named.manifest->contents()), Hint("backup list"));
     RestoreFile file;
-    file.path = named.path;
-    file.manifest = named.manifest;
     Survey survey(file);
     TRY_ASSIGN(backup::Checked checked, backup::check_rdb(named.path, named.manifest, &survey));
     for (const backup::Check& check : checked.checks)
         if (check.has_failed() && check.name != backup::restorable_check)
             return fail(not_whole(named.path, fmt::format("{}: {}", check.name, check.value), check.hint));
-    if (!checked.facts->not_counted.empty()) return fail(not_whole(named.path, checked.facts->not_counted));
-    file.facts = std::move(*checked.facts);
+    redis::RdbFacts& facts = *checked.facts;
+    if (!facts.not_counted.empty()) {
+        TRY_ASSIGN(file, read_by_server(context, named.path, server, facts));
+    }
+    file.path = named.path;
+    file.manifest = named.manifest;
+    file.facts = std::move(facts);
     file.bytes = checked.bytes;
     file.sha256 = std::move(checked.sha256);
     return file;
+}
+
+Result<void> check_by_server(Context& context, const backup::Named& named, const std::string& server,
+                             backup::Checked& checked) {
+    const auto failed = std::ranges::find_if(checked.checks, &backup::Check::has_failed);
+    if (failed == checked.checks.end() || failed->name != backup::restorable_check) return {};
+    redis::RdbFacts facts = *checked.facts;
+    if (facts.not_counted.empty()) return {};
+    const Result<RestoreFile> read = read_by_server(context, named.path, server, facts);
+    if (!read && read.error().code != ErrorCode::refused) return fail(read.error());
+    facts.not_counted.clear();
+    const std::string why = read ? backup::why_not_restorable(facts) : read.error().cause + "; try --server PATH";
+    failed->verdict = changes::verdict_if(why.empty());
+    failed->value =
+        why.empty() ? fmt::format("only through a local server, which has read {} keys", facts.keys()) : why;
+    return {};
+}
+
+Result<redis::RdbFacts> visit_keys(const RestoreFile& file, redis::RdbVisitor& visitor,
+                                   const std::function<void(uint64_t)>& progress) {
+    TRY_ASSIGN(backup::ChunkReader chunks, backup::ChunkReader::open(file.dumped ? file.dumped->path : file.path));
+    DumpReader dumps(visitor);
+    redis::RdbReader reader(file.dumped ? &dumps : &visitor);
+    uint64_t bytes = 0;
+    TRY(chunks.for_each([&](std::string_view chunk) {
+        bytes += chunk.size();
+        return reader.feed(chunk).map([&] { progress(bytes); });
+    }));
+    return reader.finish();
 }
 
 bool is_over(const redis::RdbKey& key, int64_t now_ms) {

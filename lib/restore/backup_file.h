@@ -1,13 +1,18 @@
 // What is to be restored, read once from its begin to its end before anything is changed.
 #pragma once
 
+#include "backup/check.h"
 #include "backup/find.h"
 #include "base/result.h"
 #include "redis/rdb_facts.h"
 #include "redis/rdb_visitor.h"
+#include "restore/dumped_keys.h"
+#include "session/context.h"
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <string>
 
 namespace redisctl {
@@ -22,6 +27,7 @@ struct RestoreFile {
     redis::RdbFacts facts;
     uint64_t bytes = 0;
     std::string sha256;
+    std::shared_ptr<const DumpedKeys> dumped;  // read instead of `path` if redisctl cannot parse that
     std::map<uint64_t, Database> databases;
     std::string first_key;        // a name to ask for a permission with; empty: there is no key, or it has none
     std::string largest_key;      // printable, with its database
@@ -34,8 +40,6 @@ struct RestoreFile {
     // value behind its type.
     std::map<uint64_t, uint64_t> large;
 
-    uint64_t live() const;
-    uint64_t expired() const;
     // The format that RESTORE is told. A server refuses a later one than its own, though it may know every value.
     int payload_format() const;
 };
@@ -43,9 +47,18 @@ struct RestoreFile {
 // A value up to this size is held while it is sent, a larger one is sent as it is read.
 inline constexpr uint64_t held_at_most = 1u << 20;
 
-// Errors: not_found, io; interrupted; refused (NOT_WHOLE), with the check that failed, or because it holds something
-// that is not known here.
-Result<RestoreFile> read_restore_file(const backup::Named& named);
+// `server`: the program for contents that redisctl cannot parse, as for find_server_program().
+// Errors: not_found, io; interrupted; refused (NOT_WHOLE), with the check that failed, or because no server can read
+// it.
+Result<RestoreFile> read_restore_file(Context& context, const backup::Named& named, const std::string& server);
+
+// If `checked` has failed only because redisctl cannot parse the file, a local server decides. Errors: io; interrupted.
+Result<void> check_by_server(Context& context, const backup::Named& named, const std::string& server,
+                             backup::Checked& checked);
+
+// Reads it again. `progress` gets the bytes so far. Errors: those of the file and of the visitor.
+Result<redis::RdbFacts> visit_keys(const RestoreFile& file, redis::RdbVisitor& visitor,
+                                   const std::function<void(uint64_t)>& progress);
 
 // Is this key to be left out at this time? Its own has come; or it is the lock of a change of ours, which lives for a
 // minute and is in a backup that was taken meanwhile.

@@ -7,6 +7,7 @@
 #include "restore/server_program.h"
 #include "session/context.h"
 
+#include <functional>
 #include <string>
 
 namespace redisctl {
@@ -18,9 +19,12 @@ struct AofLoading {
     Millis load_wait{30 * 60'000};
 };
 
-// The server is gone when this returns, whatever it returns. The RDB with a manifest: that of the set, where it has
-// one, but for what the RDB itself is. Errors: refused (NOT_LOADED, NOT_LOADED_IN_TIME, OTHER_PROCESS); those of a backup of
-// it; io; interrupted.
+// Calls `use` with a context whose only node is a server that has loaded the copy in `loading.folder`, and ends the
+// server. Errors: refused (NOT_LOADED, NOT_LOADED_IN_TIME, OTHER_PROCESS); those of `use`; io; interrupted.
+Result<void> with_loaded_server(Context& context, const AofLoading& loading,
+                                const std::function<Result<void>(Context&, const fleet::Node&)>& use);
+
+// The data as an RDB, with a manifest if the set has one. Errors: as above.
 Result<backup::Named> load_aof(Context& context, const backup::AofSet& set, const AofLoading& loading);
 
 }  // namespace redisctl

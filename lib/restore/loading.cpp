@@ -27,8 +27,9 @@ Result<backup::Named> fetch_loaded(Context& context, fleet::Fleet& fleet, const 
     const fleet::Call call{&node, redis::node_view_requests()};
     topology::NodePicture state;
     state.name = node.name;
-    TRY_ASSIGN(state.view,
-               fleet.exec({&call, 1}, Deadline::after(Millis(10'000))).front().replies.and_then(redis::parse_node_view));
+    TRY_ASSIGN(
+        state.view,
+        fleet.exec({&call, 1}, Deadline::after(Millis(10'000))).front().replies.and_then(redis::parse_node_view));
     TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder, manifest.file));
     fleet::Snapshot stream = fleet.snapshot(node, SaveSettings{}.waiting);
     TRY(receive_rdb(context, {&node, &state, "the temporary server"}, stream, fleet::SnapshotOf::rdb, file, manifest));

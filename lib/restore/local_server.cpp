@@ -114,7 +114,7 @@ Result<void> LocalServer::configure(const std::string& folder, bool truncated) {
     TRY(backup::AtomicFile::create(folder, password_name, password.reveal()).and_then(&backup::AtomicFile::keep));
     const std::string text = fmt::format(
         "bind 127.0.0.1\nport {}\nprotected-mode yes\nrequirepass {}\ndaemonize no\ndir .\nlogfile \"\"\n"
-        "save \"\"\nappendonly yes\nappenddirname appendonlydir\nappendfilename appendonly.aof\nappendfsync no\n"
+        "save \"\"\nappendonly yes\nappendfilename appendonly.aof\nappendfsync no\n"
         "auto-aof-rewrite-percentage 0\naof-use-rdb-preamble yes\naof-load-truncated {}\n"
         "repl-diskless-sync yes\nrepl-diskless-sync-delay 0\ndatabases 16384\nmaxmemory 0\n",
         port_, password.reveal(), truncated ? "yes" : "no");

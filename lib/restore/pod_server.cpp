@@ -111,8 +111,8 @@ Result<kube::TemporaryState> TemporaryServer::look() {
 }
 
 Result<void> TemporaryServer::wait_for_pod(Deadline deadline) {
-    const changes::Wait wait{fmt::format("the temporary pod {} did not start", wanted_.name), deadline.left(),
-                             "NOT_STARTED", "--load-wait 1h, or --storage-class NAME"};
+    const changes::WaitOptions wait{fmt::format("the temporary pod {} did not start", wanted_.name), deadline.left(),
+                                    "NOT_STARTED", "--load-wait 1h, or --storage-class NAME"};
     Result<void> started = changes::wait_until(context_, wait, [&]() -> Result<std::string> {
         TRY_ASSIGN(const kube::TemporaryState state, look());
         if (state.uid != objects_.front().uid)
@@ -134,8 +134,8 @@ Result<void> TemporaryServer::wait_for_pod(Deadline deadline) {
 }
 
 Result<void> TemporaryServer::wait_for_data(Deadline deadline) {
-    const changes::Wait wait{"the temporary server did not load the data", deadline.left(), "NOT_LOADED_IN_TIME",
-                             Hint::again("--load-wait", "1h")};
+    const changes::WaitOptions wait{"the temporary server did not load the data", deadline.left(), "NOT_LOADED_IN_TIME",
+                                    Hint::again("--load-wait", "1h")};
     return changes::wait_until(context_, wait, [&]() -> Result<std::string> {
         TRY_ASSIGN(std::string pending, still_loading(fleet_, node_));
         if (pending.empty()) return pending;

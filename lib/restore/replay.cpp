@@ -1,15 +1,15 @@
 #include "restore/replay.h"
 
-#include "backup/chunk_reader.h"
 #include "backup/transfer_progress.h"
 #include "base/interrupt.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/runner/wait.h"
-#include "redis/rdb_reader.h"
 #include "restore/replay_sender.h"
 
 #include <fmt/core.h>
+
+#include <algorithm>
 
 namespace redisctl {
 
@@ -22,24 +22,13 @@ bool line_broke(const Error& error) {
     return error.code == ErrorCode::unreachable || error.code == ErrorCode::timeout;
 }
 
-// One connection's worth: the file from its begin, without what is acknowledged.
-Result<void> send_by(Context& context, const ReplayTask& task, const Replayed& replayed, ReplaySender& sender) {
-    TRY_ASSIGN(backup::ChunkReader pieces, backup::ChunkReader::open(task.file->path));
-    TransferProgress progress(context.messages(), task.master->name, task.file->bytes, 0);
-    redis::RdbReader reader(&sender);
-    uint64_t bytes = 0;
-    TRY(pieces.for_each([&](std::string_view chunk) {
-        bytes += chunk.size();
-        return reader.feed(chunk).map([&] { progress.show(bytes, replayed.keys()); });
-    }));
-    TRY(reader.finish());
-    return sender.finish();
-}
-
+// One connection's worth: the file from its start, without what is acknowledged.
 Result<void> send_once(Context& context, const ReplayTask& task, Replayed& replayed) {
     const fleet::Waiting waiting{Deadline::never(), idle};
     ReplaySender sender(context, context.pipeline(*task.master, waiting), task, replayed);
-    Result<void> sent = send_by(context, task, replayed, sender);
+    TransferProgress progress(context.messages(), task.master->name, task.file->bytes, 0);
+    const auto show = [&](uint64_t bytes) { progress.show(std::min(bytes, task.file->bytes), replayed.keys()); };
+    Result<void> sent = visit_keys(*task.file, sender, show).and_then([&](const auto&) { return sender.finish(); });
     if (!sent && sent.error().code == ErrorCode::interrupted) {
         const interrupt::Patience patience(2);
         sender.settle();
@@ -86,7 +75,8 @@ Result<void> replay(Context& context, const ReplayTask& task, Replayed& replayed
         if (!line_broke(error)) return fail(std::move(error));
         tries = replayed.place > before ? 0 : tries + 1;
         if (tries >= tries_without_progress) return fail(std::move(error));
-        TRY(changes::wait_until(context, {task.master->name + " does not answer", reconnected_in, error.reason, error.hint},
+        TRY(changes::wait_until(context,
+                                {task.master->name + " does not answer", reconnected_in, error.reason, error.hint},
                                 [&]() -> Result<std::string> {
                                     const Result<void> same = same_master(context, task);
                                     if (same) return {};

@@ -19,7 +19,8 @@ namespace redisctl {
 
 class ReplaySender final : public redis::RdbVisitor {
   public:
-    ReplaySender(Context& context, std::unique_ptr<fleet::Pipeline> pipeline, const ReplayTask& task, Replayed& replayed)
+    ReplaySender(Context& context, std::unique_ptr<fleet::Pipeline> pipeline, const ReplayTask& task,
+                 Replayed& replayed)
         : context_(context), pipeline_(std::move(pipeline)), task_(task), replayed_(replayed) {}
 
     Result<void> key(const redis::RdbKey& key) override;

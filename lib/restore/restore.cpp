@@ -72,7 +72,7 @@ Result<RestorePlace> Restore::find_master(const Look& seen) {
 
 Result<void> Restore::load(const backup::Named& source) {
     context_.messages().progress(fmt::format("reading {}", printable(source.path)));
-    TRY_ASSIGN(file_, read_restore_file(source));
+    TRY_ASSIGN(file_, read_restore_file(context_, source, options_.server));
     TRY_ASSIGN(target_, ask_restore_target(context_, *master_, *file_));
     result_.file = &*file_;
     result_.target = &*target_;
@@ -86,9 +86,9 @@ Result<std::vector<changes::Check>> Restore::checks() const {
 
 // They work from any directory.
 void Restore::set_lines() {
-    const bool file_stays = options_.words.empty();
-    const Hint restore =
-        file_stays ? Hint(options_.command, absolute_path(file_->path)) : Hint(options_.command, options_.words);
+    const Hint restore = options_.words.empty() ? Hint(options_.command, absolute_path(file_->path))
+                                                : Hint(options_.command, options_.words);
+    const bool file_stays = options_.words.empty() && !file_->dumped;
     const bool empties = mode_ == RestoreMode::replace_all;
     continue_command_ = with_options(restore.with(file_stays ? "--resume" : empties ? "--replace-all" : "--merge"));
     again_ = with_options(restore.with("--merge"));
@@ -103,6 +103,7 @@ Hint Restore::with_options(Hint restore) const {
     if (!options_.dir.empty()) restore = restore.with("--dir", absolute_path(options_.dir));
     for (const std::string& check : options_.overrides) restore = restore.with("--override", check);
     if (options_.no_safety_backup) restore = restore.with("--no-safety-backup");
+    if (!options_.server.empty()) restore = restore.with("--server", options_.server);
     if (!options_.wait.empty()) restore = restore.with("--wait", options_.wait);
     if (!globals.change.confirm.empty()) restore = restore.with("--confirm", globals.change.confirm);
     // The typed flags include more than the target that a Hint adds, such as --timeout.
@@ -111,6 +112,9 @@ Hint Restore::with_options(Hint restore) const {
 
 // The master is asked for its state again; the journal knows what was intended, and how far it came.
 Result<void> Restore::find_stopped_one() {
+    if (file_->dumped)
+        return fail(Error{ErrorCode::refused, "a restore through a local server cannot be resumed",
+                          "the server lists the keys in another order each time", again_, "NOTHING_TO_RESUME"});
     RestoreTarget& target = *target_;
     Result<StoppedRestore> found =
         find_stopped(context_.environment(), context_.kube_context(), seen_->pictures.front(), *file_, target);

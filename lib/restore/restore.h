@@ -24,6 +24,7 @@ struct RestoreOptions {
     std::vector<std::string> overrides;
     // dir: for the safety backup; empty: the folder of the file, which a caller whose file is not to stay has to fill.
     std::string dir, wait;
+    std::string server;  // the program that loads what redisctl cannot; empty: one from PATH
     bool merge = false, replace_all = false, resume = false, no_safety_backup = false;
     // Where the file is made anew each time, with its keys in another order: the arguments of `command` that make it
     // once more. What was stopped is begun again then, for it has no place to go on from. Empty: the file stays.

@@ -88,22 +88,16 @@ Result<ServerProgram> find_server_program(const Environment& environment, const 
 }
 
 Result<void> new_enough(const ServerProgram& program, const std::map<std::string, std::string>& notes) {
-    const auto too_old = [&](std::string cause, const std::string& wanted) {
-        return fail(Error{ErrorCode::refused,
-                          fmt::format("{} is too old for this AOF: {}", printable(program.path), program.full_name()),
-                          std::move(cause), fmt::format("name a server of {} or later: --server PATH", wanted),
-                          "SERVER_TOO_OLD"});
-    };
-    const std::array<int64_t, 2> has = major_and_minor(program.version);
-    if (program.product == "redis" && has[0] < 7)
-        return too_old("only servers from 7.0 on can read an AOF of several files", "Redis 7.0");
     // A Valkey writes both names, and of redis-ver the one that it is compatible with.
     const auto valkey = notes.find("valkey-ver");
     const auto saved = valkey != notes.end() ? valkey : notes.find("redis-ver");
     if (saved == notes.end() || program.product != (valkey != notes.end() ? "valkey" : "redis")) return {};
-    if (has >= major_and_minor(saved->second)) return {};
+    if (major_and_minor(program.version) >= major_and_minor(saved->second)) return {};
     const std::string by = (valkey != notes.end() ? "Valkey " : "Redis ") + printable(saved->second.substr(0, 40));
-    return too_old("its base was saved by " + by, by);
+    return fail(Error{ErrorCode::refused,
+                      fmt::format("{} is too old for this AOF: {}", printable(program.path), program.full_name()),
+                      "its base was saved by " + by, fmt::format("name a server of {} or later: --server PATH", by),
+                      "SERVER_TOO_OLD"});
 }
 
 }  // namespace redisctl

@@ -23,7 +23,7 @@ struct ServerProgram {
 Result<ServerProgram> find_server_program(const Environment& environment, const std::string& given,
                                           std::string_view preferred);
 
-// Can it load several files, and a base with these notes, as far as versions tell? Those of the same product only: what
+// Can it load a base with these notes, as far as versions tell? Those of the same product only: what
 // of one another's they load they say themselves. Errors: refused (SERVER_TOO_OLD).
 Result<void> new_enough(const ServerProgram& program, const std::map<std::string, std::string>& notes);
 

@@ -49,8 +49,9 @@ Result<void> Restore::begin(changes::TaskRun& run) {
 
 std::optional<RestoreRecord> Restore::record() const {
     if (!target_->spare_database) return std::nullopt;
-    return RestoreRecord{*target_->spare_database, change_.id(), options_.command,
-                         file_->manifest ? file_->manifest->id : std::filesystem::path(file_->path).filename().string()};
+    return RestoreRecord{
+        *target_->spare_database, change_.id(), options_.command,
+        file_->manifest ? file_->manifest->id : std::filesystem::path(file_->path).filename().string()};
 }
 
 // The record of an earlier restore is removed together with this one.

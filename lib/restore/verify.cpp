@@ -69,7 +69,7 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
     nodes.insert(nodes.end(), replicas.begin(), replicas.end());
     for (const fleet::Node* replica : replicas) compared.replicas[replica->name] = {};
     std::optional<redis::NodeView> when_done;
-    const changes::Wait wait{"the replicas are not in sync", patience, "REPLICA_BEHIND"};
+    const changes::WaitOptions wait{"the replicas are not in sync", patience, "REPLICA_BEHIND"};
     const Result<void> waited = changes::wait_until(context, wait, [&]() -> Result<std::string> {
         const std::vector<Result<Holding>> holdings = ask_holdings(context, nodes);
         if (!holdings[0]) return fail(holdings[0].error());

@@ -1,6 +1,6 @@
 // While a restore writes, the master has the key redisctl:restore, so that every machine can see that the data is
-// incomplete, also after a restart or a failover. The key is alone in a database that neither the instance nor the backup
-// uses: it stays out of the user's data, and INFO shows whether it is worth asking for.
+// incomplete, also after a restart or a failover. The key is alone in a database that neither the instance nor the
+// backup uses: it stays out of the user's data, and INFO shows whether it is worth asking for.
 #pragma once
 
 #include "base/result.h"

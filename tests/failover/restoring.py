@@ -1,12 +1,13 @@
 """What the tests of restores share: a file from `backup rdb`, and what a server holds."""
 import os
+import signal
 import tempfile
 from pathlib import Path
 
 from changing import Changing
 from datasets import fill
 from program import redisctl
-from servers import Server
+from servers import Server, eventually
 from versions import INSTALLED
 
 
@@ -26,6 +27,22 @@ class Restoring(Changing):
         answer = redisctl("backup", "rdb", "--host", server.address, "--node", server.address, "--dir", folder or self.folder, "--json")
         self.assertEqual(answer.code, 0, answer)
         return Path(answer.document["items"][0]["path"])
+
+    def recorded(self, source: Server, write) -> dict:
+        """The item of a `backup aof --for` that has all that `write` does."""
+        running = self.start("backup aof", "--dir", self.folder, "--for", "5m", nodes=[source])
+
+        def has_all() -> bool:
+            info = source.info()
+            return f"state=online,offset={info['master_repl_offset']}," in info.get("slave0", "")
+
+        eventually("the base is saved", lambda: list(self.folder.glob(".*.part/.*.incr.aof.part")))
+        write()
+        eventually("all writes are recorded", has_all)
+        running.send(signal.SIGINT)
+        answer = running.finish()
+        self.assertEqual(answer.code, 0, answer)
+        return answer.document["items"][0]
 
     def backed_up(self, version: str = INSTALLED, keys: int = 0, size: int = 100, prefix: str = "key") -> Path:
         """A file of some data: of every type, or so many plain keys of a given size."""
@@ -55,4 +72,5 @@ class Restoring(Changing):
         self.assertEqual(node.command("DEBUG", "DIGEST"), digest or self.digest, node.address)
 
     def keys(self, node) -> int:
-        return sum(int(value.split("=")[1].split(",")[0]) for value in node.info("keyspace").values())
+        """Without database 15, which has the record of an unfinished restore."""
+        return sum(int(value.split("=")[1].split(",")[0]) for name, value in node.info("keyspace").items() if name != "db15")

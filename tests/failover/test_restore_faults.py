@@ -35,7 +35,7 @@ class Refused(Restoring):
 
     def test_a_format_that_the_server_does_not_know(self):
         path = self.backed_up("8.0")
-        self.assert_says(self.confirmed(path, error="CHECK_FAILED"), "CHECK_FAILED", "restore", "does not know format 12", "not older")
+        self.assert_says(self.confirmed(path, error="CHECK_FAILED"), "CHECK_FAILED", "restore", "does not know format 12, which key fields", "not older")
 
     def test_a_value_that_valkey_does_not_know(self):
         source, self.nodes = self.server(version="8.0"), [self.server(version="valkey-8.1")]

@@ -83,7 +83,7 @@ class Aof(Asking):
         """A server that loads a copy of the set as it is."""
         place = Path(self.enterContext(tempfile.TemporaryDirectory()))
         if version == "6.0":
-            (place / "appendonly.aof").write_bytes(b"".join((self.set_of(item) / name).read_bytes() for name in (BASE, INCR)))
+            (place / "appendonly.aof").write_bytes((self.set_of(item) / BASE).read_bytes() + re.sub(rb"#TS:\d+\r\n", b"", (self.set_of(item) / INCR).read_bytes()))
         else:
             shutil.copytree(self.set_of(item), place / "appendonlydir")
         return self.enterContext(Server(f"dir {place}", "appendonly yes", version=version))

@@ -87,6 +87,20 @@ TEST_CASE("a command or a transaction too long to be held is in the file whole o
     CHECK(incr.sha256 == sum_of(incr.text));
 }
 
+TEST_CASE("the first command of a second gets a timestamp, but not inside a transaction") {
+    const TempDir dir;
+    auto file = AtomicFile::create(dir.path(), "incr");
+    REQUIRE(file);
+    IncrFile incr(std::move(*file), 0, 3, 100);
+    const std::pair<std::string, int64_t> arrivals[] = {{set, 100},        {ping, 101}, {set + multi, 102},
+                                                        {set + exec, 103}, {set, 90},   {set, 103},
+                                                        {multi, 104}};
+    for (const auto& [bytes, now] : arrivals) REQUIRE(incr.feed(bytes, now));
+    REQUIRE(incr.finish());
+    CHECK(incr.sha256() == sum_of("#TS:100\r\n" + selected + set + "#TS:102\r\n" + set + multi + set + exec + set +
+                                  "#TS:103\r\n" + set));
+}
+
 TEST_CASE("what is no command is an error, and what came before it stays") {
     for (const std::string wrong : {"+OK\r\n", "*0\r\n", "*-1\r\n", "*1\r\n+PING\r\n", "*1\r\n$-1\r\n", "*1\n", "\r\n",
                                     "*1\r\n$4\r\nPINGxx", "*1111111111111111111111111111111111111"}) {

@@ -132,8 +132,8 @@ TEST_CASE("a file is judged by its contents, not by its format number") {
 
 TEST_CASE("an array is read with and without an insert position, up to an unknown element type") {
     const std::string elements = "\0\3"s + text("x") + "\5\1"s + little_endian(7);
-    const auto facts = read(sealed(in_db_0 + "\x1c"s + text("a") + "\2\0"s + elements + "\x1c"s + text("b") +
-                                   "\2\1\5"s + elements + key));
+    const auto facts = read(
+        sealed(in_db_0 + "\x1c"s + text("a") + "\2\0"s + elements + "\x1c"s + text("b") + "\2\1\5"s + elements + key));
     REQUIRE(facts);
     CHECK(facts->keys() == 3);
     CHECK(read(sealed(in_db_0 + "\x1c"s + text("a") + "\1\0\0\4?"s))->not_counted.ends_with("type 4 in an array"));

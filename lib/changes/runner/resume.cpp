@@ -199,7 +199,8 @@ std::optional<RecordedRestore> restore_on_master(Context& context, const Result<
 
 Result<Ended> forget_operation(Context& context, const std::string& operation, ChangeObserver& observer) {
     const std::string path = journal_path(context.environment(), operation);
-    if (operation.empty()) return fail(ErrorCode::not_found, "--forget needs the ID of the operation", {}, Hint("history"));
+    if (operation.empty())
+        return fail(ErrorCode::not_found, "--forget needs the ID of the operation", {}, Hint("history"));
     const bool has_journal = operation.find('/') == std::string::npos && std::filesystem::exists(path);
     TRY_ASSIGN(Recorded recorded, has_journal ? read_damaged_journal(path) : Recorded{});
     const bool may_be_restore = !has_journal || restores_keys(recorded.plan.command);

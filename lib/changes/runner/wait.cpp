@@ -8,7 +8,7 @@
 
 namespace redisctl::changes {
 
-Result<void> wait_until(net::Loop& loop, const Wait& wait, const Poll& missing,
+Result<void> wait_until(net::Loop& loop, const WaitOptions& wait, const Poll& missing,
                         const std::function<void(const std::string&)>& show_progress) {
     constexpr Millis first_pause{50}, longest_pause{400};
     const Deadline end = Deadline::after(wait.timeout);
@@ -24,7 +24,7 @@ Result<void> wait_until(net::Loop& loop, const Wait& wait, const Poll& missing,
     }
 }
 
-Result<void> wait_until(Context& context, const Wait& wait, const Poll& missing) {
+Result<void> wait_until(Context& context, const WaitOptions& wait, const Poll& missing) {
     return wait_until(context.loop(), wait, missing,
                       [&](const std::string& pending) { context.messages().progress(pending); });
 }

@@ -1,4 +1,5 @@
-// The one way in which a change polls for a state. A signal ends the wait at once, and locks renew themselves meanwhile.
+// The one way in which a change polls for a state. A signal ends the wait at once, and locks renew themselves
+// meanwhile.
 #pragma once
 
 #include "base/result.h"
@@ -11,7 +12,7 @@
 
 namespace redisctl::changes {
 
-struct Wait {
+struct WaitOptions {
     std::string what;  // the message if it takes too long
     Millis timeout;
     std::string reason = "NOT_SETTLED", hint = {};
@@ -21,10 +22,10 @@ struct Wait {
 using Poll = std::function<Result<std::string>()>;
 
 // Errors: those of `missing`; timeout, with its last text as the cause; interrupted.
-Result<void> wait_until(net::Loop& loop, const Wait& wait, const Poll& missing,
+Result<void> wait_until(net::Loop& loop, const WaitOptions& wait, const Poll& missing,
                         const std::function<void(const std::string&)>& show_progress);
 
 // For code that has no TaskRun.
-Result<void> wait_until(Context& context, const Wait& wait, const Poll& missing);
+Result<void> wait_until(Context& context, const WaitOptions& wait, const Poll& missing);
 
 }  // namespace redisctl::changes

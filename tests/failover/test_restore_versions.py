@@ -1,0 +1,192 @@
+"""Every server version gets its data back from an RDB and from an AOF; a file is judged by its contents."""
+from pathlib import Path
+
+from datasets import fill
+from program import redisctl
+from resp import ReplyError
+from restoring import Restoring
+from throttle import Throttle
+from versions import INSTALLED, VERSIONS, program
+
+
+def newest_types(server) -> set:
+    """Adds what only Redis 8 has, and returns the commands that the server knew."""
+    known = set()
+    for words in (("VADD", "vectors", "VALUES", 2, 1, 2, "one", "SETATTR", '{"a":1}'), ("VADD", "vectors", "VALUES", 2, 3, -1, "two"),
+                  ("ARSET", "array", 0, "short", 1, 3.5, "longer than seven bytes"), ("ARSET", "array", 100_000, "far"), ("ARINSERT", "array:position", "x", "y"),
+                  ("XNACK", "stream:groups", "readers", "FAIL", "IDS", 1, "2-0"), ("XCFGSET", "stream:bare", "IDMP-DURATION", 3600)):
+        try:
+            server.command(*words)
+            known.add(words[0])
+        except ReplyError as error:
+            if "unknown command" not in str(error):
+                raise
+    if "XCFGSET" in known:
+        server.command("XADD", "stream:bare", "IDMP", "producer", "first", "*", "a", "b")
+    return known
+
+
+def pairs(flat: list) -> dict:
+    return dict(zip(flat[::2], flat[1::2]))
+
+
+def value_of(client, key: bytes, has_field_expiry: bool):
+    ask = client.command
+    match ask("TYPE", key):
+        case b"string":
+            return ask("GET", key)
+        case b"list":
+            return ask("LRANGE", key, 0, -1)
+        case b"set":
+            return set(ask("SMEMBERS", key))
+        case b"zset":
+            return ask("ZRANGE", key, 0, -1, "WITHSCORES")
+        case b"hash":
+            fields = pairs(ask("HGETALL", key))
+            return fields, has_field_expiry and ask("HPEXPIRETIME", key, "FIELDS", len(fields), *sorted(fields))
+        case b"stream":
+            return {name: value for name, value in pairs(ask("XINFO", "STREAM", key, "FULL", "COUNT", 0)).items() if not name.startswith(b"radix")}
+        case b"array":
+            return ask("ARSCAN", key, 0, 1 << 30), ask("ARNEXT", key)
+        case b"vectorset":
+            return {name: (ask("VEMB", key, name), ask("VGETATTR", key, name)) for name in ask("VRANDMEMBER", key, 1000)}
+        case other:
+            raise AssertionError(f"the test cannot read the type {other}")
+
+
+def contents(server) -> dict:
+    """All data as a client reads it, without DUMP or DEBUG."""
+    found = {}
+    with server.client() as client:
+        has = {name: client.command("COMMAND", "INFO", name)[0] is not None for name in ("hpexpiretime", "pexpiretime", "function")}
+        for database in server.info("keyspace"):
+            client.command("SELECT", database[2:])
+            for key in client.command("KEYS", "*"):
+                expiry = client.command("PEXPIRETIME", key) if has["pexpiretime"] else client.command("PTTL", key) > 0
+                found[database, key] = value_of(client, key, has["hpexpiretime"]), expiry
+        if has["function"]:
+            found["functions"] = sorted(pairs(one)[b"library_code"] for one in client.command("FUNCTION", "LIST", "WITHCODE"))
+    return found
+
+
+class Versions(Restoring):
+    def local_server(self, version: str) -> Path:
+        path = self.folder / f"server-{version}"
+        path.write_text("#!/bin/sh\nexec " + " ".join(f"'{word}'" for word in program(version)) + ' "$@"\n')
+        path.chmod(0o755)
+        return path
+
+    def assert_same(self, target, expected: dict) -> None:
+        actual = contents(target)
+        self.assertEqual([key for key in {*actual, *expected} if actual.get(key) != expected.get(key)], [])
+
+
+class RoundTrip(Versions):
+    def round_trip(self, version: str) -> None:
+        source, target = self.server(version=version), self.server(version=version)
+        fill(source)
+        self.assertEqual(newest_types(source), {"8.0": {"VADD"}, "8.8": {"VADD", "ARSET", "ARINSERT", "XNACK", "XCFGSET"}}.get(version, set()))
+        rdb, at_rdb = self.back_up(source), contents(source)
+        self.assertGreater(len(at_rdb), 45)
+        aof = self.recorded(source, lambda: [source.command(*words) for words in (("INCR", "number:70000"), ("DEL", "geo"), ("HSET", "hash:small", "e", "f"))])
+        verified = redisctl("backup", "verify", rdb, aof["manifest"], "--json")
+        self.assertEqual({check["ok"] for item in verified.document["items"] for check in item["checks"]}, {True}, verified)
+        self.restore(rdb, nodes=[target])
+        self.assert_same(target, at_rdb)
+        self.change("restore aof", aof["manifest"], "--server", self.local_server(version), "--replace-all", "--confirm", target.address, nodes=[target])
+        self.assert_same(target, contents(source))
+
+
+for each in (INSTALLED, *VERSIONS):
+    setattr(RoundTrip, "test_" + each.replace(".", "_").replace("-", "_"), lambda self, version=each: self.round_trip(version))
+
+
+class Rewriting(Throttle):
+    """Turns the string `future` into a value of type 99 on its way from the server, as a future version would send it."""
+
+    def pump(self, source, sink, counted: bool) -> None:
+        try:
+            while data := source.recv(1 << 20):
+                sink.sendall(data.replace(b"\x00\x06future", b"\x63\x06future"))
+        except OSError:
+            pass
+        self.close(source, sink)
+
+
+class Contents(Versions):
+    def edited(self, source, *replacements: tuple) -> Path:
+        """Its RDB with some bytes replaced, and without a checksum."""
+        source.command("SAVE")
+        data = (source.folder / "dump.rdb").read_bytes()
+        for old, new in replacements:
+            self.assertEqual(data.count(old), 1, old)
+            data = data.replace(old, new)
+        path = self.folder / "edited.rdb"
+        path.write_bytes(data[:-8] + bytes(8))
+        return path
+
+    def test_a_future_format_number_with_known_types(self):
+        source, target = self.server(), self.server()
+        fill(source)
+        path = self.edited(source, (b"REDIS0010", b"REDIS0042"))
+        self.assertEqual(redisctl("backup", "verify", path).code, 0)
+        self.restore(path, nodes=[target], env={"PATH": "/nonexistent"})
+        self.assert_same(target, contents(source))
+
+    def test_an_older_server_takes_the_types_that_it_knows(self):
+        source, target = self.server(version="8.8"), self.server(version="6.0")
+        source.command("SET", "text", "x")
+        self.restore(self.back_up(source), nodes=[target])
+        self.assertEqual(target.command("GET", "text"), b"x")
+
+    def test_metadata_of_a_module(self):
+        """Flag 1 of the class lets a server without the module skip the metadata."""
+        source = self.server(version="8.8")
+        source.command("MSET", "tagged", "x", "plain", "y")
+        path = self.edited(source, (b"\x00\x06tagged", b"\xf3\x01" + b"\x01\x41\x41\x01" + b"\x02\x07\x05\x02ab\x00" + b"\x00\x06tagged"))
+        self.assertEqual(contents(self.server(version="8.8", dump=path.read_bytes())), contents(source), "the server reads this file too")
+        target = self.server(version="8.8")
+        self.restore(path, nodes=[target], env={"PATH": "/nonexistent"})
+        self.assert_same(target, contents(source))
+
+    def test_unknown_contents_go_through_a_server_that_reads_them(self):
+        """Type 23 is from a release candidate of 7.4: redisctl does not know it, and Redis does."""
+        source, target = self.server("rdbcompression no", version="8.8"), self.server(version="8.8")
+        fill(source)
+        newest_types(source)
+        source.command("SET", "over-a-megabyte", bytes(range(256)) * 5000)
+        source.command("HSET", "candidate", "a", "b")
+        source.command("HPEXPIREAT", "candidate", 4_000_000_000_000, "FIELDS", 1, "a")
+        path = self.edited(source, (b"\x19\x09candidate" + (4_000_000_000_000).to_bytes(8, "little"), b"\x17\x09candidate"))
+        work = self.folder / "tmp"
+        work.mkdir()
+        server, how = ["--server", self.local_server("8.8")], {"env": {"TMPDIR": str(work)}}
+
+        too_old = redisctl("backup", "verify", path, "--server", self.local_server(INSTALLED), **how)
+        self.assertEqual(too_old.code, 1, too_old)
+        self.assertIn("unknown type 23", too_old.out)
+        target.command("SET", "stays", 1)
+        refused = self.refused(path, "--replace-all", "--confirm", target.address, nodes=[target], error="NOT_WHOLE", **how)
+        self.assert_says(refused, "NOT_WHOLE", "cannot be restored", "unknown type 23.*RDB format version 14", "--server PATH")
+
+        self.assertEqual(redisctl("backup", "verify", path, *server, **how).code, 0)
+        self.restore(path, *server, "--replace-all", nodes=[target], **how)
+        self.assert_same(target, contents(source))
+        self.assertEqual(list(work.iterdir()), [])
+
+    def test_a_backup_that_nothing_can_read_is_no_success(self):
+        source = self.server("rdbchecksum no", "repl-diskless-sync no")
+        with Rewriting(source) as proxy:
+            def back_up(kind: str):
+                return redisctl("backup", kind, "--host", proxy.address, "--dir", self.folder, "--retain", 1, "--json")
+
+            self.assertEqual(back_up("rdb").code, 0)
+            source.command("SET", "future", 1)
+            for kind in "rdb", "aof", "all":
+                answer = back_up(kind)
+                item, = answer.document["items"]
+                self.assertEqual((answer.code, answer.document["errors"][0]["code"], item["deleted"]), (7, "NOT_RESTORABLE", []), answer)
+                self.assertIn("unknown type 99", item["notRestorable"])
+                self.assertEqual(redisctl("backup", "verify", item["manifest"]).code, 1)
+        listed = redisctl("backup", "list", "--dir", self.folder, "--json")
+        self.assertEqual((listed.code, sorted(item["state"] for item in listed.document["items"])), (1, ["ok", *["unrestorable"] * 3]))
