@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 namespace redisctl {
 
@@ -40,6 +41,10 @@ class RestoreJudge {
     }
 
   private:
+    void add(const char* name, Verdict verdict, std::string value, std::string limit, std::string hint = {}) {
+        checks_.push_back({name, verdict, picture_.master, std::move(value), std::move(limit), std::move(hint)});
+    }
+
     void file() {
         std::string value =
             fmt::format("{} keys, {}, format {}", file_.facts.keys(), human_bytes(file_.bytes), file_.facts.version);
@@ -61,11 +66,11 @@ class RestoreJudge {
     void commands() {
         if (!file_.manifest || !file_.manifest->aof) return;
         const backup::Aof& aof = *file_.manifest->aof;
-        checks_.push_back({"commands", Verdict::warn, picture_.master,
-                           fmt::format("{} after the RDB, up to {}, {} not restored",
-                                       aof.commands == 1 ? "1 command" : fmt::format("{} commands", aof.commands),
-                                       aof.time, aof.commands == 1 ? "is" : "are"),
-                           "the RDB only", Hint("restore aof", printable(file_.manifest->id))});
+        add("commands", Verdict::warn,
+            fmt::format("{} after the RDB, up to {}, {} not restored",
+                        aof.commands == 1 ? "1 command" : fmt::format("{} commands", aof.commands), aof.time,
+                        aof.commands == 1 ? "is" : "are"),
+            "the RDB only", Hint("restore aof", printable(file_.manifest->id)));
     }
 
     void keys() {
@@ -75,35 +80,30 @@ class RestoreJudge {
                             : mode_ == RestoreMode::merge       ? "any: --merge"
                             : mode_ == RestoreMode::replace_all ? "any: --replace-all deletes them"
                                                                 : "0 keys";
-        checks_.push_back({"target-keys", refused ? Verdict::block : Verdict::ok, picture_.master,
-                           fmt::format("{} keys", there), limit,
-                           refused ? "--merge replaces the keys that the file has and keeps the others; --replace-all "
-                                     "deletes all current keys first"
-                                   : ""});
+        add("target-keys", refused ? Verdict::block : Verdict::ok, fmt::format("{} keys", there), limit,
+            refused ? "--merge replaces the keys that the file has and keeps the others; --replace-all "
+                      "deletes all current keys first"
+                    : "");
     }
 
     // One answer tells whether it is permitted, whether it is a master that takes writes, and whether it knows the
     // format.
     void command() {
-        if (!target_.restore_said) {
-            checks_.push_back(
-                {"restore", Verdict::ok, picture_.master, "RESTORE works", "allowed, and the format is known"});
-            return;
-        }
-        const Error& said = *target_.restore_said;
-        const bool version = said.cause.find("payload version") != std::string::npos;
-        if (version)
-            checks_.push_back(
-                {"restore", Verdict::block, picture_.master,
-                 fmt::format(
-                     "{} does not know format {}{}", target_.version, file_.payload_format(),
-                     file_.key_of_newest_type.empty() ? "" : ", which key " + file_.key_of_newest_type + " needs"),
-                 "a server that knows the format",
-                 fmt::format("restore to a server that is not older than the one that saved the file{}", saved_by())});
-        else
-            checks_.push_back({"restore", Verdict::block, picture_.master,
-                               said.message + (said.cause.empty() ? "" : ": " + said.cause),
-                               "allowed, and the format is known", said.hint});
+        constexpr const char* wanted = "allowed, and the format is known";
+        const std::optional<Error>& said = target_.restore_said;
+        if (!said) return add("restore", Verdict::ok, "RESTORE works", wanted);
+        if (said->cause.find("payload version") == std::string::npos)
+            return add("restore", Verdict::block, with_cause(*said), wanted, said->hint);
+        const std::string& key = file_.key_of_newest_type;
+        add("restore", Verdict::block,
+            fmt::format("{} does not know format {}{}", target_.version, file_.payload_format(),
+                        key.empty() ? "" : ", which key " + key + " needs"),
+            "a server that knows the format",
+            "restore to a server that is not older than the one that saved the file" + saved_by());
+    }
+
+    static std::string with_cause(const Error& error) {
+        return error.message + (error.cause.empty() ? "" : ": " + error.cause);
     }
 
     std::string saved_by() const {
@@ -118,13 +118,9 @@ class RestoreJudge {
         const uint64_t highest = file_.facts.databases.empty() ? 0 : file_.facts.databases.rbegin()->first;
         const std::string limit =
             target_.databases ? fmt::format("{} databases, SELECT allowed", *target_.databases) : "SELECT allowed";
-        if (!target_.select_said)
-            checks_.push_back({"databases", Verdict::ok, picture_.master, fmt::format("up to db{}", highest), limit});
-        else
-            checks_.push_back({"databases", Verdict::block, picture_.master,
-                               fmt::format("SELECT {}: {}{}", highest, target_.select_said->message,
-                                           target_.select_said->cause.empty() ? "" : ": " + target_.select_said->cause),
-                               limit, target_.select_said->hint});
+        const std::optional<Error>& said = target_.select_said;
+        if (!said) return add("databases", Verdict::ok, fmt::format("up to db{}", highest), limit);
+        add("databases", Verdict::block, fmt::format("SELECT {}: {}", highest, with_cause(*said)), limit, said->hint);
     }
 
     // Above either limit the server hangs up (redis src/networking.c processMultibulkBuffer, readQueryFromClient).
@@ -137,25 +133,20 @@ class RestoreJudge {
         const auto limit = static_cast<uint64_t>(std::max<int64_t>(0, std::min(bulk, query)));
         const char* name = query < bulk ? "client-query-buffer-limit" : "proto-max-bulk-len";
         const bool fits = file_.largest <= limit;
-        checks_.push_back(
-            {"largest-value", fits ? Verdict::ok : Verdict::block, picture_.master,
-             fmt::format("{}: {}", human_bytes(file_.largest), file_.largest_key),
-             fmt::format("at most {} ({})", human_bytes(limit), name),
-             fits ? "" : Hint("config set", name, file_.largest + file_.largest / 4 + 2 * around).text()});
+        add("largest-value", fits ? Verdict::ok : Verdict::block,
+            fmt::format("{}: {}", human_bytes(file_.largest), file_.largest_key),
+            fmt::format("at most {} ({})", human_bytes(limit), name),
+            fits ? "" : Hint("config set", name, file_.largest + file_.largest / 4 + 2 * around).text());
     }
 
     // The server that saved it says what the data took in its memory; without that the file's size is the least.
     void memory() {
         if (!target_.maxmemory || !target_.used_memory) {
-            checks_.push_back(
-                {"memory", Verdict::unknown, picture_.master, "unknown", "enough for the data", Hint("memory")});
+            add("memory", Verdict::unknown, "unknown", "enough for the data", Hint("memory"));
             checks_.back().overridable = true;
             return;
         }
-        if (*target_.maxmemory == 0) {
-            checks_.push_back({"memory", Verdict::ok, picture_.master, "no maxmemory", "enough for the data"});
-            return;
-        }
+        if (*target_.maxmemory == 0) return add("memory", Verdict::ok, "no maxmemory", "enough for the data");
         const auto note = file_.facts.notes.find("used-mem");
         const std::optional<int64_t> told = note == file_.facts.notes.end() ? std::nullopt : parse_int(note->second);
         const int64_t whole = std::max<int64_t>(told.value_or(0), static_cast<int64_t>(file_.bytes));
@@ -168,17 +159,17 @@ class RestoreJudge {
         const std::string limit =
             fmt::format("at most {} (maxmemory, {})", human_bytes(static_cast<uint64_t>(*target_.maxmemory)),
                         target_.policy.empty() ? "unknown policy" : target_.policy);
-        checks_.push_back({"memory", fits ? Verdict::ok : Verdict::block, picture_.master, value, limit,
-                           fits     ? ""
-                           : evicts ? "raise maxmemory: otherwise keys are evicted during the restore"
-                                    : "raise maxmemory: otherwise the server refuses the rest"});
+        add("memory", fits ? Verdict::ok : Verdict::block, value, limit,
+            fits     ? ""
+            : evicts ? "raise maxmemory: otherwise keys are evicted during the restore"
+                     : "raise maxmemory: otherwise the server refuses the rest");
         checks_.back().overridable = true;
     }
 
     bool empties() const { return mode_ == RestoreMode::replace_all && !going_on_; }
 
-    // The share of the file that is not there yet: by its place, or, where the keys that are there are its own, by their
-    // number, since another master has most of what was sent to the one before.
+    // The share of the file that is not there yet: by its place, or, where the keys that are there are its own, by
+    // their number, since another master has most of what was sent to the one before.
     double still_to_come() const {
         const auto all = static_cast<double>(file_.facts.keys());
         if (!going_on_ || all == 0) return 1;
@@ -190,17 +181,13 @@ class RestoreJudge {
     void functions() {
         if (file_.facts.functions == 0) return;
         const std::string value = fmt::format("{} function libraries in the file", file_.facts.functions);
-        if (!target_.has_functions) {
-            checks_.push_back({"functions", Verdict::block, picture_.master,
-                               value + ", but the server does not know FUNCTION", "FUNCTION",
-                               "restore to Redis 7.0 or later"});
-            return;
-        }
+        if (!target_.has_functions)
+            return add("functions", Verdict::block, value + ", but the server does not know FUNCTION", "FUNCTION",
+                       "restore to Redis 7.0 or later");
         const bool some = target_.functions && !target_.functions->empty();
-        checks_.push_back(
-            {"functions", some && !empties() && !going_on_ ? Verdict::warn : Verdict::ok, picture_.master,
-             some ? fmt::format("{}; on the server: {}", value, fmt::join(*target_.functions, ", ")) : value,
-             "libraries with the same name are replaced"});
+        add("functions", some && !empties() && !going_on_ ? Verdict::warn : Verdict::ok,
+            some ? fmt::format("{}; on the server: {}", value, fmt::join(*target_.functions, ", ")) : value,
+            "libraries with the same name are replaced");
     }
 
     void modules() {
@@ -208,16 +195,15 @@ class RestoreJudge {
         const std::string value =
             fmt::format("{} module values, the first is {}", file_.of_modules, file_.first_of_module);
         const bool none = target_.modules == size_t{0};
-        checks_.push_back({"modules", none ? Verdict::block : Verdict::warn, picture_.master,
-                           value + (none ? "; no module is loaded" : ""), "the same modules are loaded",
-                           Hint("exec", "--", "MODULE", "LIST")});
+        add("modules", none ? Verdict::block : Verdict::warn, value + (none ? "; no module is loaded" : ""),
+            "the same modules are loaded", Hint("exec", "--", "MODULE", "LIST"));
     }
 
     void flush() {
         if (!empties()) return;
-        checks_.push_back({"flush", target_.has_flush ? Verdict::ok : Verdict::block, picture_.master,
-                           target_.has_flush ? "FLUSHALL is known" : "FLUSHALL is renamed or disabled", "known",
-                           target_.has_flush ? "" : "use --merge, which deletes nothing"});
+        add("flush", target_.has_flush ? Verdict::ok : Verdict::block,
+            target_.has_flush ? "FLUSHALL is known" : "FLUSHALL is renamed or disabled", "known",
+            target_.has_flush ? "" : "use --merge, which deletes nothing");
     }
 
     void replicas() {
@@ -232,21 +218,20 @@ class RestoreJudge {
             else
                 bad.push_back(node.name);
         }
-        checks_.push_back({"replicas", bad.empty() ? Verdict::ok : Verdict::warn, picture_.master,
-                           bad.empty() ? fmt::format("{} linked", good)
-                                       : fmt::format("{} linked, not: {}", good, fmt::join(bad, ", ")),
-                           "all linked, so that they receive the restored data",
-                           bad.empty() ? "" : Hint("status").text()});
+        add("replicas", bad.empty() ? Verdict::ok : Verdict::warn,
+            bad.empty() ? fmt::format("{} linked", good)
+                        : fmt::format("{} linked, not: {}", good, fmt::join(bad, ", ")),
+            "all linked, so that they receive the restored data", bad.empty() ? "" : Hint("status").text());
     }
 
     void durability() {
         if (!target_.aof) return;
         const bool kept = *target_.aof || target_.saves;
-        checks_.push_back({"on-disk", kept ? Verdict::ok : Verdict::warn, picture_.master,
-                           *target_.aof    ? "AOF is on: restored data is appended to it"
-                           : target_.saves ? "no AOF, but the server saves an RDB by itself"
-                                           : "neither AOF nor save: nothing is written to disk",
-                           "AOF, or save", kept ? "" : "afterwards: " + Hint("exec", "--", "BGSAVE")});
+        add("on-disk", kept ? Verdict::ok : Verdict::warn,
+            *target_.aof    ? "AOF is on: restored data is appended to it"
+            : target_.saves ? "no AOF, but the server saves an RDB by itself"
+                            : "neither AOF nor save: nothing is written to disk",
+            "AOF, or save", kept ? "" : "afterwards: " + Hint("exec", "--", "BGSAVE"));
     }
 
     void record() {
@@ -254,9 +239,8 @@ class RestoreJudge {
             checks_.push_back({"complete", Verdict::warn, "", "the file was saved during an unfinished restore",
                                "all data of its instance", Hint("backup list")});
         if (!target_.spare_database)
-            checks_.push_back({"record", Verdict::warn, picture_.master,
-                               "no database is unused: only this machine would know of an interruption",
-                               "an unused database among 1 to 15"});
+            add("record", Verdict::warn, "no database is unused: only this machine would know of an interruption",
+                "an unused database among 1 to 15");
     }
 
     const RestoreFile& file_;

@@ -73,6 +73,13 @@ int64_t sum_of(const KeyCounts& keys) {
     return sum;
 }
 
+std::optional<int64_t> count_expired(const redis::InfoFields& info) {
+    std::optional<int64_t> count = redis::count_of(info, "expired_keys");
+    for (const char* fields : {"expired_subkeys", "expired_fields"})  // Redis, Valkey
+        if (count) *count += redis::count_of(info, fields).value_or(0);
+    return count;
+}
+
 Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& master, const RestoreFile& file) {
     const uint64_t highest = file.facts.databases.empty() ? 0 : file.facts.databases.rbegin()->first;
     const std::string& name = file.first_key.empty() ? std::string(probe_key) : file.first_key;
@@ -106,7 +113,7 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
     target.record = holding.record;
     target.used_memory = redis::count_of(info, "used_memory");
     target.maxmemory = redis::count_of(info, "maxmemory");
-    target.expired_keys = redis::count_of(info, "expired_keys");
+    target.expired_keys = count_expired(info);
     target.evicted_keys = redis::count_of(info, "evicted_keys");
     target.aof = redis::flag_of(info, "aof_enabled");
     if (replies[0].elements.size() == 2)

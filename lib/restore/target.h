@@ -22,6 +22,9 @@ namespace redisctl {
 using KeyCounts = std::map<uint64_t, int64_t>;
 int64_t sum_of(const KeyCounts& keys);
 
+// Keys and hash fields that have expired: a hash that goes with its last field is not counted as an expired key.
+std::optional<int64_t> count_expired(const redis::InfoFields& info);
+
 struct RestoreTarget {
     std::string run_id, replid, replid2;  // its history, and the one that it went on with when it became the master
     std::string version;  // "redis 7.0.15"

@@ -81,7 +81,7 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
         if (!when_done) {
             when_done = now.view;
             compared.after = now.keys;
-            compared.expired = since(before.expired_keys, redis::count_of(now.info, "expired_keys"));
+            compared.expired = since(before.expired_keys, count_expired(now.info));
             compared.evicted = since(before.evicted_keys, redis::count_of(now.info, "evicted_keys"));
             count(before, replayed, mode, compared);
             compared.error = judge(master, compared);

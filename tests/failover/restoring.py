@@ -1,5 +1,6 @@
 """What the tests of restores share: a file from `backup rdb`, and what a server holds."""
 import os
+import re
 import signal
 import tempfile
 from pathlib import Path
@@ -12,7 +13,7 @@ from versions import INSTALLED
 
 
 def debug(version: str) -> list:
-    return [] if version == "6.0" else ["enable-debug-command yes"]
+    return [] if version.startswith("6.") else ["enable-debug-command yes"]
 
 
 class Restoring(Changing):
@@ -28,17 +29,19 @@ class Restoring(Changing):
         self.assertEqual(answer.code, 0, answer)
         return Path(answer.document["items"][0]["path"])
 
-    def recorded(self, source: Server, write) -> dict:
-        """The item of a `backup aof --for` that has all that `write` does."""
-        running = self.start("backup aof", "--dir", self.folder, "--for", "5m", nodes=[source])
+    def recorded(self, source: Server, write, version: str = INSTALLED) -> dict:
+        """The item of a `backup aof --for` with all that `write` does. `write` gets a function that waits until its writes so far are recorded."""
+        replica = self.server(version=version, replica_of=source).wait_linked()  # only a replica is told how far the recording is
+        running = self.start("backup aof", "--dir", self.folder, "--for", "5m", "--node", replica.address, nodes=[source])
 
-        def has_all() -> bool:
-            info = source.info()
-            return f"state=online,offset={info['master_repl_offset']}," in info.get("slave0", "")
+        def until_recorded() -> None:
+            offset = int(source.info()["master_repl_offset"])
+            eventually("the writes are recorded", lambda: any(int(one) >= offset for one in re.findall(r"online,offset=(\d+)", replica.info().get("slave0", ""))))
 
-        eventually("the base is saved", lambda: list(self.folder.glob(".*.part/.*.incr.aof.part")))
-        write()
-        eventually("all writes are recorded", has_all)
+        source.command("PUBLISH", "an offset", "above 0")
+        until_recorded()
+        write(until_recorded)
+        until_recorded()
         running.send(signal.SIGINT)
         answer = running.finish()
         self.assertEqual(answer.code, 0, answer)

@@ -38,11 +38,10 @@ class Until(Restoring):
         source, moments = self.server(), []
         source.command("SET", "base", 1)
 
-        def write():
+        def write(until_recorded):
             for words in ("INCR", "base"), ("RPUSH", "list", "#TS:1\r\n"), ("FLUSHALL",):
                 source.command(*words)
-                offset = source.info()["master_repl_offset"]
-                eventually("it has arrived", lambda offset=offset: int(re.search(r"offset=(\d+)", source.info()["slave0"])[1]) >= int(offset))
+                until_recorded()
                 moments.append((end_of_second(), source.command("DEBUG", "DIGEST")))
 
         item = self.recorded(source, write)

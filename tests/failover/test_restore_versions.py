@@ -1,10 +1,12 @@
 """Every server version gets its data back from an RDB and from an AOF; a file is judged by its contents."""
 from pathlib import Path
 
+import dying
 from datasets import fill
 from program import redisctl
 from resp import ReplyError
 from restoring import Restoring
+from servers import eventually
 from throttle import Throttle
 from versions import INSTALLED, VERSIONS, program
 
@@ -88,7 +90,8 @@ class RoundTrip(Versions):
         self.assertEqual(newest_types(source), {"8.0": {"VADD"}, "8.8": {"VADD", "ARSET", "ARINSERT", "XNACK", "XCFGSET"}}.get(version, set()))
         rdb, at_rdb = self.back_up(source), contents(source)
         self.assertGreater(len(at_rdb), 45)
-        aof = self.recorded(source, lambda: [source.command(*words) for words in (("INCR", "number:70000"), ("DEL", "geo"), ("HSET", "hash:small", "e", "f"))])
+        later = ("INCR", "number:70000"), ("DEL", "geo"), ("HSET", "hash:small", "e", "f")
+        aof = self.recorded(source, lambda _: [source.command(*words) for words in later], version)
         verified = redisctl("backup", "verify", rdb, aof["manifest"], "--json")
         self.assertEqual({check["ok"] for item in verified.document["items"] for check in item["checks"]}, {True}, verified)
         self.restore(rdb, nodes=[target])
@@ -138,6 +141,17 @@ class Contents(Versions):
         source.command("SET", "text", "x")
         self.restore(self.back_up(source), nodes=[target])
         self.assertEqual(target.command("GET", "text"), b"x")
+
+    def test_a_hash_whose_last_field_has_expired_is_not_missed(self):
+        for version in "7.4", "valkey-9":
+            source, target = self.server(version=version), self.server(version=version)
+            source.command("DEBUG", "SET-ACTIVE-EXPIRE", 0)
+            source.command("HSET", "session", "token", 1)
+            source.command("HPEXPIRE", "session", 50, "FIELDS", 1, "token")
+            how = {"nodes": [target], "env": dying.at_send("DEL\r\n$16\r\nredisctl:restore")}
+            running = self.start("restore rdb", self.back_up(source), "--confirm", target.address, **how).until_stopped()
+            eventually("it has expired", lambda target=target: target.command("EXISTS", "session") == 0)
+            self.assertEqual(self.finished(running.go_on()).result["proof"]["restored"], 1)
 
     def test_metadata_of_a_module(self):
         """Flag 1 of the class lets a server without the module skip the metadata."""

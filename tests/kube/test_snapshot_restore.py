@@ -222,6 +222,11 @@ class Restore(unittest.TestCase):
         error = self.failed("EMPTY_COPY", name, "--merge", code=6)
         self.assertEqual(error["cause"], "there were 3 keys when it was made")
 
+    def test_no_temporary_directory(self):
+        self.system()
+        error = self.failed("IO", self.snapshot(), "--merge", code=74, env={"TMPDIR": "/nonexistent"})
+        self.assertEqual(error["hint"], "set TMPDIR to a writable directory")
+
     def test_stopped_while_it_waits(self):
         cluster = self.system()
         name = self.snapshot()
