@@ -75,8 +75,7 @@ class Elsewhere(Restoring):
         self.assertEqual(other.info("keyspace"), {}, "the record is not restored")
 
     def test_a_running_restore_is_not_called_interrupted(self):
-        running = self.start("restore rdb", self.path, "--confirm", self.master.address, nodes=self.nodes, env=dying.env(stop_at_send=1, sending="ABSTTL\r\n*6"))
-        running.until_stopped()
+        running = self.start("restore rdb", self.path, "--confirm", self.master.address, nodes=self.nodes, env=dying.at_send("ABSTTL\r\n*6")).until_stopped()
         operation = running.until_event("replay", "started")["operation"]
         with self.master.client() as client:  # the stopped process cannot keep its own connections busy
             client.command("CLIENT", "SETNAME", f"redisctl:{operation}")

@@ -31,7 +31,8 @@ class Until(Restoring):
     def truncated_by_redis(self, folder: Path, second: int) -> bytes:
         place = self.folder / f"truncated-{second}"
         shutil.copytree(folder, place / "appendonlydir")
-        subprocess.run(["redis-check-aof", "--truncate-to-timestamp", str(second), place / "appendonlydir" / "appendonly.aof.manifest"], check=True, capture_output=True)
+        manifest = place / "appendonlydir" / "appendonly.aof.manifest"
+        subprocess.run(["redis-check-aof", "--truncate-to-timestamp", str(second), manifest], check=True, capture_output=True)
         return self.server(f"dir {place}", "appendonly yes").command("DEBUG", "DIGEST")
 
     def test_a_flushall_is_undone(self):

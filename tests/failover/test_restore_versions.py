@@ -15,7 +15,8 @@ def newest_types(server) -> set:
     """Adds what only Redis 8 has, and returns the commands that the server knew."""
     known = set()
     for words in (("VADD", "vectors", "VALUES", 2, 1, 2, "one", "SETATTR", '{"a":1}'), ("VADD", "vectors", "VALUES", 2, 3, -1, "two"),
-                  ("ARSET", "array", 0, "short", 1, 3.5, "longer than seven bytes"), ("ARSET", "array", 100_000, "far"), ("ARINSERT", "array:position", "x", "y"),
+                  ("ARSET", "array", 0, "short", 1, 3.5, "longer than seven bytes"), ("ARSET", "array", 100_000, "far"),
+                  ("ARINSERT", "array:position", "x", "y"),
                   ("XNACK", "stream:groups", "readers", "FAIL", "IDS", 1, "2-0"), ("XCFGSET", "stream:bare", "IDMP-DURATION", 3600)):
         try:
             server.command(*words)

@@ -224,8 +224,8 @@ class Restore(unittest.TestCase):
 
     def test_no_temporary_directory(self):
         self.system()
-        error = self.failed("IO", self.snapshot(), "--merge", code=74, env={"TMPDIR": "/nonexistent"})
-        self.assertEqual(error["hint"], "set TMPDIR to a writable directory")
+        answer = self.restore(self.snapshot(), "--merge", code=74, env={"TMPDIR": "/nonexistent"})
+        self.assertIn("set TMPDIR to a writable directory", answer.err)
 
     def test_stopped_while_it_waits(self):
         cluster = self.system()
