@@ -36,7 +36,8 @@ class Restoring(Changing):
 
         def until_recorded() -> None:
             offset = int(source.info()["master_repl_offset"])
-            eventually("the writes are recorded", lambda: any(int(one) >= offset for one in re.findall(r"online,offset=(\d+)", replica.info().get("slave0", ""))))
+            acknowledged = re.compile(r"online,offset=(\d+)")
+            eventually("it is recorded", lambda: any(int(one) >= offset for one in acknowledged.findall(replica.info().get("slave0", ""))))
 
         source.command("PUBLISH", "an offset", "above 0")
         until_recorded()
