@@ -10,6 +10,7 @@
 #include <netinet/in.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include <cerrno>
@@ -56,6 +57,7 @@ Result<uint16_t> free_port() {
     ::setpgid(0, 0);
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (::getppid() != parent) ::_exit(127);
+    ::umask(S_IRWXG | S_IRWXO);
     sigset_t none;
     ::sigemptyset(&none);
     ::sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -114,7 +116,7 @@ Result<void> LocalServer::configure(const std::string& folder, bool truncated) {
     TRY(backup::AtomicFile::create(folder, password_name, password.reveal()).and_then(&backup::AtomicFile::keep));
     const std::string text = fmt::format(
         "bind 127.0.0.1\nport {}\nprotected-mode yes\nrequirepass {}\ndaemonize no\ndir .\nlogfile \"\"\n"
-        "save \"\"\nappendonly yes\nappenddirname appendonlydir\nappendfilename appendonly.aof\nappendfsync no\n"
+        "save \"\"\nappendonly yes\nappendfilename appendonly.aof\nappendfsync no\n"
         "auto-aof-rewrite-percentage 0\naof-use-rdb-preamble yes\naof-load-truncated {}\n"
         "repl-diskless-sync yes\nrepl-diskless-sync-delay 0\ndatabases 16384\nmaxmemory 0\n",
         port_, password.reveal(), truncated ? "yes" : "no");

@@ -13,6 +13,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct RestoreOptions {
     std::vector<std::string> overrides;
     // dir: for the safety backup; empty: the folder of the file, which a caller whose file is not to stay has to fill.
     std::string dir, wait;
+    std::string server;  // the program that loads what redisctl cannot; empty: one from PATH
     bool merge = false, replace_all = false, resume = false, no_safety_backup = false;
     // Where the file is made anew each time, with its keys in another order: the arguments of `command` that make it
     // once more. What was stopped is begun again then, for it has no place to go on from. Empty: the file stays.
@@ -83,6 +85,9 @@ class Restore {
     // The tasks, in restore/tasks.cpp.
     std::vector<std::string> replay_lines() const;
     Result<void> begin(changes::TaskRun& run);
+    std::optional<RestoreRecord> record() const;
+    void store_record(changes::TaskRun& run);
+    void remove_record(changes::TaskRun& run);
     Result<void> save_current_data(changes::TaskRun& run);
     Result<void> delete_keys(changes::TaskRun& run);
     Result<void> send_keys(changes::TaskRun& run);
@@ -102,7 +107,8 @@ class Restore {
     std::optional<GoingOn> going_on_;        // nullopt: it begins at its first step
     std::string continue_command_, again_;   // hints: continue this restore; send the whole file again
     std::string safety_dir_;                 // empty: no safety backup is made
-    bool has_begun_ = false;
+    std::set<uint64_t> recorded_in_;         // databases with a restore record
+    bool has_begun_ = false, has_emptied_ = false;
     RestoreResult result_;
 };
 

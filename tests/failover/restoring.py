@@ -1,17 +1,19 @@
 """What the tests of restores share: a file from `backup rdb`, and what a server holds."""
 import os
+import re
+import signal
 import tempfile
 from pathlib import Path
 
 from changing import Changing
 from datasets import fill
 from program import redisctl
-from servers import Server
+from servers import Server, eventually
 from versions import INSTALLED
 
 
 def debug(version: str) -> list:
-    return [] if version == "6.0" else ["enable-debug-command yes"]
+    return [] if version.startswith("6.") else ["enable-debug-command yes"]
 
 
 class Restoring(Changing):
@@ -26,6 +28,25 @@ class Restoring(Changing):
         answer = redisctl("backup", "rdb", "--host", server.address, "--node", server.address, "--dir", folder or self.folder, "--json")
         self.assertEqual(answer.code, 0, answer)
         return Path(answer.document["items"][0]["path"])
+
+    def recorded(self, source: Server, write, version: str = INSTALLED) -> dict:
+        """The item of a `backup aof --for` with all that `write` does. `write` gets a function that waits until its writes so far are recorded."""
+        replica = self.server(version=version, replica_of=source).wait_linked()  # only a replica is told how far the recording is
+        running = self.start("backup aof", "--dir", self.folder, "--for", "5m", "--node", replica.address, nodes=[source])
+
+        def until_recorded() -> None:
+            offset = int(source.info()["master_repl_offset"])
+            acknowledged = re.compile(r"online,offset=(\d+)")
+            eventually("it is recorded", lambda: any(int(one) >= offset for one in acknowledged.findall(replica.info().get("slave0", ""))))
+
+        source.command("PUBLISH", "an offset", "above 0")
+        until_recorded()
+        write(until_recorded)
+        until_recorded()
+        running.send(signal.SIGINT)
+        answer = running.finish()
+        self.assertEqual(answer.code, 0, answer)
+        return answer.document["items"][0]
 
     def backed_up(self, version: str = INSTALLED, keys: int = 0, size: int = 100, prefix: str = "key") -> Path:
         """A file of some data: of every type, or so many plain keys of a given size."""
@@ -55,4 +76,5 @@ class Restoring(Changing):
         self.assertEqual(node.command("DEBUG", "DIGEST"), digest or self.digest, node.address)
 
     def keys(self, node) -> int:
-        return sum(int(value.split("=")[1].split(",")[0]) for value in node.info("keyspace").values())
+        """Without database 15, which has the record of an unfinished restore."""
+        return sum(int(value.split("=")[1].split(",")[0]) for name, value in node.info("keyspace").items() if name != "db15")
