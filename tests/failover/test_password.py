@@ -219,7 +219,8 @@ class Logins(Rotating):
                                                                   password=PASSWORD)))
         council.wait_settled()
         old = self.password_file(PASSWORD)
-        self.assertNotIn("sentinel-pass", self.rotate_and_finish(*council.flags(), "--sentinels", "--password-file", old, "--sentinel-password-file", old).steps())
+        change = self.rotate_and_finish(*council.flags(), "--sentinels", "--password-file", old, "--sentinel-password-file", old)
+        self.assertNotIn("sentinel-pass", change.steps())
         new = self.password_file(NEW)
         self.file.write_text("next-of-peer")
         flags = [*council.flags(), "--password-file", new, "--sentinel-password-file", new]
