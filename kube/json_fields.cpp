@@ -61,7 +61,8 @@ Meta meta_of(const json& object) {
     meta.annotations = texts_by_name_at(metadata, "annotations");
     meta.annotations.erase("kubectl.kubernetes.io/last-applied-configuration");
     for (const json& owner : list_at(metadata, "ownerReferences"))
-        meta.owners.push_back({text_at(owner, "kind"), text_at(owner, "name"), flag_at(owner, "controller")});
+        meta.owners.push_back({text_at(owner, "kind"), text_at(owner, "name"), flag_at(owner, "controller"),
+                               text_at(owner, "apiVersion")});
     meta.terminating = member(metadata, "deletionTimestamp").is_string();
     return meta;
 }

@@ -24,6 +24,7 @@ inline constexpr std::string_view pod_name_label = "statefulset.kubernetes.io/po
 struct OwnerReference {
     std::string kind, name;
     bool controller = false;
+    std::string api_version = {};
 };
 
 struct Meta {
@@ -77,6 +78,7 @@ struct Volume {
     std::string secret_name;                          // secret.secretName (also of a projected source)
     std::map<std::string, std::string> secret_items;  // key → path, where items are named
     std::string config_map, pvc;
+    std::string type = {};  // the source's field name: emptyDir, hostPath, ephemeral …
 };
 
 struct ContainerStatus {

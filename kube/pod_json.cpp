@@ -61,6 +61,8 @@ std::map<std::string, std::string> items_of(const json& secret) {
 Volume volume(const json& in) {
     Volume out;
     out.name = text_at(in, "name");
+    for (const auto& source : in.items())
+        if (source.value().is_object()) out.type = source.key();
     const json& secret = member(in, "secret");
     out.secret_name = text_at(secret, "secretName");
     out.secret_items = items_of(secret);

@@ -34,6 +34,8 @@ struct Area {
 std::vector<Area> areas_of(const topology::Picture& picture, bool services_known) {
     const bool all_answer = std::all_of(picture.nodes.begin(), picture.nodes.end(),
                                         [](const topology::NodePicture& node) { return node.view.has_value(); });
+    const bool sentinels_answer =
+        std::ranges::all_of(picture.sentinels, [](const auto& sentinel) { return sentinel.view.has_value(); });
     std::vector<Area> areas;
     for (const topology::FindingCode& code : topology::finding_codes()) {
         const bool services = code.about == "Services", sentinels = code.about == "Sentinels";
@@ -44,7 +46,8 @@ std::vector<Area> areas_of(const topology::Picture& picture, bool services_known
             (services && services_known && picture.services.empty()))
             continue;
         if (areas.empty() || areas.back().name != code.about)
-            areas.push_back({code.about, {}, all_answer && (services_known || !services)});
+            areas.push_back(
+                {code.about, {}, all_answer && (services_known || !services) && (sentinels_answer || !sentinels)});
     }
     for (const Finding& finding : picture.findings) {
         const topology::FindingCode* code = topology::find_code(finding.code);

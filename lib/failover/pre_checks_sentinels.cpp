@@ -232,6 +232,8 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
 // Whatever is changed behind a Sentinel's back it changes again: half a minute later it had made a third node the
 // master (redis src/sentinel.c sentinelCheckSubjectivelyDown).
 void check_no_sentinels(const Facts& facts, Checks& out, std::string hint) {
+    for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
+        if (sentinel.error && sentinel.error->code == ErrorCode::unauthenticated) hint = sentinel.error->hint;
     Verdicts watching(out, check_names::sentinels, {}, "none watch it", std::move(hint));
     const Watchers watchers = watchers_of(facts);
     const auto& found = watchers.found;

@@ -45,10 +45,6 @@ bool ask_follow_up(const Call& call, const Outcome& outcome, Link& link) {
     return true;
 }
 
-std::string key_of(const Node& node) {
-    return fmt::format("{}/{}@{}", node.ns, node.name, net::to_string(node.address));
-}
-
 }  // namespace
 
 bool is_refused(const Error& error) {
@@ -81,7 +77,7 @@ std::unique_ptr<Subscription> Fleet::subscribe(const Node& node) {
 
 std::unique_ptr<Link> Fleet::link_for(const Call& call, Deadline deadline) {
     if (keep_ && !call.login && !call.alone) {
-        std::vector<std::unique_ptr<Link>>& idle = idle_[key_of(*call.node)];
+        std::vector<std::unique_ptr<Link>>& idle = idle_[node_key(*call.node)];
         while (!idle.empty()) {
             std::unique_ptr<Link> link = std::move(idle.back());
             idle.pop_back();
@@ -93,18 +89,18 @@ std::unique_ptr<Link> Fleet::link_for(const Call& call, Deadline deadline) {
 }
 
 bool Fleet::has_abandoned_change(const Node& node) const {
-    return abandoned_.has(key_of(node));
+    return abandoned_.has(node_key(node));
 }
 
 Micros Fleet::round_trip(const Node& node) const {
-    const auto found = round_trips_.find(key_of(node));
+    const auto found = round_trips_.find(node_key(node));
     return found == round_trips_.end() ? Micros(0) : found->second;
 }
 
 // Records what an exchange shows about the node, and removes the replies to `kills`.
 Outcome Fleet::conclude(const Node& node, const Link* link, std::span<const redis::Request> kills, Outcome outcome) {
     if (!track_) return outcome;
-    const std::string key = key_of(node);
+    const std::string key = node_key(node);
     if (outcome.replies) {
         Micros& fastest = round_trips_.try_emplace(key, outcome.took).first->second;
         fastest = std::min(fastest, outcome.took);
@@ -126,7 +122,7 @@ void Fleet::put_away(const Call& call, std::unique_ptr<Link> link) {
     if (call.login || call.alone)
         link->say_goodbye();
     else
-        idle_[key_of(*call.node)].push_back(std::move(link));
+        idle_[node_key(*call.node)].push_back(std::move(link));
 }
 
 namespace {
@@ -140,21 +136,23 @@ bool turned_away(const Outcome& outcome) {
 
 std::vector<Outcome> Fleet::exec(std::span<const Call> calls, Deadline deadline) {
     std::vector<Outcome> outcomes = exec_once(calls, deadline);
-    std::vector<Call> again;
-    std::vector<size_t> places;
-    std::set<const Node*> with_other;
-    for (size_t i = 0; i < calls.size(); i++) {
-        if (calls[i].login || !turned_away(outcomes[i])) continue;
-        if (!keyring_.try_other(*calls[i].node) && !with_other.contains(calls[i].node)) continue;
-        with_other.insert(calls[i].node);
-        idle_.erase(key_of(*calls[i].node));
-        again.push_back(calls[i]);
-        places.push_back(i);
+    for (;;) {
+        std::vector<Call> again;
+        std::vector<size_t> places;
+        std::set<std::string> with_next;
+        for (size_t i = 0; i < calls.size(); i++) {
+            if (calls[i].login || !turned_away(outcomes[i])) continue;
+            const std::string key = node_key(*calls[i].node);
+            if (!with_next.contains(key) && !keyring_.try_next(*calls[i].node)) continue;
+            with_next.insert(key);
+            idle_.erase(key);
+            again.push_back(calls[i]);
+            places.push_back(i);
+        }
+        if (again.empty()) return outcomes;
+        std::vector<Outcome> later = exec_once(again, deadline);
+        for (size_t i = 0; i < places.size(); i++) outcomes[places[i]] = std::move(later[i]);
     }
-    if (again.empty()) return outcomes;
-    std::vector<Outcome> later = exec_once(again, deadline);
-    for (size_t i = 0; i < places.size(); i++) outcomes[places[i]] = std::move(later[i]);
-    return outcomes;
 }
 
 std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline deadline) {
@@ -183,7 +181,7 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
                 continue;
             }
             links[next] = link_for(calls[next], deadline);
-            if (track_ && !calls[next].login) kills[next] = abandoned_.kills(key_of(*calls[next].node));
+            if (track_ && !calls[next].login) kills[next] = abandoned_.kills(node_key(*calls[next].node));
             if (kills[next].empty()) {
                 links[next]->ask(calls[next].requests, track_);
             } else {

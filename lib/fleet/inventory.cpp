@@ -43,6 +43,7 @@ Node make_node(const kube::Pod& pod, const Process& process, std::string name) {
     node.address = {pod.ip, listening_port(process, node.tls.enabled)};
     if (!pod.subdomain.empty()) node.dns_name = pod.meta.name + "." + pod.subdomain + "." + pod.meta.ns + ".svc";
     node.password = password_of(pod, process);
+    node.other_secrets = other_secrets_of(pod, process, node.password);
     // A Secret that is only looked for by a chart's habit may not be there.
     if (!node.password || node.password->optional) node.spelled_password = spelled_password_of(process);
     node.acl_user = acl_user_of(process);

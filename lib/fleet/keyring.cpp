@@ -1,8 +1,31 @@
 #include "fleet/keyring.h"
 
+#include "base/text.h"
+
 #include <fmt/core.h>
 
+#include <algorithm>
+
 namespace redisctl::fleet {
+
+namespace {
+
+constexpr size_t most_candidates = 16;
+
+// A configuration file yields its requirepass, a single line itself; certificates and the like yield nothing.
+std::string_view password_within(std::string_view value) {
+    constexpr std::string_view directive = "requirepass ";
+    for (std::string_view line : split(value, '\n')) {
+        if (!trim(line).starts_with(directive)) continue;
+        line = trim(trim(line).substr(directive.size()));
+        const bool quoted = line.size() > 1 && (line[0] == '"' || line[0] == '\'') && line.back() == line[0];
+        return quoted ? line.substr(1, line.size() - 2) : line;
+    }
+    if (value.ends_with('\n')) value.remove_suffix(1);  // as $(cat FILE) reads it
+    return value.find('\n') == std::string_view::npos ? value : std::string_view();
+}
+
+}  // namespace
 
 Keyring::Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, GivenTls tls, kube::Client* others)
     : client_(client),
@@ -68,11 +91,60 @@ std::optional<SecretRef> Keyring::secret_of(const Node& node) const {
     return node.password;
 }
 
-std::optional<Result<std::optional<redis::Login>>> Keyring::login(const Node& node, net::Task& waiter) {
+Keyring::PendingLogin Keyring::login(const Node& node, net::Task& waiter) {
+    PendingLogin first = first_choice(node, waiter);
+    const auto search = searches_.find(node_key(node));
+    if (!first || !*first || search == searches_.end() || uses_other(node)) return first;
+    return next_choice(node, search->second, **first, waiter);
+}
+
+std::vector<Keyring::Candidate> Keyring::candidates(const Node& node, const Secret& refused) {
+    std::vector<Candidate> found;
+    for (const SecretRef& ref : node.other_secrets)
+        for (const auto& [key, value] : look_up(node, ref.name).object.data) {
+            if (!ref.key.empty() && key != ref.key) continue;
+            const Secret password{std::string(password_within(value.reveal()))};
+            const bool known = password == refused || std::ranges::count(found, password, &Candidate::password) > 0;
+            if (password.empty() || known || found.size() == most_candidates) continue;
+            found.push_back({password, {ref.name, password == value ? key : "", ref.why}});
+        }
+    return found;
+}
+
+Keyring::PendingLogin Keyring::next_choice(const Node& node, Search& search, const std::optional<redis::Login>& first,
+                                           net::Task& waiter) {
+    std::optional<Error> unread;
+    for (const SecretRef& ref : node.other_secrets) {
+        kube::Fetch& fetch = *look_up(node, ref.name).fetch;
+        if (!fetch.done()) {
+            fetch.wake_when_done(&waiter);
+            return std::nullopt;
+        }
+        if (!unread && !fetch.result() && fetch.result().error().code != ErrorCode::not_found)
+            unread = fetch.result().error();
+    }
+    const std::vector<Candidate> all = candidates(node, first ? first->password : Secret());
+    search.exhausted = search.refusals > all.size();
+    if (search.exhausted && unread && !first)
+        return fail(
+            Error{ErrorCode::unauthenticated, "the node needs a password, and a Secret of its container cannot be read",
+                  unread->message,
+                  fmt::format("use --{}password-file FILE{}{}", node.kind == NodeKind::sentinel ? "sentinel-" : "",
+                              unread->hint.empty() ? "" : ", or ", unread->hint),
+                  "NOAUTH"});
+    // The first choice again, so that the node's error is about that one.
+    if (search.exhausted) return Result<std::optional<redis::Login>>(first);
+    const Candidate& next = all[search.refusals - 1];
+    in_use_.insert_or_assign(node_key(node), next.ref);
+    const std::string& user = trusted_ && !given(node).user.empty() ? given(node).user : node.acl_user;
+    return Result<std::optional<redis::Login>>(redis::Login{user, next.password, true});
+}
+
+Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter) {
     using Answer = Result<std::optional<redis::Login>>;
     const GivenLogin& flags = given(node);
-    if (refused_first_.contains(net::to_string(node.address)))
-        return Answer(redis::Login{flags.user, *flags.other, true});
+    if (uses_other(node)) return Answer(redis::Login{flags.user, *flags.other, true});
+    in_use_.erase(node_key(node));
     // Of two systems one may have no password.
     if (trusted_ && flags.password && !beside_hosts(node))
         return Answer(redis::Login{flags.user, *flags.password, flags.other.has_value()});
@@ -102,7 +174,7 @@ std::optional<Result<std::optional<redis::Login>>> Keyring::login(const Node& no
                                      "choose another with --password-secret NAME:KEY", "PASSWORD_SECRET"}));
         if (!absent && !lookup.object.data.at(ref.key).empty()) {
             const std::string user = trusted_ && !flags.user.empty() ? flags.user : node.acl_user;
-            in_use_.insert_or_assign(net::to_string(node.address), ref);
+            in_use_.insert_or_assign(node_key(node), ref);
             return Answer(redis::Login{user, lookup.object.data.at(ref.key), true});
         }
         // An empty password in the Secret means that there is none: charts write it so.
@@ -140,8 +212,15 @@ std::optional<Result<std::optional<net::TlsOptions>>> Keyring::tls(const Node& n
     return Answer(std::move(options));
 }
 
-bool Keyring::try_other(const Node& node) {
-    return trusted_ && given(node).other && refused_first_.insert(net::to_string(node.address)).second;
+bool Keyring::try_next(const Node& node) {
+    const GivenLogin& flags = given(node);
+    const bool chosen =
+        trusted_ && ((flags.password && !beside_hosts(node)) || (flags.secret && !node.of_other_system));
+    if (!chosen && !node.other_secrets.empty() && client_of(node)) {
+        Search& search = searches_[node_key(node)];
+        if (!search.exhausted && search.refusals++ <= most_candidates) return true;
+    }
+    return trusted_ && flags.other && refused_first_.insert(net::to_string(node.address)).second;
 }
 
 void Keyring::forget(net::Task& waiter) {
@@ -150,14 +229,15 @@ void Keyring::forget(net::Task& waiter) {
 }
 
 const SecretRef* Keyring::secret_in_use(const Node& node) const {
-    const auto found = in_use_.find(net::to_string(node.address));
-    return found == in_use_.end() ? nullptr : &found->second;
+    const auto found = in_use_.find(node_key(node));
+    return found == in_use_.end() || found->second.key.empty() ? nullptr : &found->second;
 }
 
 std::string Keyring::password_source(const Node& node) const {
     if (trusted_ && given(node).password) return "flag";
-    if (const std::optional<SecretRef> ref = secret_of(node))
-        return fmt::format("Secret {}:{} ({})", ref->name, ref->key, ref->why);
+    const auto used = in_use_.find(node_key(node));
+    if (const std::optional<SecretRef> ref = used == in_use_.end() ? secret_of(node) : used->second)
+        return fmt::format("Secret {}{}{} ({})", ref->name, ref->key.empty() ? "" : ":", ref->key, ref->why);
     if (!node.spelled_password.empty()) return "the pod's spec";
     if (trusted_ && given(node).from_environment) return "REDISCLI_AUTH";
     return "none";

@@ -1,7 +1,8 @@
 // Passwords and certificates for each node, and where they come from. Secrets are read by name, never listed, each
 // once, while the connections are being made. First hit: flag → the Secret that the pod itself names → the chart's or
-// the operator's CR's Secret → REDISCLI_AUTH. What a flag or the environment gives is offered only to hosts that the
-// user named, or when exactly one instance is selected: never to a stranger's Redis.
+// the operator's CR's Secret → REDISCLI_AUTH. A node that refuses the result is offered the other Secrets that its
+// container references, unless a flag chose the password. What a flag or the environment gives is offered only to hosts
+// that the user named, or when exactly one instance is selected: never to a stranger's Redis.
 #pragma once
 
 #include "base/result.h"
@@ -17,6 +18,7 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <vector>
 
 namespace redisctl::fleet {
 
@@ -47,9 +49,8 @@ class Keyring {
     std::optional<Result<std::optional<redis::Login>>> login(const Node& node, net::Task& waiter);
     std::optional<Result<std::optional<net::TlsOptions>>> tls(const Node& node, net::Task& waiter);
     void forget(net::Task& waiter);
-    // The node has refused what login() gave. From now on that gives the other password; false: there is none, or that
-    // was it.
-    bool try_other(const Node& node);
+    // The node has refused what login() gave. From now on that gives the next password; false: there is none left.
+    bool try_next(const Node& node);
     bool uses_other(const Node& node) const { return refused_first_.contains(net::to_string(node.address)); }
 
     // The Secret that login() took the node's password from; nullptr: none.
@@ -68,6 +69,20 @@ class Keyring {
         kube::FailoverSpec object;
         std::unique_ptr<kube::Fetch> fetch;
     };
+    // The search for the password of a node that refused the first choice.
+    struct Search {
+        size_t refusals = 0;
+        bool exhausted = false;
+    };
+    struct Candidate {
+        Secret password;
+        SecretRef ref;  // its key is empty when the password is only a part of the value
+    };
+    using PendingLogin = std::optional<Result<std::optional<redis::Login>>>;
+    PendingLogin first_choice(const Node& node, net::Task& waiter);
+    PendingLogin next_choice(const Node& node, Search& search, const std::optional<redis::Login>& first,
+                             net::Task& waiter);
+    std::vector<Candidate> candidates(const Node& node, const Secret& refused);
     kube::Client* client_of(const Node& node) const { return node.of_other_system ? others_ : client_; }
     // A pod to which plain hosts move: the flags are meant for those, and it names its own password and certificates.
     bool beside_hosts(const Node& node) const { return client_ == nullptr && !node.pod.empty(); }
@@ -82,7 +97,8 @@ class Keyring {
     GivenLogin redis_, sentinel_;
     GivenTls tls_;
     bool trusted_ = false;
-    std::map<std::string, SecretRef> in_use_;  // by the node's address
+    std::map<std::string, SecretRef> in_use_;  // by node_key(node)
+    std::map<std::string, Search> searches_;   // likewise
     std::set<std::string> refused_first_;  // addresses of nodes that want the other password
     using ObjectKey = std::tuple<kube::Client*, std::string, std::string>;  // namespace, name
     std::map<ObjectKey, Lookup> secrets_;

@@ -44,6 +44,7 @@ struct Node {
     std::string dns_name;  // <pod>.<subdomain>.<ns>.svc, the name to verify in TLS; empty when the pod has no subdomain
     TlsHint tls;
     std::optional<SecretRef> password;  // nullopt: no Secret is named anywhere
+    std::vector<SecretRef> other_secrets;  // tried when the node refuses the login; an empty key means every key
     Secret spelled_password;  // the spec spells it out (env REDIS_PASSWORD=…, --requirepass …); empty else
     std::string acl_user;     // from the spec's env where it names one other than default
     kube::Labels labels;
@@ -54,6 +55,11 @@ struct Node {
     bool remembered = false;
     bool of_other_system = false;  // other_system.h
 };
+
+// Tells nodes apart across namespaces, and a pod from its successor at another address.
+inline std::string node_key(const Node& node) {
+    return node.ns + "/" + node.name + "@" + net::to_string(node.address);
+}
 
 // One whom a node of ours follows, or who follows one, and who is another system's.
 struct Stranger {

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "fleet/grouping.h"
 
+#include <algorithm>
 #include <array>
 #include <ranges>
 #include <string_view>
@@ -150,6 +151,27 @@ std::optional<SecretRef> from_chart(const kube::Pod& pod) {
     return SecretRef{fullname, word + "-password", "chart's " + fullname + "/" + word + "-password", true};
 }
 
+std::vector<SecretRef> secrets_referenced_by(const kube::Pod& pod, const kube::Container& container) {
+    const std::string where = " of container " + container.name;
+    std::vector<SecretRef> found;
+    for (const kube::EnvVar& variable : container.env)
+        if (!variable.secret_name.empty())
+            found.push_back({variable.secret_name, variable.secret_key, "env " + variable.name + where});
+    for (const kube::EnvSource& source : container.env_sources) found.push_back({source.secret, "", "envFrom" + where});
+    for (const kube::VolumeMount& mount : container.mounts) {
+        const auto volume = std::ranges::find(pod.volumes, mount.volume, &kube::Volume::name);
+        if (volume == pod.volumes.end() || volume->secret_name.empty()) continue;
+        const std::string why = "volume " + volume->name + where;
+        if (volume->secret_items.empty()) found.push_back({volume->secret_name, mount.sub_path, why});
+        for (const auto& [key, path] : volume->secret_items) found.push_back({volume->secret_name, key, why});
+    }
+    return found;
+}
+
+bool mentions(const SecretRef& ref, std::string_view word) {
+    return lower(ref.key + " " + ref.why.substr(0, ref.why.find(" of container "))).find(word) != std::string::npos;
+}
+
 bool is_on(std::string_view value) {
     auto text = lower(value);
     return text == "yes" || text == "true" || text == "1" || text == "on";
@@ -207,6 +229,22 @@ std::optional<SecretRef> password_of(const kube::Pod& pod, const Process& proces
     if (auto ref = from_env_from(container)) return ref;
     if (is_on(env_value(container, "ALLOW_EMPTY_PASSWORD"))) return std::nullopt;
     return from_chart(pod);
+}
+
+std::vector<SecretRef> other_secrets_of(const kube::Pod& pod, const Process& process,
+                                        const std::optional<SecretRef>& first) {
+    const auto is_likely = [](const SecretRef& ref) { return mentions(ref, "pass") || mentions(ref, "auth"); };
+    std::vector<SecretRef> found = secrets_referenced_by(pod, *process.container);
+    for (const kube::Container& init : pod.init_containers)
+        for (const SecretRef& ref : secrets_referenced_by(pod, init))
+            if (is_likely(ref)) found.push_back(ref);
+    std::erase_if(found,
+                  [&](const SecretRef& ref) { return first && ref.name == first->name && ref.key == first->key; });
+    // Each wrong password is an entry in the server's ACL LOG.
+    std::ranges::stable_sort(found, {}, [&](const SecretRef& ref) {
+        return std::pair(!is_likely(ref), mentions(ref, "sentinel") != (process.kind == NodeKind::sentinel));
+    });
+    return found;
 }
 
 Secret spelled_password_of(const Process& process) {

@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace redisctl::fleet {
 
@@ -15,6 +16,11 @@ namespace redisctl::fleet {
 // redis-password, envFrom; else the chart's own Secret. A Sentinel: its own env, or the Redis password where the
 // container carries it and Bitnami's scripts run; operators and hand-written ones: none.
 std::optional<SecretRef> password_of(const kube::Pod& pod, const Process& process);
+
+// Every Secret besides `first` that the container references (env, envFrom, mounts), and those that init containers
+// take under a password's name, since they write its configuration. The likeliest come first.
+std::vector<SecretRef> other_secrets_of(const kube::Pod& pod, const Process& process,
+                                        const std::optional<SecretRef>& first);
 
 // A password that stands in the spec itself: env REDIS_PASSWORD=…, --requirepass …; empty when there is none.
 Secret spelled_password_of(const Process& process);
