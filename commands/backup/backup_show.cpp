@@ -1,6 +1,7 @@
 #include "backup/backup_part.h"
 #include "backup/find.h"
 #include "backup/reapply.h"
+#include "backup/redact_objects.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "commands/flags.h"
@@ -72,6 +73,8 @@ Result<ExitCode> run(Context& context, const BackupShowOptions& options) {
     if (!options.into.empty()) {
         TRY_ASSIGN(*text, moved(*text, found, options.into));
     }
+    for (const std::string& object : redacted_objects(*text))
+        context.output().note(object + " is incomplete: its passwords were left out; fill them in before you apply it");
     TRY(context.output().write(*text));
     return ExitCode::ok;
 }

@@ -1,4 +1,6 @@
+#include "backup/backup_part.h"
 #include "backup/check.h"
+#include "backup/redact_objects.h"
 #include "base/reasons.h"
 #include "base/shell_words.h"
 #include "base/text.h"
@@ -78,7 +80,7 @@ class RestoreAll {
                     "{}the backup contains its Kubernetes objects: apply the missing ones in this order, then run this "
                     "again",
                     error.cause.empty() ? "" : "; ");
-                error.hint = fmt::format("{}", fmt::join(lines, "; "));
+                error.hint = fmt::format("{}", fmt::join(lines, "\n"));
             }
             return fail(std::move(error));
         }
@@ -113,7 +115,14 @@ class RestoreAll {
             if (part->encrypted)
                 show = show.with("--passphrase-file",
                                  options_.passphrase_file.empty() ? "FILE" : options_.passphrase_file);
-            lines.push_back(show + " | " + Hint::kubectl("apply", "-f", "-"));
+            // Applied as it is, a redacted object would make (hidden) the password.
+            const std::vector<std::string> redacted =
+                redacted_objects(text_of_part(named.folder(), *part, {}).value_or(""));
+            if (redacted.empty())
+                lines.push_back(show + " | " + Hint::kubectl("apply", "-f", "-"));
+            else
+                lines.push_back(fmt::format("{} > {}.json  # incomplete: fill in the passwords of {}, then apply it",
+                                            show, printable(part->name), fmt::join(redacted, ", ")));
         }
         return lines;
     }

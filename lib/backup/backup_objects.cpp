@@ -2,9 +2,11 @@
 
 #include "backup/reapply.h"
 #include "backup/redact_objects.h"
+#include "base/text.h"
 #include "kube/config_map.h"
 #include "kube/request.h"
 #include "kube/resource.h"
+#include "redis/sensitive.h"
 #include "session/operators.h"
 
 #include <fmt/core.h>
@@ -15,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 namespace redisctl {
@@ -26,6 +29,32 @@ using nlohmann::json;
 
 constexpr std::string_view part_kind = "k8s";
 constexpr Millis read_in{15'000};
+
+PasswordsInUse passwords_in_use(Context& context, const fleet::Instance& instance) {
+    std::vector<fleet::Call> calls;
+    for (const std::vector<fleet::Node>* nodes : {&instance.nodes, &instance.sentinels})
+        for (const fleet::Node& node : *nodes)
+            calls.push_back({&node, {{"ACL", "LIST"}, {"CONFIG", "GET", "*pass"}, {"CONFIG", "GET", "*auth"}}});
+    const std::vector<fleet::Outcome> outcomes = context.ask(calls);
+    PasswordsInUse in_use{.complete = !instance.nodes.empty()};
+    for (size_t i = 0; i < calls.size(); i++) {
+        if (const auto login = context.login(*calls[i].node); login && *login) in_use.values.push_back((*login)->password);
+        const auto& replies = outcomes[i].replies;
+        // Sentinels have no CONFIG.
+        const bool has_answered = replies && !replies->front().is_error() &&
+                                  (i >= instance.nodes.size() || !replies->back().is_error());
+        in_use.complete = in_use.complete && has_answered;
+        if (!replies) continue;
+        for (const redis::Value& user : replies->front().elements)
+            for (const std::string_view rule : split(user.text, ' '))
+                if (rule.starts_with('#')) in_use.hashes.emplace(rule.substr(1));
+        for (const redis::Value& pairs : std::span(*replies).subspan(1))
+            for (size_t k = 0; k + 1 < pairs.elements.size(); k += 2)
+                if (redis::is_secret_parameter(pairs.elements[k].text))
+                    in_use.values.emplace_back(pairs.elements[k + 1].text);
+    }
+    return in_use;
+}
 
 class Adding {
   public:
@@ -139,7 +168,6 @@ class Adding {
 
     void keep(const Resource& resource, json object) {
         kube::add_references(object, references_);
-        if (passwords_ == redis::Passwords::left_out) hide_passwords(object);
         lists_[std::string(resource.plural)].push_back(std::move(object));
     }
 
@@ -160,7 +188,17 @@ class Adding {
         return {};
     }
 
+    void redact() {
+        std::vector<json*> objects;
+        for (auto& [plural, items] : lists_)
+            for (json& object : items) objects.push_back(&object);
+        for (const std::string& object : hide_passwords(objects, passwords_in_use(context_, instance_)))
+            context_.messages().note(fmt::format(
+                "{} sets a password that no server uses; it was saved unchanged, as a placeholder", printable(object)));
+    }
+
     Result<void> write() {
+        if (passwords_ == redis::Passwords::left_out) redact();
         for (auto& [plural, items] : lists_) {
             const json list{{"apiVersion", "v1"}, {"kind", "List"}, {"items", std::move(items)}};
             TRY(into_.add(part_kind, plural, backup::objects_ending,

@@ -1,12 +1,19 @@
 #include "backup/redact_objects.h"
 
+#include "backup/password_places.h"
 #include "base/json_values.h"
+#include "base/sha256.h"
+#include "base/text.h"
+#include "kube/json_fields.h"
 #include "redis/sensitive.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <string>
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <utility>
 
 namespace redisctl {
 
@@ -14,88 +21,175 @@ namespace {
 
 using nlohmann::json;
 
-size_t hide_in(json& value);
+constexpr const char* hidden_annotation = "redisctl.io/hidden";
 
-size_t replace(json& value, const std::string& with) {
-    if (value == with) return 0;
-    value = with;
-    return 1;
+std::string kind_and_name(const json& object) {
+    return text_at(object, "kind") + " " + text_at(kube::member(object, "metadata"), "name");
 }
 
-// Not $(VARIABLE), and not what is empty.
-bool is_spelled_out(const json& value) {
-    if (!value.is_string()) return false;
-    const auto& text = value.get_ref<const std::string&>();
-    return !text.empty() && !text.starts_with('$');
+bool is_word_character(std::string_view text, size_t at) {
+    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
 }
 
-// {"name": "REDIS_PASSWORD", "value": …} is a variable.
-size_t hide_in_object(json& object) {
-    size_t count = 0;
-    const bool variable = redis::is_secret_variable(text_at(object, "name"));
-    for (auto& [name, value] : object.items()) {
-        const bool secret = variable && name == "value" && is_spelled_out(value);
-        count += secret ? replace(value, std::string(redis::hidden)) : hide_in(value);
+class Redactor {
+  public:
+    explicit Redactor(PasswordsInUse in_use) : in_use_(std::move(in_use)) {}
+
+    // A Secret's values are taken first, so that they are found in the other objects.
+    void add(json& object) {
+        if (text_at(object, "kind") == "Secret") strip_secret(object);
+        collect(object, object, {});
     }
-    return count;
-}
 
-// Texts by name, as a ConfigMap has them.
-size_t hide_in_data(json& data) {
-    size_t count = 0;
-    for (auto& [name, value] : data.items()) {
-        const bool secret = redis::is_secret_variable(name) && is_spelled_out(value);
-        count += secret ? replace(value, std::string(redis::hidden)) : hide_in(value);
+    std::set<std::string> redact() {
+        std::set<std::string> doubtful;
+        for (Text& text : texts_) std::erase_if(text.places, [&](auto& place) { return !judge(text, place, doubtful); });
+        std::map<json*, int64_t> counts;
+        for (Text& text : texts_) counts[text.object] += hide(text);
+        for (const auto& [object, count] : counts)
+            if (count > 0 && text_at(*object, "kind") != "Secret")
+                (*object)["metadata"]["annotations"][hidden_annotation] = fmt::format("{} passwords", count);
+        return doubtful;
     }
-    return count;
-}
 
-// Words of a command line: the ones before tell that it is a password.
-size_t hide_in_list(json& list) {
-    size_t count = 0;
-    std::string before;
-    for (json& value : list) {
-        const std::string word = value.is_string() ? value.get<std::string>() : std::string();
-        const bool one_word = !word.empty() && word.find_first_of(" \n") == std::string::npos;
-        if (one_word && redis::without_passwords_in_text(before + word).ends_with(" " + std::string(redis::hidden)))
-            count += replace(value, std::string(redis::hidden));
-        else
-            count += hide_in(value);
-        before = one_word ? before + word + " " : std::string();
+  private:
+    struct Text {
+        json* object;
+        std::string* value;
+        std::vector<PasswordPlace> places;
+    };
+
+    void strip_secret(json& secret) {
+        std::vector<std::string> keys;
+        for (const auto& [key, encoded] : kube::texts_by_name_at(secret, "data")) {
+            keys.push_back(key);
+            const std::string value(trim(base64_decode(encoded).value_or("")));
+            if (is_secret_name(key) || is_in_use(value)) in_use_.values.emplace_back(value);
+        }
+        secret.erase("data");
+        if (!keys.empty())
+            secret["metadata"]["annotations"][hidden_annotation] = fmt::format("{}", fmt::join(keys, ","));
     }
-    return count;
-}
 
-size_t hide_in(json& value) {
-    if (value.is_string())
-        return replace(value, redis::without_passwords_in_text(value.get_ref<const std::string&>()));
-    if (value.is_object()) return hide_in_object(value);
-    return value.is_array() ? hide_in_list(value) : 0;
-}
+    // `name`: of the field or variable that has this value. `before`: the preceding words of its command line.
+    void collect_text(json& object, std::string& value, const std::string& name, const std::string& before = {}) {
+        if (name == "name" || name == "image" || name == "namespace" || name == "key") names_.push_back(value);
+        Text text{&object, &value, {}};
+        if (is_secret_name(name)) text.places.push_back({0, value.size(), PasswordPlace::Kind::certain});
+        for (PasswordPlace place : password_places(before + value)) {
+            if (place.begin < before.size()) continue;
+            place.begin -= before.size();
+            if (place.begin == 0) place.size = value.size();  // a whole argument, blanks included
+            text.places.push_back(place);
+        }
+        texts_.push_back(std::move(text));
+    }
+
+    void collect(json& object, json& value, const std::string& name) {
+        if (value.is_string()) return collect_text(object, value.get_ref<std::string&>(), name);
+        if (value.is_object()) {
+            const bool is_metadata = name == "labels" || name == "annotations" || name == "matchLabels";
+            for (const auto& field : value.items())
+                collect(object, field.value(),
+                        is_metadata              ? std::string()
+                        : field.key() == "value" ? text_at(value, "name")
+                                                 : field.key());
+        }
+        if (!value.is_array()) return;
+        std::string before;
+        for (json& element : value) {
+            if (!element.is_string() || (name != "command" && name != "args")) {
+                collect(object, element, {});
+                continue;
+            }
+            auto& word = element.get_ref<std::string&>();
+            const bool is_script = word.find_first_of(" \n") != std::string::npos;
+            collect_text(object, word, {}, is_script && before.ends_with("c ") ? std::string() : before);
+            before = is_script || word.empty() ? std::string() : before.append(word).append(" ");
+        }
+    }
+
+    bool is_in_use(std::string_view value) const {
+        return std::ranges::count(in_use_.values, value, &Secret::reveal) > 0 ||
+               in_use_.hashes.contains(sha256_of(value));
+    }
+
+    // Whether the place holds a secret. It grows to a known password that goes on after a blank or a semicolon.
+    bool judge(const Text& text, PasswordPlace& place, std::set<std::string>& doubtful) {
+        const std::string_view rest = std::string_view(*text.value).substr(place.begin);
+        for (const Secret& known : in_use_.values)
+            if (rest.starts_with(known.reveal())) place.size = std::max(place.size, known.reveal().size());
+        const std::string_view value = rest.substr(0, place.size);
+        if (value.empty()) return false;
+        if (is_in_use(value)) {
+            if (std::ranges::count(in_use_.values, value, &Secret::reveal) == 0)
+                in_use_.values.emplace_back(std::string(value));
+            return true;
+        }
+        if (place.kind == PasswordPlace::Kind::possible || !is_literal(value)) return false;
+        if (std::ranges::count(names_, value) > 0) return false;  // REDIS_SECRET=NAME is a reference
+        if (std::ranges::any_of(texts_, [&](const Text& other) { return is_substituted(*other.value, value); }))
+            return false;
+        // With escapes in it the server's password is not these bytes.
+        if (place.kind == PasswordPlace::Kind::certain || !in_use_.complete || value.find('\\') != value.npos)
+            return true;
+        doubtful.insert(kind_and_name(*text.object));
+        return false;
+    }
+
+    // A password such as "redis" also occurs by chance, so it is hidden only in a password's place.
+    bool is_distinctive(std::string_view password) const {
+        const auto is_letter = [](unsigned char c) { return std::isalpha(c) != 0; };
+        const bool is_mixed = std::ranges::any_of(password, is_letter) && !std::ranges::all_of(password, is_letter);
+        return password.size() >= (is_mixed ? 4U : 12U) &&
+               std::ranges::none_of(names_, [&](const std::string& name) { return name.find(password) != name.npos; });
+    }
+
+    int64_t hide(Text& text) const {
+        std::string& value = *text.value;
+        for (const Secret& known : in_use_.values) {
+            const std::string_view password = known.reveal();
+            for (size_t at = 0; !password.empty() && (at = value.find(password, at)) != value.npos; at++) {
+                const bool is_whole = !is_word_character(value, at - 1) && !is_word_character(value, at + password.size());
+                if ((is_whole || password.size() >= 12) && is_distinctive(password))
+                    text.places.push_back({at, password.size()});
+            }
+        }
+        std::ranges::sort(text.places, {}, &PasswordPlace::begin);
+        std::string redacted;
+        size_t done = 0;
+        int64_t count = 0;
+        for (const PasswordPlace& place : text.places) {
+            if (place.begin >= done) {
+                redacted.append(value, done, place.begin - done).append(redis::hidden);
+                count++;
+            }
+            done = std::max(done, place.begin + place.size);
+        }
+        value = redacted + value.substr(done);
+        return count;
+    }
+
+    PasswordsInUse in_use_;
+    std::vector<Text> texts_;
+    std::vector<std::string> names_;  // of objects, keys and images
+};
 
 }  // namespace
 
-size_t hide_passwords(json& object) {
-    const bool secret = text_at(object, "kind") == "Secret";
-    size_t count = 0;
-    std::string what;
-    if (secret) {
-        for (const char* part : {"data", "stringData"}) {
-            const auto data = object.find(part);
-            if (data == object.end() || !data->is_object()) continue;
-            for (const auto& [key, value] : data->items()) {
-                what += (what.empty() ? "" : ",") + key;
-                count++;
-            }
-            object.erase(data);
-        }
-    } else {
-        if (const auto spec = object.find("spec"); spec != object.end()) count += hide_in(*spec);
-        if (const auto data = object.find("data"); data != object.end()) count += hide_in_data(*data);
-        what = fmt::format("{} passwords", count);
-    }
-    if (count > 0) object["metadata"]["annotations"]["redisctl.io/hidden"] = what;
-    return count;
+std::set<std::string> hide_passwords(const std::vector<json*>& objects, PasswordsInUse in_use) {
+    Redactor redactor(std::move(in_use));
+    for (json* object : objects) redactor.add(*object);
+    return redactor.redact();
+}
+
+std::vector<std::string> redacted_objects(std::string_view list) {
+    const json parsed = json::parse(list, nullptr, false);
+    std::vector<std::string> names;
+    for (const json& object : kube::list_at(parsed, "items"))
+        if (kube::member(kube::member(object, "metadata"), "annotations").contains(hidden_annotation))
+            names.push_back(printable(kind_and_name(object)));
+    return names;
 }
 
 }  // namespace redisctl

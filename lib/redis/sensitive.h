@@ -19,11 +19,4 @@ bool is_secret_parameter(std::string_view name);
 // their passwords hidden. Redis itself logs some of them so from 6.2 on, older ones in full.
 Request without_secrets(Request command);
 
-// Scripts, redis.conf and sentinel.conf, command lines and VARIABLE=value as they stand in Kubernetes objects: a
-// password that is spelled out is hidden, a $VARIABLE stays. The rest is the same byte by byte.
-std::string without_passwords_in_text(std::string_view text);
-
-// REDIS_PASSWORD, AUTH_TOKEN …; not what says where one is (…_FILE) or whether there is one (ALLOW_EMPTY_PASSWORD).
-bool is_secret_variable(std::string_view name);
-
 }  // namespace redisctl::redis

@@ -122,6 +122,13 @@ class Objects(Looking):
         self.assertEqual(lists["configmaps"][0]["data"]["redis.conf"], "maxmemory 1gb\nrequirepass (hidden)\n")
         self.assertEqual(lists["statefulsets"][0]["spec"]["template"]["spec"]["containers"][0]["args"], ["--requirepass", "(hidden)"])
 
+    def test_the_servers_tell_a_password_from_a_placeholder(self):
+        self.server.command("ACL", "SETUSER", "ann", ">known-by-its-hash")
+        self.addCleanup(self.server.command, "ACL", "DELUSER", "ann")
+        data = {"redis.conf": "requirepass PUT-IT-HERE\n", "init.sh": "line=$(cat /tmp/r.conf | grep masterauth | wc -l)", "acl": "user ann >known-by-its-hash"}
+        api = self.system(**{MAP: Answer(200, thing("v1", "ConfigMap", "redis-conf", data=data))})
+        self.assertEqual(self.lists(self.save(api)["items"][0])["configmaps"][0]["data"], {**data, "acl": "user ann >(hidden)"})
+
     def test_sealed_with_them(self):
         item = self.save(self.system(), "--with-secrets", "--passphrase-file", self.passphrase)["items"][0]
         self.assertEqual({part["encrypted"] for part in item["parts"]}, {True})
@@ -168,9 +175,13 @@ class Objects(Looking):
         saved = self.save(there, command="backup-all")["items"][0]
         words = [saved["id"], "--dir", self.folder, "--instance", "cache", "--confirm", "cache"]
         answer = self.look(self.fake().on(PODS, listing("Pod", [])), *words, command="restore-all", code=3)
-        plurals = re.findall(rf"redisctl backup show {saved['id']} (\w+) --dir {self.folder} \| kubectl --kubeconfig \S+ apply -f -", answer.err)
+        offered = dict(re.findall(rf"redisctl backup show {saved['id']} (\w+) --dir {self.folder} (.*)", answer.err))
+        plurals = list(offered)
         self.assertEqual(plurals[:4], ["secrets", "configmaps", "persistentvolumeclaims", "services"], answer)
-        self.assertIn("statefulsets", plurals[4:])
+        self.assertRegex(offered["services"], r"^\| kubectl --kubeconfig \S+ apply -f -$")
+        for plural, name in {"secrets": "Secret cache", "configmaps": "ConfigMap redis-conf", "statefulsets": "StatefulSet redis"}.items():
+            self.assertEqual(offered[plural], f"> {plural}.json  # incomplete: fill in the passwords of {name}, then apply it")
+            self.assertIn(f"{name} is incomplete", redisctl("backup", "show", saved["id"], plural, "--dir", self.folder).err)
         for plural in plurals:
             self.assertEqual(redisctl("backup", "show", saved["id"], plural, "--dir", self.folder).code, 0)
         with self.server.client() as client:

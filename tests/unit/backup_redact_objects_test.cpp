@@ -1,9 +1,14 @@
+#include "backup/password_places.h"
 #include "backup/redact_objects.h"
+#include "base/sha256.h"
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
 
+#include <random>
+#include <string>
 #include <string_view>
+#include <vector>
 
 using namespace redisctl;
 using nlohmann::json;
@@ -11,46 +16,106 @@ using nlohmann::json;
 namespace {
 
 // Its ")" would end a plain raw string.
-constexpr std::string_view spec = R"json({"args": ["--requirepass", "pa55", "--port", "6379", "--masterauth", "$(PW)"],
-        "command": ["sh", "-c", "redis-cli -a pa55 ping; redis-cli -a $PW ping"],
-        "env": [{"name": "REDIS_PASSWORD", "value": "pa55"}, {"name": "REDIS_PASSWORD_FILE", "value": "/secrets/pw"},
-                {"name": "ALLOW_EMPTY_PASSWORD", "value": "yes"},
-                {"name": "PW", "valueFrom": {"secretKeyRef": {"name": "cache", "key": "redis-password"}}}],
-        "volumes": [{"name": "redis-password", "secret": {"secretName": "cache"}}]})json";
+constexpr std::string_view spec = R"json({
+    "args": ["--requirepass", "pa55", "--port", "6379", "--masterauth", "$(PW)", "--redis.password", "an other"],
+    "command": ["sh", "-c", "redis-cli -a pa55 ping; redis-cli -a $PW ping"],
+    "env": [{"name": "REDISCLI_AUTH", "value": "foreign"}, {"name": "REDIS_PASSWORD_FILE", "value": "/secrets/pw"},
+            {"name": "ALLOW_EMPTY_PASSWORD", "value": "yes"}, {"name": "USE_AUTH", "value": "true"},
+            {"name": "REDIS_SECRET", "value": "cache"},
+            {"name": "PW", "valueFrom": {"secretKeyRef": {"name": "cache", "key": "redis-password"}}}],
+    "volumes": [{"name": "redis-password", "secret": {"secretName": "cache"}}]})json";
+
+PasswordsInUse using_password(const std::string& password) {
+    return {{Secret(password)}, {sha256_of("of-ann")}, true};
+}
+
+json config_map_with(const std::string& text) {
+    return {{"kind", "ConfigMap"}, {"metadata", {{"name", "a"}}}, {"data", {{"file", text}}}};
+}
+
+std::string redacted_text(const std::string& text, const PasswordsInUse& in_use = using_password("pa55")) {
+    json map = config_map_with(text);
+    hide_passwords({&map}, in_use);
+    CHECK(map["metadata"].contains("annotations") == (map["data"]["file"] != text));
+    return map["data"]["file"];
+}
 
 }  // namespace
 
-TEST_CASE("a Secret keeps the names of its keys only") {
-    json secret{{"kind", "Secret"}, {"metadata", {{"name", "a"}}}, {"data", {{"one", "cGE1NQ=="}, {"two", ""}}}};
-    CHECK(hide_passwords(secret) == 2);
+TEST_CASE("a Secret keeps the names of its keys only, and its passwords are hidden in other objects") {
+    json map = config_map_with("login pa55 as user1");
+    json secret{{"kind", "Secret"}, {"metadata", {{"name", "a"}}}, {"data", {{"auth", "cGE1NQ=="}, {"user", "dXNlcjE="}}}};
+    hide_passwords({&map, &secret}, {});
     CHECK(!secret.contains("data"));
-    CHECK(secret["metadata"]["annotations"]["redisctl.io/hidden"] == "one,two");
+    CHECK(secret["metadata"]["annotations"]["redisctl.io/hidden"] == "auth,user");
+    CHECK(map["data"]["file"] == "login (hidden) as user1");
+    const json list{{"items", {map, config_map_with(""), secret}}};
+    CHECK(redacted_objects(list.dump()) == std::vector<std::string>{"ConfigMap a", "Secret a"});
 }
 
-TEST_CASE("what is spelled out in a workload is hidden, and what is named stays") {
-    const json container = json::parse(spec);
-    json set{{"kind", "StatefulSet"}, {"metadata", {{"name", "a"}}}, {"spec", container}};
-    CHECK(hide_passwords(set) == 3);
-    json expected = container;
-    expected["args"][1] = "(hidden)";
+TEST_CASE("literal secrets in a workload are hidden, and references stay") {
+    json expected = json::parse(spec);
+    json set{{"kind", "StatefulSet"}, {"metadata", {{"name", "a"}}}, {"spec", expected}};
+    hide_passwords({&set}, using_password("pa55"));
+    expected["args"][1] = expected["args"][7] = expected["env"][0]["value"] = "(hidden)";
     expected["command"][2] = "redis-cli -a (hidden) ping; redis-cli -a $PW ping";
-    expected["env"][0]["value"] = "(hidden)";
     CHECK(set["spec"] == expected);
 }
 
-TEST_CASE("a redis.conf in a ConfigMap keeps all but its passwords") {
-    json map{{"kind", "ConfigMap"},
-             {"metadata", {{"name", "a"}}},
-             {"data", {{"redis.conf", "maxmemory 1gb\n  requirepass \"pa55\"\nuser ann on >pa55 ~*\n"},
-                       {"sentinel.conf", "sentinel auth-pass main pa55\nsentinel monitor main 10.0.0.1 6379 2\n"}}}};
-    CHECK(hide_passwords(map) == 2);
-    CHECK(map["data"]["redis.conf"] == "maxmemory 1gb\n  requirepass (hidden)\nuser ann on >(hidden) ~*\n");
-    CHECK(map["data"]["sentinel.conf"] == "sentinel auth-pass main (hidden)\nsentinel monitor main 10.0.0.1 6379 2\n");
+TEST_CASE("a secret is replaced, and no byte around it") {
+    // @@ stands for the password: one that is in use, then one that only its place reveals.
+    for (const std::string_view form :
+         {"export REDIS_AUTH='@@'; run", "url: redis://:@@@host:6379/0", "a=redis://ann:@@@one,redis://ann:@@@two",
+          R"(  tcp-check send AUTH\ @@\r\n)", R"(tcp-check send "AUTH ann @@\r\n")", "exporter --redis.password=@@ -v",
+          "x=$(redis-cli -h a -a @@)", "sentinel auth-pass main @@\r\n", R"({"password": "@@", "port": 1})"})
+        for (const std::string password : {"pa55", "foreign"}) {
+            const auto filled = [&](const std::string& word) {
+                std::string text(form);
+                for (size_t at = 0; (at = text.find("@@")) != text.npos;) text.replace(at, 2, word);
+                return text;
+            };
+            CHECK(redacted_text(filled(password)) == filled("(hidden)"));
+        }
+    CHECK(redacted_text("  requirepass \"pa55\"\r\n# it was pa55\nuser ann on >of-ann #0a1b ~*\ncheck of-ann") ==
+          "  requirepass \"(hidden)\"\r\n# it was (hidden)\nuser ann on >(hidden) #(hidden) ~*\ncheck (hidden)");
+    CHECK(redacted_text("redis-cli -a a;b ping", using_password("a;b")) == "redis-cli -a (hidden) ping");
+    CHECK(redacted_text(R"(requirepass "a\"b")", using_password("a\"b")) == "requirepass \"(hidden)\"");
 }
 
-TEST_CASE("what holds none is left as it is") {
-    json service{{"kind", "Service"}, {"metadata", {{"name", "a"}}}, {"spec", {{"clusterIP", "None"}}}};
-    const json before = service;
-    CHECK(hide_passwords(service) == 0);
-    CHECK(service == before);
+TEST_CASE("placeholders, scripts and comments stay, whether or not the servers answer") {
+    for (const char* text :
+         {"requirepass PUT\nsentinel auth-pass main PUT\ntcp-check send AUTH\\ PUT\\r\\n\nsed -i \"s/PUT/$AUTH/\" f",
+          "n=$(cat f | grep masterauth | wc -l); grep masterauth /tmp/f", "# set requirepass to a secret\n# PASSWORD=x",
+          R"(printf "\nsentinel auth-pass %s %s" "mymaster" "$REDIS_PASSWORD")", "masterauth {{ .Values.password }}",
+          "requirepass `cat /run/password`", "redis-server --requirepass $PW --masterauth \"${PW}\"\nrequirepass \"\"",
+          "redis-cli ping; tar -a x; export REDIS_PASSWORD=$(cat /pw) REDIS_PASSWORD_FILE=/pw", "AUTH=\"-a $PW\"",
+          R"(tcp-check send "AUTH ${AUTH}"\r\n)", "redis-cli --no-auth-warning ping", "xpa55 pa55x", "git://ann@host", ""}) {
+        CHECK(redacted_text(text) == text);
+        CHECK(redacted_text(text, {}) == text);
+    }
+}
+
+TEST_CASE("the servers decide whether an unexplained requirepass is a password") {
+    json map = config_map_with("requirepass unused");
+    CHECK(hide_passwords({&map}, using_password("pa55")) == std::set<std::string>{"ConfigMap a"});
+    CHECK(map == config_map_with("requirepass unused"));
+    CHECK(redacted_text("requirepass unused", {}) == "requirepass (hidden)");
+}
+
+TEST_CASE("a password that is an ordinary word is hidden only in a password's place") {
+    CHECK(redacted_text("exec redis-server /etc/redis/a --requirepass redis", using_password("redis")) ==
+          "exec redis-server /etc/redis/a --requirepass (hidden)");
+}
+
+TEST_CASE("in random text the places are in bounds, and the password never survives") {
+    const std::vector<std::string> pieces{"requirepass", "AUTH", "\\", "\"", "'", " ", " ", "\n", "://", ":", "@", "=", "-a",
+                                          "user", ">", "#", "auth-pass", "--password", "x", "\\r", "long-pa55-in-use"};
+    std::minstd_rand random(7);  // NOLINT(bugprone-random-generator-seed): reproducible
+    for (int round = 0; round < 2000; round++) {
+        std::string text;
+        for (int i = 0; i < 12; i++) text += pieces[random() % pieces.size()];
+        CAPTURE(text);
+        for (const PasswordPlace& place : password_places(text)) REQUIRE(place.begin + place.size <= text.size());
+        REQUIRE(redacted_text(text, using_password(pieces.back())).find(pieces.back()) == std::string::npos);
+    }
 }
