@@ -126,6 +126,13 @@ rules:
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, patch]
+# Only for scale: the Sentinels' Deployment, and whether an autoscaler would revert the number.
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [get]
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [list]
 # One pod at a time, and only the one that was looked at (by its uid).
 - apiGroups: [""]
   resources: [pods]

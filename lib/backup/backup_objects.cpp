@@ -4,6 +4,8 @@
 #include "backup/redact_objects.h"
 #include "base/text.h"
 #include "kube/config_map.h"
+#include "kube/json_fields.h"
+#include "kube/ownership.h"
 #include "kube/request.h"
 #include "kube/resource.h"
 #include "redis/sensitive.h"
@@ -13,11 +15,13 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <span>
+#include <utility>
 #include <vector>
 
 namespace redisctl {
@@ -74,6 +78,10 @@ class Adding {
         if (const std::string name = failover_name(instance_); !name.empty())
             want(kube::resource::redis_failovers, name);
         TRY(read_wanted());
+        while (!owners_.empty()) {
+            for (const kube::OwnerReference& owner : std::exchange(owners_, {})) TRY(want_owner(owner));
+            TRY(read_wanted());
+        }
         if (auto listed = kube::await(client_, *budgets, deadline_)) {
             for (const kube::DisruptionBudget& budget : *listed)
                 if (std::ranges::any_of(instance_.pods,
@@ -126,13 +134,34 @@ class Adding {
         return read_wanted();
     }
 
-    void want_of(const kube::Pod& pod) {
-        for (const kube::OwnerReference& owner : pod.meta.owners) {
-            if (owner.kind == "StatefulSet") want(kube::resource::stateful_sets, owner.name);
-            // Its own name is the Deployment's, and a hash.
-            if (owner.kind == "ReplicaSet")
-                want(kube::resource::deployments, owner.name.substr(0, owner.name.rfind('-')));
+    // An ownerReference names only the kind. The API's discovery document has the resource that goes with it.
+    Result<void> want_owner(const kube::OwnerReference& owner) {
+        if (kube::is_built_in(owner) || owner.kind == "RedisFailover") return {};
+        if (!owners_seen_.insert(owner.kind + "/" + owner.name).second) return {};
+        const std::string_view api = names_.emplace_back(owner.api_version);
+        Resource resource{api.substr(0, api.find('/')), api.substr(api.find('/') + 1), names_.emplace_back(lower(owner.kind))};
+        const Result<std::string> found = kube::ask(
+            client_, {kube::access_to("get", resource, instance_.ns, owner.name),
+                      fmt::format("/apis/{}/{}", kube::url_escaped(resource.group), kube::url_escaped(resource.version))}, deadline_);
+        if (!found) return miss(resource, owner.name, found.error());
+        const json document = json::parse(*found, nullptr, false);
+        for (const json& entry : kube::list_at(document, "resources")) {
+            if (text_at(entry, "kind") != owner.kind || text_at(entry, "name").find('/') != std::string::npos) continue;
+            resource.plural = names_.emplace_back(text_at(entry, "name"));
+            resource.namespaced = kube::flag_at(entry, "namespaced");
+            want(custom_resources_.emplace_back(resource), owner.name);
         }
+        return {};
+    }
+
+    void want_of(const kube::Pod& pod) {
+        const kube::OwnerReference workload = kube::workload_of(pod);
+        if (!kube::is_built_in(workload))
+            owners_.push_back(workload);
+        else if (workload.kind == "StatefulSet")
+            want(kube::resource::stateful_sets, workload.name);
+        else if (workload.kind == "Deployment")
+            want(kube::resource::deployments, workload.name);
         for (const kube::Volume& volume : pod.volumes) {
             if (!volume.pvc.empty()) want(kube::resource::volume_claims, volume.pvc);
             if (!volume.config_map.empty()) references_.config_maps.insert(volume.config_map);
@@ -162,6 +191,9 @@ class Adding {
         if (!answered && answered.error().code == ErrorCode::not_found) return {};
         Result<json> object = answered ? kube::reappliable(one.request->body()) : fail(answered.error());
         if (!object) return miss(*one.resource, one.name, object.error());
+        // Workloads and custom resources bring their owners along.
+        if (const Result<kube::Meta> meta = kube::parse_meta(one.request->body()); meta && !one.resource->group.empty())
+            owners_.insert(owners_.end(), meta->owners.begin(), meta->owners.end());
         keep(*one.resource, std::move(*object));
         return {};
     }
@@ -216,6 +248,10 @@ class Adding {
     const Deadline deadline_ = Deadline::after(read_in);
     std::set<std::pair<std::string_view, std::string>> known_;
     std::vector<Wanted> wanted_;
+    std::vector<kube::OwnerReference> owners_;  // still to be read
+    std::set<std::string> owners_seen_;
+    std::deque<Resource> custom_resources_;
+    std::deque<std::string> names_;  // what their string_views point to
     kube::References references_;
     std::map<std::string, std::vector<json>> lists_;  // by plural
     std::optional<Error> first_;

@@ -2,8 +2,10 @@
 
 #include "base/text.h"
 #include "kube/failover_wishes.h"
+#include "kube/ownership.h"
 #include "kube/request.h"
 #include "redis/sensitive.h"
+#include "session/node_container.h"
 #include "session/operators.h"
 
 #include <fmt/format.h>
@@ -80,6 +82,9 @@ Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, 
     TRY_ASSIGN(std::vector<std::string> notes, operator_notes(context, instance, settings));
     const char* what = settings.size() == 1 ? "it" : "them";
     if (!notes.empty()) return notes;
+    if (context.client() != nullptr)
+        notes = kube::read_ownership(*context.client(), pods_running(instance, instance.nodes))
+                    .notes("restore its own settings, at the latest when a pod restarts");
     if (context.in_kubernetes() && rewrite)
         notes.emplace_back(
             "most charts write the configuration file again when a pod starts, so the change can be lost");

@@ -15,8 +15,10 @@
 #include "failover/switch_input.h"
 #include "health/one_instance.h"
 #include "health/survey_sentinels.h"
+#include "kube/ownership.h"
 #include "session/journal_directory.h"
 #include "session/look.h"
+#include "session/node_container.h"
 #include "topology/home.h"
 #include "topology/system.h"
 
@@ -375,6 +377,14 @@ class Switch {
 
     Plan plan_for(const Facts& facts) const {
         failover::SwitchInput input = cast_to(facts, result_.to);
+        // GitOps controllers assign no roles. An API server that has just failed to answer is not waited for again.
+        if (facts.kubernetes && facts.kubernetes->workloads)
+            for (const kube::Owner& owner :
+                 kube::read_ownership(*context_.client(), pods_running(facts.instance, facts.instance.nodes)).owners)
+                if (!owner.is_gitops)
+                    input.notes.push_back(fmt::format(
+                        "{}, which may assign roles too and undo part of the switch; check a minute later: {}",
+                        owner.relation(), Hint("status")));
         if (result_.mode == Mode::emergency) return plan_for_emergency(facts, std::move(input));
         if (input.watch && options_.engine == changes::engines::sentinel_ahead)
             return failover::plan_failover_command(input, options_);

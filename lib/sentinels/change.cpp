@@ -1,5 +1,8 @@
 #include "sentinels/change.h"
 
+#include "kube/ownership.h"
+#include "session/node_container.h"
+#include "session/operators.h"
 #include "base/text.h"
 #include "health/sentinel_look.h"
 #include "redis/command_facts.h"
@@ -159,7 +162,15 @@ Result<changes::Ended> set_on_sentinels(Context& context, const SentinelChangeOp
     SentinelChange change(context, options, observer, "sentinel set");
     TRY_ASSIGN(const GroupFacts facts, change.observe());
     if (is_set_everywhere(facts, setting)) return change.nothing_to_do();
-    return change.run(plan_set(facts, setting), set_checks(facts, setting));
+    Plan plan = plan_set(facts, setting);
+    // For the Spotahome operator the plan already names the exact field.
+    if (context.client() != nullptr && failover_name(change.instance()).empty()) {
+        const std::vector<std::string> notes =
+            kube::read_ownership(*context.client(), pods_running(change.instance(), change.instance().sentinels))
+                .notes("set " + name + " back");
+        plan.notes.insert(plan.notes.begin(), notes.begin(), notes.end());
+    }
+    return change.run(std::move(plan), set_checks(facts, setting));
 }
 
 }  // namespace redisctl::sentinels

@@ -12,6 +12,13 @@ const kube::Pod* pod_of(const fleet::Instance& instance, const fleet::Node& node
     return found == instance.pods.end() ? nullptr : *found;
 }
 
+std::vector<const kube::Pod*> pods_running(const fleet::Instance& instance, const std::vector<fleet::Node>& nodes) {
+    std::vector<const kube::Pod*> pods;
+    for (const fleet::Node& node : nodes)
+        if (const kube::Pod* pod = pod_of(instance, node)) pods.push_back(pod);
+    return pods;
+}
+
 std::string container_of(const kube::Pod& pod, const fleet::Node& node) {
     std::string container;
     for (const fleet::Process& process : fleet::processes(pod)) {

@@ -12,6 +12,8 @@ namespace redisctl {
 // nullptr when none was found: a plain host.
 const kube::Pod* pod_of(const fleet::Instance& instance, const fleet::Node& node);
 
+std::vector<const kube::Pod*> pods_running(const fleet::Instance& instance, const std::vector<fleet::Node>& nodes);
+
 // The one that the node's process runs in: two of a kind in one pod are told apart by its name. Empty when there is
 // none.
 std::string container_of(const kube::Pod& pod, const fleet::Node& node);

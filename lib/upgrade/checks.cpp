@@ -7,7 +7,6 @@
 #include "topology/system.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -97,20 +96,6 @@ void check_rdb_versions(const UpgradeQuestion& question, std::vector<Check>& che
     }
 }
 
-void check_upgrade_permissions(const UpgradeQuestion& question, std::vector<Check>& checks) {
-    std::vector<std::string> denied, rules;
-    for (const std::vector<kube::Review>* reviews : {&question.reviews, &question.facts.kubernetes->reviews})
-        for (const kube::Review& review : *reviews) {
-            if (review.permission != kube::Permission::denied) continue;
-            denied.push_back(fmt::format("{} {} {}", review.access.verb, review.access.resource, review.access.name));
-            rules.push_back(kube::rbac_rule(review.access));
-        }
-    checks.push_back({"permissions", changes::verdict_if(denied.empty()), "",
-                      denied.empty() ? "all allowed" : fmt::format("denied: {}", fmt::join(denied, ", ")),
-                      "all allowed",
-                      denied.empty() ? "" : "add to the Role: " + fmt::format("{}", fmt::join(rules, " "))});
-}
-
 }  // namespace
 
 const std::vector<std::string_view>& overridable_upgrade_checks() {
@@ -133,7 +118,9 @@ std::vector<Check> upgrade_checks(const UpgradeQuestion& question) {
     check_sets_settled(question, checks);
     check_rdb_versions(question, checks);
     failover::check_lock(question.facts, checks);
-    check_upgrade_permissions(question, checks);
+    std::vector<kube::Review> reviews = question.facts.kubernetes->reviews;
+    reviews.insert(reviews.begin(), question.reviews.begin(), question.reviews.end());
+    failover::check_permissions(reviews, checks);
     return checks;
 }
 

@@ -49,12 +49,12 @@ class Scale {
         TRY_ASSIGN(OneInstance one, one_instance(context_));
         TRY(survey(context_, one, failover::access_for({})));
         change_.examined(one.facts.instance, one.facts.picture);
-        const Result<ScaleTarget> target = find_scale_target(*context_.client(), one.facts, options_.what);
+        const Result<ScaleTarget> target = find_scale_target(*context_.client(), one.facts, options_);
         if (!target && target.error().code != ErrorCode::refused) return fail(target.error());
         if (!target) return change_.refuse(target.error());
         target_ = *target;
         has_sentinels_ = !one.facts.picture.sentinels.empty();
-        if (target_.count == options_.count && settled(one.facts.picture).empty()) return change_.nothing_to_do();
+        if (target_.count == options_.count && settled(one.facts.instance, one.facts.picture).empty()) return change_.nothing_to_do();
         changes::Plan plan = change_.empty_plan();
         plan.checks = scale_checks(one.facts, target_, options_);
         plan.notes = target_.notes;
@@ -72,10 +72,10 @@ class Scale {
   private:
     // Pods of the highest ordinals go first.
     bool leaves(const std::string& node) const {
-        const std::string prefix = target_.pods + "-";
-        if (options_.what != Scaled::replicas || !node.starts_with(prefix)) return false;
+        const std::string prefix = target_.workload.name + "-";
+        if (target_.workload.kind != "StatefulSet" || !node.starts_with(prefix)) return false;
         const std::optional<int64_t> ordinal = parse_int(node.substr(prefix.size()));
-        return ordinal && *ordinal >= options_.count;
+        return ordinal && *ordinal >= target_.first_ordinal + options_.count;
     }
 
     std::vector<changes::Task> tasks(const Facts& facts) {
@@ -98,7 +98,7 @@ class Scale {
                        .kind = changes::Task::Kind::reads,
                        .run = [this](changes::TaskRun& run) {
                            return wait_until(run, "the pods are not in sync", options_.patience,
-                                             [this](const Picture& picture) { return settled(picture); });
+                                             [this](const Look& seen) { return settled(seen.found.inventory.instances.front(), seen.pictures.front()); });
                        }});
         if (has_sentinels_)
             all.push_back({.id = "sentinels",
@@ -135,13 +135,10 @@ class Scale {
     }
 
     // What is missing; empty: nothing.
-    std::string settled(const Picture& picture) const {
+    std::string settled(const fleet::Instance& instance, const Picture& picture) const {
         if (picture.master.empty()) return "it is unclear which node is the master";
-        const auto pods = [&](const auto& nodes) {
-            return std::ranges::count_if(nodes,
-                                         [&](const auto& node) { return node.pod.starts_with(target_.pods + "-"); });
-        };
-        const auto there = options_.what == Scaled::replicas ? pods(picture.nodes) : pods(picture.sentinels);
+        const int64_t there =
+            target_.count_of(instance, options_.what == Scaled::replicas ? instance.nodes : instance.sentinels);
         if (there != options_.count) return fmt::format("{} of {} pods are there", there, options_.count);
         for (const topology::NodePicture& node : picture.nodes)
             if (!node.view ||
@@ -150,7 +147,8 @@ class Scale {
         return {};
     }
 
-    static std::string counts_wrong(const Picture& picture) {
+    static std::string counts_wrong(const Look& seen) {
+        const Picture& picture = seen.pictures.front();
         const auto replicas = static_cast<int64_t>(picture.nodes.size()) - 1,
                    others = static_cast<int64_t>(picture.sentinels.size()) - 1;
         for (const topology::SentinelPicture& sentinel : picture.sentinels) {
@@ -165,10 +163,10 @@ class Scale {
     }
 
     Result<void> wait_until(changes::TaskRun& run, const std::string& what, Millis timeout,
-                            const std::function<std::string(const Picture&)>& missing) {
+                            const std::function<std::string(const Look&)>& missing) {
         return run.wait_until(what, timeout, [&] {
             const Result<Look> seen = look_at_one(context_, "a change needs exactly one");
-            return seen ? missing(seen->pictures.front()) : seen.error().message;
+            return seen ? missing(*seen) : seen.error().message;
         });
     }
 

@@ -1,14 +1,11 @@
 #include "upgrade/scale_target.h"
 
+#include "base/text.h"
 #include "failover/pre_checks_parts.h"
-#include "fleet/grouping.h"
 #include "kube/managed_by.h"
-#include "kube/reads.h"
-#include "kube/request.h"
 #include "session/node_container.h"
 #include "session/operators.h"
 #include "topology/system_traits.h"
-#include "upgrade/target.h"
 
 #include <fmt/format.h>
 
@@ -21,14 +18,13 @@ namespace {
 
 using failover::Facts;
 
-constexpr Millis owner_in{5'000};
-
-// By StatefulSet or Deployment, how many pods of these nodes there are.
-std::map<std::string, int64_t> owners_of(const Facts& facts, const std::vector<fleet::Node>& nodes) {
-    std::map<std::string, int64_t> owners;
-    for (const fleet::Node& node : nodes)
-        if (const kube::Pod* pod = pod_of(facts.instance, node)) owners[fleet::workload(*pod)]++;
-    return owners;
+// By name.
+std::map<std::string, kube::OwnerReference> workloads_running(const Facts& facts, const std::vector<fleet::Node>& nodes) {
+    std::map<std::string, kube::OwnerReference> workloads;
+    for (const kube::Pod* pod : pods_running(facts.instance, nodes))
+        if (const kube::OwnerReference workload = kube::workload_of(*pod); !workload.kind.empty())
+            workloads.emplace(workload.name, workload);
+    return workloads;
 }
 
 Error no_owner(const Facts& facts, const std::string& why, std::string hint) {
@@ -38,8 +34,7 @@ Error no_owner(const Facts& facts, const std::string& why, std::string hint) {
 
 // Up to version 1.2.4 it attaches no new server while there are fewer Sentinels than servers (redis-operator
 // operator/redisfailover/service/check.go IsSentinelRunning).
-void check_operator(const Facts& facts, const ScaleOptions& options, failover::Checks& out) {
-    if (!facts.picture.traits().has_operator()) return;
+void check_spotahome_sentinels(const Facts& facts, const ScaleOptions& options, failover::Checks& out) {
     const bool is_servers = options.what == Scaled::replicas;
     const auto count = [](const auto& nodes) { return static_cast<int64_t>(nodes.size()); };
     const int64_t servers = is_servers ? options.count : count(facts.instance.nodes),
@@ -48,6 +43,17 @@ void check_operator(const Facts& facts, const ScaleOptions& options, failover::C
                        "no fewer Sentinels than servers: else the operator may attach no new server",
                        "first: " + (is_servers ? Hint("scale sentinels", servers) : Hint("scale replicas", sentinels)))
         .good_if(sentinels >= servers, fmt::format("{} Sentinels, {} servers", sentinels, servers));
+}
+
+void check_operator(const Facts& facts, const ScaleTarget& target, const ScaleOptions& options, failover::Checks& out) {
+    if (target.controller)
+        failover::Verdicts(out, std::string(operator_check), {}, "none: it would revert the number of pods",
+                           "change the number there: " + target.controller->edit())
+            .block(target.controller->relation());
+    else if (target.kind == "redisfailover")
+        check_spotahome_sentinels(facts, options, out);
+    else
+        return;
     changes::Check& check = out.back();
     check.overridable = true;
     if (!changes::refuses(check) || std::ranges::find(options.overrides, operator_check) == options.overrides.end())
@@ -56,28 +62,74 @@ void check_operator(const Facts& facts, const ScaleOptions& options, failover::C
     check.overridden = true;
 }
 
-}  // namespace
-
-Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, Scaled what) {
-    const bool servers = what == Scaled::replicas;
+Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers) {
     if (facts.picture.traits().is_cluster())
         return fail(no_owner(facts, "it is a Redis Cluster", "redis-cli --cluster add-node"));
     const std::vector<fleet::Node>& nodes = servers ? facts.instance.nodes : facts.instance.sentinels;
-    std::map<std::string, int64_t> owners = owners_of(facts, nodes);
-    if (owners.empty()) return fail(no_owner(facts, servers ? "it has no pods" : "it has no Sentinels", {}));
-    if (!servers && owners_of(facts, facts.instance.nodes).contains(owners.begin()->first))
-        return fail(no_owner(facts, "its Sentinels run in the pods of the servers", Hint("scale replicas", "N")));
+    if (nodes.empty()) return fail(no_owner(facts, servers ? "it has no pods" : "it has no Sentinels", {}));
+    for (const kube::Pod* pod : pods_running(facts.instance, nodes))
+        if (const std::optional<kube::Owner> owner = kube::custom_owner_of(*pod))
+            return fail(no_owner(facts, owner->relation(), "change the number there: " + owner->edit()));
+    std::map<std::string, kube::OwnerReference> workloads = workloads_running(facts, nodes);
     // Where the chart's master has a StatefulSet of its own it stays one.
-    if (owners.size() > 1)
+    if (workloads.size() > 1)
         for (const char* role : {"-master", "-primary"})
-            std::erase_if(owners, [&](const auto& owner) { return owner.first.ends_with(role); });
-    if (owners.size() > 1)
-        return fail(no_owner(
-            facts, "its pods belong to several StatefulSets",
-            Hint::kubectl("scale statefulset", owners.begin()->first, "-n", facts.instance.ns, "--replicas=N")));
+            std::erase_if(workloads, [&](const auto& workload) { return workload.first.ends_with(role); });
+    const kube::OwnerReference workload = workloads.empty() ? kube::OwnerReference{} : workloads.begin()->second;
+    if (workload.kind != "StatefulSet" && (servers || workload.kind != "Deployment"))
+        return fail(no_owner(facts, "they belong to no StatefulSet", Hint("pods", "-o", "wide")));
+    if (!servers && workloads_running(facts, facts.instance.nodes).contains(workload.name))
+        return fail(no_owner(facts, "its Sentinels run in the pods of the servers", Hint("scale replicas", "N")));
+    if (workloads.size() == 1) return workload;
+    return fail(no_owner(facts, "its pods belong to several workloads",
+                         Hint::kubectl("scale", lower(workload.kind), workload.name, "-n", facts.instance.ns, "--replicas=N")));
+}
+
+// Takes the number of pods from the workload, with whoever else sets it and what a lower one would delete.
+Result<void> examine_workload(kube::Client& client, const std::string& ns, int64_t count, ScaleTarget& target) {
+    const Result<kube::Workload> set = kube::read_workload(client, ns, target.workload);
+    // Scaling a Deployment needs only the permission to patch it.
+    if (!set && (set.error().code != ErrorCode::forbidden || target.kind != "deployment")) return fail(set.error());
+    if (!set) target.notes.push_back("unknown whether a controller reverts the number: " + set.error().message);
+    if (set) {
+        target.count = set->replicas;
+        target.first_ordinal = set->first_ordinal;
+        const std::optional<kube::Owner>& owner = set->owner_of_replicas;
+        if (owner && owner->resource.controller)
+            target.controller = owner;
+        else if (owner)
+            target.notes.push_back(owner->is_gitops ? kube::put_back_note(owner->owned, owner->name, "replicas")
+                                                    : owner->note("revert the number of pods"));
+        if (set->deletes_claims_when_scaled && count < target.count)
+            target.notes.push_back(fmt::format(
+                "the volumes of {} will be DELETED: persistentVolumeClaimRetentionPolicy.whenScaled is Delete",
+                counted(target.count - count, "removed pod")));
+    }
+    const Result<std::vector<std::string>> autoscalers = kube::autoscalers_of(client, ns, target.workload);
+    if (!autoscalers && autoscalers.error().code == ErrorCode::interrupted) return fail(autoscalers.error());
+    if (!autoscalers)
+        target.notes.push_back("unknown whether an autoscaler reverts the number: " + autoscalers.error().message);
+    for (const std::string& name : autoscalers.value_or(std::vector<std::string>()))
+        target.notes.push_back(
+            fmt::format("HorizontalPodAutoscaler {} sets the number too, and may revert it; change its limits: {}", name,
+                        Hint::kubectl("edit hpa", name, "-n", ns)));
+    return {};
+}
+
+}  // namespace
+
+int64_t ScaleTarget::count_of(const fleet::Instance& instance, const std::vector<fleet::Node>& nodes) const {
+    return std::ranges::count_if(pods_running(instance, nodes), [&](const kube::Pod* pod) {
+        const kube::OwnerReference its = kube::workload_of(*pod);
+        return its.kind == workload.kind && its.name == workload.name;
+    });
+}
+
+Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, const ScaleOptions& options) {
+    const bool servers = options.what == Scaled::replicas;
     ScaleTarget target;
-    target.pods = owners.begin()->first;
-    target.count = owners.begin()->second;
+    TRY_ASSIGN(target.workload, workload_to_scale(facts, servers));
+    target.count = target.count_of(facts.instance, servers ? facts.instance.nodes : facts.instance.sentinels);
     if (const std::string failover = failover_name(facts.instance); !failover.empty()) {
         target.resource = kube::resource::redis_failovers;
         target.kind = "redisfailover";
@@ -87,20 +139,13 @@ Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, 
         target.notes.push_back(fmt::format("change it also where RedisFailover {} is made from", failover));
         return target;
     }
-    target.object = target.pods;
+    target.kind = lower(target.workload.kind);
+    target.resource = target.kind == "deployment" ? kube::resource::deployments : kube::resource::stateful_sets;
+    target.object = target.workload.name;
     target.field = "replicas";
     target.path = "/spec/replicas";
-    target.resource = servers ? kube::resource::stateful_sets : kube::resource::deployments;
-    target.kind = servers ? "statefulset" : "deployment";
-    if (!servers) return target;
-    const Deadline deadline = Deadline::after(owner_in);
-    TRY_ASSIGN(
-        const kube::StatefulSet set,
-        kube::await(client, kube::read_stateful_set(client, facts.instance.ns, target.object, deadline), deadline));
-    target.count = set.replicas;
-    if (const std::string manager = kube::managed_by(set.meta); !manager.empty())
-        target.notes.push_back(kube::put_back_note("StatefulSet " + target.object, manager, "replicas"));
-    if (const std::string_view value = facts.picture.traits().replicas_value; !value.empty())
+    TRY(examine_workload(client, facts.instance.ns, options.count, target));
+    if (const std::string_view value = facts.picture.traits().replicas_value; servers && !value.empty())
         target.notes.push_back(fmt::format("set {} in the chart's values too: helm upgrade would set it back", value));
     return target;
 }
@@ -108,11 +153,7 @@ Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, 
 std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& target, const ScaleOptions& options) {
     failover::Checks out;
     const bool servers = options.what == Scaled::replicas;
-    const auto pods_of = [&](const std::vector<fleet::Node>& nodes) {
-        return static_cast<int64_t>(std::ranges::count_if(
-            nodes, [&](const fleet::Node& node) { return node.pod.starts_with(target.pods + "-"); }));
-    };
-    const int64_t others = static_cast<int64_t>(facts.instance.nodes.size()) - pods_of(facts.instance.nodes);
+    const int64_t others = std::ssize(facts.instance.nodes) - target.count_of(facts.instance, facts.instance.nodes);
     failover::Verdicts(out, "master", facts.picture.master, "one master, known to all", Hint("status"))
         .good_if(!facts.picture.master.empty(), facts.picture.master.empty() ? "not clear" : "known");
     failover::check_other_operations(facts, out);
@@ -126,10 +167,10 @@ std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& 
                            Hint("scale replicas", needed + 1 - others))
             .good_if(left >= needed, std::to_string(left));
     }
-    check_operator(facts, options, out);
-    const int64_t sentinels = static_cast<int64_t>(facts.instance.sentinels.size()),
-                  sentinels_left = sentinels - pods_of(facts.instance.sentinels) + options.count;
-    if (sentinels == 0 || pods_of(facts.instance.sentinels) == 0) return out;
+    check_operator(facts, target, options, out);
+    const int64_t scaled_sentinels = target.count_of(facts.instance, facts.instance.sentinels);
+    if (scaled_sentinels == 0) return out;
+    const int64_t sentinels_left = std::ssize(facts.instance.sentinels) - scaled_sentinels + options.count;
     int64_t quorum = 2;  // of less than two none can be missing
     for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
         if (sentinel.master) quorum = std::max(quorum, sentinel.master->quorum.value_or(0));

@@ -5,10 +5,12 @@
 #include "changes/plan/check.h"
 #include "health/facts.h"
 #include "kube/client.h"
+#include "kube/ownership.h"
 #include "kube/resource.h"
 #include "upgrade/scale.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,16 +23,20 @@ struct ScaleTarget {
     kube::Resource resource;
     std::string kind, object;  // "statefulset", "redis-node"
     std::string path, field;   // "/spec/redis/replicas", "redis.replicas"
-    std::string pods;          // how their names begin, without the last "-"
-    int64_t count = 0;         // now
+    kube::OwnerReference workload;  // of the pods
+    int64_t count = 0;  // now
+    int64_t first_ordinal = 0;
+    std::optional<kube::Owner> controller;  // would revert the number, and redisctl cannot patch it
     std::vector<std::string> notes;
 
+    // How many of these nodes run in the workload's pods.
+    int64_t count_of(const fleet::Instance& instance, const std::vector<fleet::Node>& nodes) const;
     std::string name() const { return kind + " " + object; }
 };
 
 // Errors: refused, where the pods belong to nobody who counts them, or the Sentinels to the servers' pods; those of the
 // API.
-Result<ScaleTarget> find_scale_target(kube::Client& client, const failover::Facts& facts, Scaled what);
+Result<ScaleTarget> find_scale_target(kube::Client& client, const failover::Facts& facts, const ScaleOptions& options);
 
 std::vector<changes::Check> scale_checks(const failover::Facts& facts, const ScaleTarget& target,
                                          const ScaleOptions& options);

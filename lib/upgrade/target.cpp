@@ -15,23 +15,18 @@ namespace {
 
 constexpr Millis target_round{5'000}, one_request{10'000};
 
-const kube::OwnerReference* controller_of(const kube::Meta& meta) {
-    const auto found = std::ranges::find_if(meta.owners, &kube::OwnerReference::controller);
-    return found == meta.owners.end() ? nullptr : &*found;
-}
-
-// What owns a StatefulSet puts its image back.
-Result<void> owned_by_nobody(const kube::StatefulSet& set) {
-    const kube::OwnerReference* owner = controller_of(set.meta);
-    if (owner == nullptr) return {};
-    const std::string hint = owner->kind == "RedisFailover"
-                                 ? Hint::kubectl("patch redisfailover", owner->name, "-n", set.meta.ns, "--type=merge",
-                                                 "-p", R"({"spec":{"redis":{"image":"IMAGE"}}})")
-                                       .text()
-                                 : fmt::format("change the image in {} {}", owner->kind, owner->name);
-    return fail({ErrorCode::refused,
-                 fmt::format("StatefulSet {} belongs to {} {}", set.meta.name, owner->kind, owner->name),
-                 "its operator replaces the pods, and would restore the previous image", hint, "OPERATOR"});
+// An operator replaces pods and assigns roles by itself, so redisctl must not do it at the same time.
+Error operated_by(const kube::Owner& owner, bool keeps_image) {
+    const std::string with_image =
+        owner.resource.kind == "RedisFailover"
+            ? Hint::kubectl("patch redisfailover", owner.resource.name, "-n", owner.ns, "--type=merge", "-p",
+                            R"({"spec":{"redis":{"image":"IMAGE"}}})").text()
+            : "change the image there: " + owner.edit();
+    return {ErrorCode::refused, owner.relation(),
+            keeps_image ? "its operator replaces the pods, and could undo the switch of the master"
+                        : "its operator replaces the pods, and would restore the previous image",
+            keeps_image ? "to have it restart them, change an annotation of the pods: " + owner.edit() : with_image,
+            "OPERATOR"};
 }
 
 // The one that listens where the node is asked.
@@ -77,12 +72,12 @@ const kube::Pod* pod_of(const fleet::Instance& instance, const std::string& node
 }
 
 std::string set_of(const kube::Pod& pod) {
-    const kube::OwnerReference* owner = controller_of(pod.meta);
-    return owner != nullptr && owner->kind == "StatefulSet" ? owner->name : std::string();
+    const kube::OwnerReference workload = kube::workload_of(pod);
+    return workload.kind == "StatefulSet" ? workload.name : std::string();
 }
 
 Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::Instance& instance,
-                                           const topology::Picture& picture, const std::string& container) {
+                                           const topology::Picture& picture, const std::string& container, bool keeps_image) {
     if (picture.traits().is_cluster())
         return fail({ErrorCode::refused, fmt::format("{} is a Redis Cluster", picture.full_name()),
                      "each of its masters has its own replicas, but this command handles one master and its replicas",
@@ -91,6 +86,8 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
     std::map<std::string, const fleet::Node*> names;
     for (const fleet::Node& node : instance.nodes) {
         const kube::Pod* pod = pod_of(instance, node.name);
+        if (const auto owner = pod ? kube::custom_owner_of(*pod) : std::nullopt)
+            return fail(operated_by(*owner, keeps_image));
         const std::string set = pod == nullptr ? std::string() : set_of(*pod);
         if (set.empty())
             return fail({ErrorCode::refused, fmt::format("pod {} belongs to no StatefulSet", node.pod),
@@ -113,7 +110,9 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
         const Deadline deadline = Deadline::after(target_round);
         TRY_ASSIGN(set.rollout,
                    kube::await(client, kube::read_rollout(client, instance.ns, name, deadline), deadline));
-        TRY(owned_by_nobody(set.rollout.set));
+        TRY_ASSIGN(const kube::Workload workload, kube::read_workload(client, instance.ns, {"StatefulSet", name}));
+        set.owner = workload.owner_of_template;
+        if (set.owner && set.owner->resource.controller) return fail(operated_by(*set.owner, keeps_image));
         if (!set.rollout.note.empty()) {
             TRY_ASSIGN(set.previous, kube::read_note(name, set.rollout.note));
             set.begun = true;

@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "fleet/node.h"
 #include "kube/client.h"
+#include "kube/ownership.h"
 #include "kube/rollout.h"
 #include "topology/picture.h"
 #include "upgrade/record.h"
@@ -22,6 +23,7 @@ struct UpgradedSet {
     // Of an upgrade that is not over; else how it is now.
     kube::PreviousSet previous;
     bool begun = false;  // it carries the note of one that is not over
+    std::optional<kube::Owner> owner = {};
 };
 
 // The pod of a Redis node; nullptr when it is being deleted, or not there yet.
@@ -32,7 +34,7 @@ std::string set_of(const kube::Pod& pod);
 // Errors: refused, where somebody else decides about these pods (an operator, a Deployment), or where there is nobody
 // to take over (NO_REPLICA); not_found for a container; those of the API.
 Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::Instance& instance,
-                                           const topology::Picture& picture, const std::string& container);
+                                           const topology::Picture& picture, const std::string& container, bool keeps_image);
 
 // Once more, for what their controller says; the images that they are to have stay.
 Result<void> read_again(kube::Client& client, std::vector<UpgradedSet>& sets);

@@ -8,6 +8,7 @@
 #include "health/examine.h"
 #include "health/one_instance.h"
 #include "kube/managed_by.h"
+#include "kube/ownership.h"
 #include "kube/resource.h"
 #include "session/node_names.h"
 #include "upgrade/baseline.h"
@@ -115,7 +116,7 @@ class ImageChange {
 
     // Which StatefulSets, from which image to which, and whose pods.
     Result<void> find_work(const Facts& facts) {
-        TRY_ASSIGN(job_.sets, find_sets(*context_.client(), facts.instance, facts.picture, options_.container));
+        TRY_ASSIGN(job_.sets, find_sets(*context_.client(), facts.instance, facts.picture, options_.container, restarts()));
         begun_ = std::ranges::any_of(job_.sets, &UpgradedSet::begun);
         std::string of_operation;
         for (const UpgradedSet& set : job_.sets)
@@ -252,6 +253,14 @@ class ImageChange {
     }
 
     void add_notes(const Facts& facts, std::vector<std::string>& notes) const {
+        for (const UpgradedSet& set : job_.sets) {
+            const std::optional<kube::Owner>& owner = set.owner;
+            if (owner && restarts())
+                notes.push_back(owner->relation() + ", which replaces pods too if its source changes meanwhile");
+            else if (owner)
+                notes.push_back(owner->is_gitops ? kube::put_back_note(owner->owned, owner->name, "image and strategy")
+                                                 : owner->note("revert image and strategy"));
+        }
         if (restarts()) return;
         if (begun_) notes.emplace_back("an upgrade is not finished: pods that already have the image are not replaced");
         if (begun_ && !record_)
@@ -259,8 +268,6 @@ class ImageChange {
                 "the previous state was saved on another machine, so the number of keys is not compared with it");
         for (const UpgradedSet& set : job_.sets) {
             const kube::Meta& meta = set.rollout.set.meta;
-            if (const std::string manager = kube::managed_by(meta); !manager.empty())
-                notes.push_back(kube::put_back_note("StatefulSet " + meta.name, manager, "image and strategy"));
             if (kube::label(meta, "app.kubernetes.io/managed-by") == "Helm")
                 notes.push_back(
                     fmt::format("Helm does not know this change: set the image of StatefulSet {} in its values too, or "
