@@ -3,6 +3,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "kube/objects.h"
+#include "kube/throttling.h"
 
 #include <fmt/core.h>
 
@@ -97,6 +98,11 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
                     said,
                     {},
                     reasons::patch_test};
+        case 429:
+            // API Priority and Fairness answers in plain text.
+            return {ErrorCode::server, fmt::format("the API server answered 429 to {} {}", access.verb, what),
+                    status ? said : printable(trim(body.substr(0, 200))),
+                    "the API server or its gateway limits the rate of requests: try again later", std::string(throttled)};
         default:
             break;
     }

@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "base/text.h"
+#include "kube/throttling.h"
 
 #include <fmt/core.h>
 
@@ -20,7 +21,18 @@ ChannelSocket::ChannelSocket(Client& client, ChannelRequest request, Deadline co
     dial();
 }
 
+ChannelSocket::~ChannelSocket() {
+    if (retries_ > 0) client_.loop().remove(*this);
+}
+
+void ChannelSocket::advance() {
+    if (!retry_at_.passed()) return;
+    dial();
+    if (owner_) client_.loop().wake(*owner_);
+}
+
 void ChannelSocket::dial() {
+    retry_at_ = Deadline::never();
     below_ = client_.connect(connect_deadline_);
     below_->set_owner(owner_);
     identity_ = client_.identity_number();
@@ -33,6 +45,7 @@ void ChannelSocket::dial() {
 }
 
 net::Interest ChannelSocket::interest(bool sending) const {
+    if (!retry_at_.is_never()) return {};
     return below_->interest(!to_server_.empty() || (sending && upgraded_));
 }
 
@@ -52,6 +65,12 @@ Result<void> ChannelSocket::upgrade(bool closed) {
             dial();
             return {};
         }
+    }
+    const std::optional<int64_t> seconds = parse_int(head->header("retry-after"));
+    if (head->status == 429 && seconds && retries_ < max_retries && *seconds < connect_deadline_.left().count() / 1000) {
+        if (retries_++ == 0) client_.loop().add(*this);
+        retry_at_ = Deadline::after(Millis(1000 * std::max<int64_t>(*seconds, 0)));
+        return {};
     }
     // The refusal's body says why: wait for all of it, within reason.
     const std::string_view body = std::string_view(from_server_).substr(head->size);
@@ -77,11 +96,12 @@ std::optional<ChannelSocket::Message> ChannelSocket::receive() {
 }
 
 Result<void> ChannelSocket::pump() {
+    if (!retry_at_.is_never()) return {};
     if (upgraded_) TRY(socket_.flush(to_server_));
     const net::Stream* const dialled = below_.get();
     const Result<void> below = below_->pump(to_server_, from_server_);
     if (!upgraded_ && !from_server_.empty()) TRY(upgrade(!below));
-    if (below_.get() != dialled) return {};
+    if (below_.get() != dialled || !retry_at_.is_never()) return {};
     if (upgraded_ && !from_server_.empty()) {
         received_ += from_server_.size();
         TRY(socket_.feed(from_server_));

@@ -23,12 +23,14 @@ struct ChannelRequest {
     std::string what;         // "the port-forward to pod redis-0"
 };
 
-class ChannelSocket {
+class ChannelSocket final : private net::Task {
   public:
     static constexpr size_t max_payload = 16u << 10;  // of one message; well under what the server reads in one piece
 
-    // Starts to connect. A 401 to the upgrade renews the credentials and is tried once more.
+    // Starts to connect. A 401 to the upgrade renews the credentials and is tried once more. A 429 is tried
+    // again as Retry-After says, if that is before the deadline.
     ChannelSocket(Client& client, ChannelRequest request, Deadline connect_deadline);
+    ~ChannelSocket() override;
 
     // After the upgrade: any number of bytes, in as many messages as they need; nothing is a message as well.
     void send(unsigned char channel, std::string_view payload);
@@ -53,18 +55,23 @@ class ChannelSocket {
     void set_owner(net::Task* owner) { below_->set_owner(owner_ = owner); }
 
   private:
+    // As a task it is only the timer of that retry.
+    void advance() override;
+    net::Interest interest() const override { return {}; }
+    Deadline deadline() const override { return retry_at_; }
+
     void dial();
     Result<void> upgrade(bool closed);
 
     Client& client_;
     ChannelRequest request_;
-    Deadline connect_deadline_;
+    Deadline connect_deadline_, retry_at_ = Deadline::never();
     std::unique_ptr<net::Stream> below_;
     net::Task* owner_ = nullptr;
     net::WebSocket socket_;
     std::string to_server_, from_server_;
     uint64_t received_ = 0;
-    int identity_ = 0;
+    int identity_ = 0, retries_ = 0;
     bool upgraded_ = false, renewed_ = false;
 };
 

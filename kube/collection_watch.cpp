@@ -39,8 +39,8 @@ void CollectionWatch::advance() {
         if (state == WatchStream::State::open) return;
         if (state == WatchStream::State::failed) ended_ = watch_->error();
         if (state == WatchStream::State::forgotten) version_.clear();
-        watch_.reset();
-        return again();
+        again_at_ = Deadline::after(std::max(again_after_, watch_->retry_after()));
+        return watch_.reset();
     }
     if (!again_at_.passed()) return;
     again_at_ = Deadline::never();

@@ -54,9 +54,9 @@ void EndpointsWatch::list() {
 }
 
 void EndpointsWatch::list_later() {
+    list_again_at_ = Deadline::after(std::max(list_again_after, watch_ ? watch_->retry_after() : Millis(0)));
     watch_.reset();
     list_.reset();
-    list_again_at_ = Deadline::after(list_again_after);
 }
 
 void EndpointsWatch::on_list() {

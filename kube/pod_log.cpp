@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "kube/resource.h"
+#include "kube/throttling.h"
 
 #include <fmt/format.h>
 
@@ -76,7 +77,8 @@ void PodLog::wait_further() {
 }
 
 void PodLog::advance() {
-    if (ended_) return;
+    if (ended_ || (!transfer_ && !retry_at_.passed())) return;
+    if (!transfer_) return start();
     if (transfer_->status() == 200) take_body();
     if (transfer_->finished()) return on_end();
     if (stalled_at_.passed())
@@ -113,6 +115,10 @@ void PodLog::on_end() {
     if (status == 401 && !refreshed_) {
         refreshed_ = true;
         if (const Result<bool> fresh = client_.refresh(identity_); fresh && *fresh) return start();
+    }
+    if (const auto seconds = transfer_->retry_after_seconds(); status == 429 && seconds && retries_++ < max_retries) {
+        retry_at_ = Deadline::after(Millis(1000 * *seconds));
+        return transfer_.reset();
     }
     finish(api_error(status, transfer_->body(), access_));
 }

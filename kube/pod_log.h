@@ -54,7 +54,7 @@ class PodLog final : public net::Task {
   private:
     void advance() override;
     net::Interest interest() const override { return {}; }
-    Deadline deadline() const override { return ended_ ? Deadline::never() : stalled_at_; }
+    Deadline deadline() const override { return ended_ ? Deadline::never() : transfer_ ? stalled_at_ : retry_at_; }
 
     void start();
     void take_body();
@@ -65,11 +65,11 @@ class PodLog final : public net::Task {
     Client& client_;
     LogQuestion question_;
     Access access_;
-    Deadline stalled_at_ = Deadline::never();
+    Deadline stalled_at_ = Deadline::never(), retry_at_ = Deadline::never();
     std::unique_ptr<net::Transfer> transfer_;
     std::vector<LogLine> lines_;
     std::optional<Error> error_;
-    int identity_ = 0;
+    int identity_ = 0, retries_ = 0;
     bool refreshed_ = false, begun_ = false, ended_ = false;
 };
 

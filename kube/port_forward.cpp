@@ -3,6 +3,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "kube/resource.h"
+#include "kube/throttling.h"
 
 #include <fmt/core.h>
 
@@ -69,7 +70,7 @@ Result<void> PortForward::pump(std::string& out, std::string& in) {
     TRY(take_messages(in));
     if (!moved) {
         const Error& error = moved.error();
-        if (!connected() && error.code == ErrorCode::server)
+        if (!connected() && error.code == ErrorCode::server && error.reason != throttled)
             return fail(refused(error.cause.empty() ? error.message : error.cause));
         return moved;
     }

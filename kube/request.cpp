@@ -1,6 +1,7 @@
 #include "kube/request.h"
 
 #include "base/interrupt.h"
+#include "kube/throttling.h"
 
 #include <fmt/format.h>
 
@@ -13,7 +14,6 @@ namespace redisctl::kube {
 
 namespace {
 
-constexpr int max_tries = 5;
 constexpr int max_connections = 3;
 
 // 50 ms, 100 ms, 200 ms …, each with up to as much again by chance, so that many clients do not come back together.
@@ -94,7 +94,8 @@ void Request::on_answer() {
     }
     const bool may_come_back = status_ == 429 || (status_ >= 500 && question_.only_reads);
     const auto seconds = transfer_->retry_after_seconds();
-    if (may_come_back && seconds && tries_ < max_tries) return come_back_in(Millis(1000 * *seconds));
+    if (may_come_back && seconds && tries_ < max_retries && Millis(1000 * *seconds) < callers_.left())
+        return come_back_in(Millis(1000 * *seconds));
     Error error = api_error(status_, transfer_->body(), question_.access);
     finish(fail(status_ >= 500 ? unless_done(std::move(error)) : std::move(error)));
 }

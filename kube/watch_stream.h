@@ -32,6 +32,8 @@ class WatchStream {
     State move(const std::function<bool(std::string_view line)>& take);
     const Error& error() const { return *error_; }
     bool answered() const { return watch_->status() == 200; }
+    // What a refusal's Retry-After asks for; zero without one.
+    Millis retry_after() const { return Millis(1000 * watch_->retry_after_seconds().value_or(0)); }
     // When to call move() even though nothing came.
     Deadline deadline() const { return deadline_; }
 

@@ -81,17 +81,6 @@ Result<ExitCode> judge(
     return shown(count_answers(seen));
 }
 
-// Only backups of this instance, in this context, count.
-const backup::CatalogEntry* newest_of(const backup::Catalog& shelf, const Context& context,
-                                      const topology::Picture& picture) {
-    const backup::CatalogEntry* newest = nullptr;
-    for (const backup::CatalogEntry& backup : shelf.backups)
-        if (backup.manifest.has_rdb() && backup.manifest.instance == picture.name && backup.manifest.ns == picture.ns &&
-            backup.manifest.context == context.kube_context())
-            newest = &backup;
-    return newest;
-}
-
 Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
     Millis max_age = kMaxAge;
     TRY(read_duration(options.max_age, max_age));
@@ -103,7 +92,7 @@ Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
     return judge(context, options, "UpgradeCheck", [&](const Look& seen, size_t i, const UpgradeState&) {
         if (options.dir.empty()) return std::vector<changes::Check>{};
         const topology::Picture& picture = seen.pictures[i];
-        return std::vector<changes::Check>{backup_gate(picture, options.dir, newest_of(shelf, context, picture),
+        return std::vector<changes::Check>{backup_gate(picture, options.dir, newest_backup(shelf, context.kube_context(), picture),
                                                        static_cast<int64_t>(std::time(nullptr)), max_age)};
     });
 }

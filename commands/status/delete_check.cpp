@@ -29,13 +29,6 @@ struct DeleteOptions {
     std::string dir;
 };
 
-const backup::CatalogEntry* newest_of(const backup::Catalog& shelf, const std::string& system) {
-    const backup::CatalogEntry* newest = nullptr;
-    for (const backup::CatalogEntry& one : shelf.backups)
-        if (one.manifest.has_rdb() && one.manifest.full_name() == system) newest = &one;
-    return newest;
-}
-
 void add_findings(output::Document& document, const Deletion& deletion, const std::vector<changes::Check>& backups,
                   int64_t clients, const std::string& what) {
     const std::string& first = deletion.systems.front();
@@ -121,7 +114,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
         topology::Picture named;
         named.ns = system.substr(0, system.find('/'));
         named.name = system.substr(system.find('/') + 1);
-        backups.push_back(backup_gate(named, dir, newest_of(shelf, system), static_cast<int64_t>(std::time(nullptr)),
+        backups.push_back(backup_gate(named, dir, newest_backup(shelf, context.kube_context(), named), static_cast<int64_t>(std::time(nullptr)),
                                       newest_backup_within));
     }
     const int64_t clients = count_applications(context, seen);

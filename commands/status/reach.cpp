@@ -58,6 +58,9 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
     ReachWish wish;
     wish.ns = options.from.empty() ? instance.ns : options.from;
     wish.image = options.image.empty() ? image_of(instance) : options.image;
+    wish.in_other_namespace = wish.ns != instance.ns;
+    if (const kube::Pod* pod = instance.nodes.empty() ? nullptr : pod_of(instance, instance.nodes.front()))
+        wish.model = kube::read_model_pod(*context.client(), *pod, container_of(*pod, instance.nodes.front()));
     wish.labels = options.labels;
     wish.targets = clients::reach_targets(access);
     wish.master_name = access.master_name;

@@ -68,6 +68,8 @@ json job_of(const ReachWish& wish, const std::string& name, const std::string& o
         job.labels[label.substr(0, label.find('='))] = label.substr(label.find('=') + 1);
     job.seconds = std::chrono::duration_cast<std::chrono::seconds>(deadline.left()).count() + 1;
     job.gone_after_seconds = job_gone_after_seconds;
+    job.model = wish.model;
+    job.in_other_namespace = wish.in_other_namespace;
     json command = json::array({"sh", "-c", script, "sh"});
     for (const clients::ReachTarget& target : wish.targets)
         for (const std::string& word :

@@ -6,6 +6,7 @@
 
 #include "base/secret.h"
 #include "client_config/reach_answer.h"
+#include "kube/helper_job.h"
 #include "session/context.h"
 
 #include <string>
@@ -15,6 +16,8 @@ namespace redisctl {
 
 struct ReachWish {
     std::string ns, image;
+    kube::ModelPod model;
+    bool in_other_namespace = false;  // than the instance's
     std::vector<std::string> labels;  // "key=value", as the application's pods have them
     std::vector<clients::ReachTarget> targets;
     std::string master_name, user;

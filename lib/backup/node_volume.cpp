@@ -22,21 +22,6 @@ std::string_view without_slash(std::string_view path) {
     return path;
 }
 
-bool covers(std::string_view mount, std::string_view directory) {
-    mount = without_slash(mount);
-    if (mount == "/" || mount == directory) return true;
-    return directory.size() > mount.size() && directory.starts_with(mount) && directory[mount.size()] == '/';
-}
-
-// The innermost of those that cover it.
-const kube::VolumeMount* mount_of(const kube::Container& container, std::string_view directory) {
-    const kube::VolumeMount* found = nullptr;
-    for (const kube::VolumeMount& mount : container.mounts)
-        if (covers(mount.path, directory) && (found == nullptr || mount.path.size() > found->path.size()))
-            found = &mount;
-    return found;
-}
-
 }  // namespace
 
 Result<NodeVolume> volume_of(const fleet::Instance& instance, const fleet::Node& node, const std::string& directory,

@@ -92,6 +92,7 @@ Result<void> Isolation::prepare(Millis needed) {
     const auto like = std::ranges::find(pod->containers, container, &kube::Container::name);
     kube::HelperJob job{name_, "drill", operation_, master_.k8s_node};
     job.seconds = (helper_starts_in + obeyed_in + needed + helper_spare).count() / 1000;
+    job.model = kube::read_model_pod(*context_.client(), *pod, container);
     const json command{"sh", "-c", helper_probe, "sh", master_.address.host, std::to_string(master_.address.port)};
     const json probe{
         {"exec", {{"command", command}}}, {"timeoutSeconds", 2}, {"periodSeconds", 1}, {"failureThreshold", 2}};

@@ -2,7 +2,9 @@
 
 #include "base/text.h"
 #include "kube/deletion.h"
+#include "kube/ownership.h"
 #include "redis/client_list.h"
+#include "session/node_container.h"
 #include "session/operators.h"
 
 #include <fmt/format.h>
@@ -24,10 +26,8 @@ constexpr std::string_view of_crd = "redisfailovers.databases.spotahome.com";
 std::set<std::pair<std::string, std::string>> workloads_of(const fleet::Instance& instance) {
     std::set<std::pair<std::string, std::string>> found;
     for (const kube::Pod* pod : instance.pods)
-        for (const kube::OwnerReference& owner : pod->meta.owners)
-            // The name of a ReplicaSet is its Deployment's, and a hash.
-            found.emplace(owner.kind == "ReplicaSet" ? "deployment" : lower(owner.kind),
-                          owner.kind == "ReplicaSet" ? owner.name.substr(0, owner.name.rfind('-')) : owner.name);
+        if (const kube::OwnerReference workload = kube::workload_of(*pod); !workload.kind.empty())
+            found.emplace(lower(workload.kind), workload.name);
     return found;
 }
 
@@ -53,24 +53,48 @@ std::string mark_instance(const fleet::Instance& instance, Belongings& all) {
     return Hint::kubectl("delete", names, "-n", instance.ns);
 }
 
-// The volumes of these pods, and any others that go.
-std::vector<DoomedVolume> volumes_of(const Look& seen, const Belongings& all, const std::string& release,
-                                     bool whole_namespace) {
-    std::vector<DoomedVolume> volumes;
-    std::map<std::pair<std::string, std::string>, std::string> pods;  // by namespace and claim
+// Where a server keeps its data. `directory`: as it reports it; empty if it does not.
+DoomedVolume data_volume(const kube::Pod& pod, const fleet::Node& node, const std::string& directory) {
+    DoomedVolume found{pod.meta.ns, "", pod.meta.name, "", "", "", true, "the pod has no volume"};
+    const auto container = std::ranges::find(pod.containers, container_of(pod, node), &kube::Container::name);
+    const std::string where = directory.empty() ? "/data" : printable(directory);
+    const kube::VolumeMount* mount = container == pod.containers.end() ? nullptr : mount_of(*container, where);
+    const auto volume = std::ranges::find(pod.volumes, mount ? mount->volume : "", &kube::Volume::name);
+    if (volume != pod.volumes.end()) {
+        found.claim = volume->pvc;
+        found.goes = volume->type == "emptyDir" || volume->type == "ephemeral";
+        found.why = fmt::format("{} is on a volume of type {}", where, volume->type);
+    } else if (std::ranges::any_of(pod.volumes, [](const kube::Volume& one) { return !one.pvc.empty(); })) {
+        found.located = !directory.empty();
+        found.why = found.located ? "no volume is mounted at " + where : "the server does not report its directory";
+    }
+    return found;
+}
+
+std::vector<DoomedVolume> data_volumes(Context& context, const Look& seen) {
+    std::vector<fleet::Call> calls;
+    std::vector<const kube::Pod*> pods;
     for (const fleet::Instance& instance : seen.found.inventory.instances)
-        for (const kube::Pod* pod : instance.pods) {
-            bool has_volume = false;
-            for (const kube::Volume& volume : pod->volumes) {
-                if (volume.pvc.empty()) continue;
-                pods[{pod->meta.ns, volume.pvc}] = pod->meta.name;
-                has_volume = true;
+        for (const fleet::Node& node : instance.nodes)
+            if (const kube::Pod* pod = pod_of(instance, node)) {
+                calls.push_back({&node, {{"CONFIG", "GET", "dir"}}});
+                pods.push_back(pod);
             }
-            const bool is_redis = std::ranges::any_of(
-                instance.nodes, [&](const fleet::Node& node) { return node.pod == pod->meta.name; });
-            if (is_redis && !has_volume)
-                volumes.push_back({pod->meta.ns, "", pod->meta.name, "", "", "", true, "the pod has no volume"});
-        }
+    std::vector<DoomedVolume> volumes;
+    for (const fleet::Outcome& outcome : context.ask(calls)) {
+        const bool told = outcome.replies && outcome.replies->front().elements.size() == 2;
+        const size_t i = volumes.size();
+        volumes.push_back(data_volume(*pods[i], *calls[i].node, told ? outcome.replies->front().elements[1].text : ""));
+    }
+    return volumes;
+}
+
+// The volumes that hold the data, and any other claims that go.
+std::vector<DoomedVolume> volumes_of(std::vector<DoomedVolume> volumes, const Belongings& all,
+                                     const std::string& release, bool whole_namespace) {
+    std::map<std::pair<std::string, std::string>, std::string> pods;  // by namespace and claim
+    for (const DoomedVolume& volume : volumes) pods[{volume.ns, volume.claim}] = volume.pod;
+    std::erase_if(volumes, [](const DoomedVolume& volume) { return !volume.claim.empty(); });
     for (const kube::VolumeClaim& claim : all.claims) {
         const auto pod = pods.find({claim.meta.ns, claim.meta.name});
         DoomedVolume volume{claim.meta.ns,
@@ -117,7 +141,8 @@ Result<void> read_policies(Context& context, std::vector<DoomedVolume>& volumes,
 
 std::string_view DoomedVolume::data() const {
     if (!goes) return "kept";
-    if (claim.empty() || policy == "Delete") return "lost";
+    if (!located) return "unknown";
+    if (claim.empty() || policy == "Delete" || policy == "Recycle") return "lost";
     return policy.empty() ? "unknown" : "kept";
 }
 
@@ -143,7 +168,7 @@ Result<Deletion> foresee_deletion(Context& context, const Look& seen, Deleted wh
                 if (owner.goes && release.empty()) release = kube::release_that_deletes(owner.meta);
     }
     all.collect();
-    deletion.volumes = volumes_of(seen, all, release, what == Deleted::name_space);
+    deletion.volumes = volumes_of(data_volumes(context, seen), all, release, what == Deleted::name_space);
     // Beside the CRD's own systems those of the look stay.
     if (what == Deleted::crd)
         std::erase_if(deletion.volumes,

@@ -15,8 +15,9 @@ struct DoomedVolume {
     std::string ns, claim, pod, size, name, policy;  // name: of the PersistentVolume
     bool goes = false;                               // the claim, or the pod
     std::string why;
-    // lost: the storage is deleted as well. kept: it stays, with its claim or without. unknown: the policy was not
-    // read.
+    bool located = true;  // false: it is unknown which volume holds the pod's data
+    // lost: the storage is deleted as well. kept: it stays, with its claim or without. unknown: the policy or the
+    // directory was not read.
     std::string_view data() const;
 };
 

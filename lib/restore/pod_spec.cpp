@@ -1,5 +1,6 @@
 #include "restore/pod_spec.h"
 
+#include "kube/helper_job.h"
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
 #include "kube/own_objects.h"
@@ -7,26 +8,13 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
-#include <array>
+#include <utility>
 
 namespace redisctl::kube {
 
 namespace {
 
 using nlohmann::json;
-
-// What decides where it runs, as whom, and whether its image can be pulled. No anti-affinity to the pods of the
-// instance, and no scheduling group: it is none of them.
-constexpr std::array<const char*, 7> kOfPod{"securityContext", "imagePullSecrets", "tolerations",     "nodeSelector",
-                                            "runtimeClassName", "serviceAccountName", "priorityClassName"};
-constexpr std::array<const char*, 3> kOfContainer{"securityContext", "resources", "imagePullPolicy"};
-
-template <size_t n>
-void take_over(const json& from, json& to, const std::array<const char*, n>& names) {
-    for (const char* name : names)
-        if (const json& value = member(from, name); !value.is_null()) to[name] = value;
-}
 
 json metadata_of(const TemporaryServer& server, const std::string& owner_uid) {
     json metadata{{"name", server.name},
@@ -45,40 +33,21 @@ json metadata_of(const TemporaryServer& server, const std::string& owner_uid) {
 }  // namespace
 
 Result<std::string> temporary_pod(const TemporaryServer& server, std::string_view pod) {
-    TRY_ASSIGN(const json model, read_object(pod, "Pod", true));
-    const json& model_spec = member(model, "spec");
-    const json& containers = list_at(model_spec, "containers");
-    const auto found = std::ranges::find_if(
-        containers, [&](const json& one) { return text_at(one, "name") == server.container; });
-    if (found == containers.end())
-        return fail(ErrorCode::not_found, fmt::format("pod {} has no container {}",
-                                                      text_at(member(model, "metadata"), "name"), server.container));
-    json container{{"name", "redis"},
-                   {"image", server.image.empty() ? text_at(*found, "image") : server.image},
-                   {"command", server.command}};
-    take_over(*found, container, kOfContainer);
+    json container{{"name", "redis"}, {"command", server.command}};
+    if (!server.image.empty()) container["image"] = server.image;
     json data{{"name", "data"}, {"mountPath", server.mount_path}};
     if (!server.sub_path.empty()) data["subPath"] = server.sub_path;
     const std::string folder = std::string(settings_path).substr(0, std::string_view(settings_path).rfind('/'));
     container["volumeMounts"] = {std::move(data), {{"name", "settings"}, {"mountPath", folder}, {"readOnly", true}}};
-    json spec{{"restartPolicy", "Never"},
-              {"activeDeadlineSeconds", server.ends_after_seconds},
-              {"terminationGracePeriodSeconds", 5},
-              {"automountServiceAccountToken", false},
-              {"enableServiceLinks", false},
-              {"containers", json::array({std::move(container)})},
-              {"volumes",
-               {{{"name", "data"}, {"persistentVolumeClaim", {{"claimName", server.name}}}},
-                {{"name", "settings"}, {"secret", {{"secretName", server.name}}}}}}};
-    take_over(model_spec, spec, kOfPod);
-    if (const json& machines = member(member(model_spec, "affinity"), "nodeAffinity"); !machines.is_null())
-        spec["affinity"]["nodeAffinity"] = machines;
-    json metadata = metadata_of(server, {});
-    // A mesh's proxy would keep the pod from ending, and stand before its port.
-    metadata["labels"]["sidecar.istio.io/inject"] = "false";
-    metadata["annotations"]["linkerd.io/inject"] = "disabled";
-    return dumped(
-        {{"apiVersion", "v1"}, {"kind", "Pod"}, {"metadata", std::move(metadata)}, {"spec", std::move(spec)}});
+    json made = helper_pod({std::string(pod), server.container}, "restore", server.operation, std::move(container));
+    if (!made["spec"]["containers"][0].contains("image"))
+        return fail(ErrorCode::not_found, fmt::format("the pod of the snapshot has no container {}", server.container));
+    made.merge_patch({{"apiVersion", "v1"}, {"kind", "Pod"}, {"metadata", metadata_of(server, {})}});
+    made["spec"]["activeDeadlineSeconds"] = server.ends_after_seconds;
+    made["spec"]["terminationGracePeriodSeconds"] = 5;
+    made["spec"]["volumes"] = {{{"name", "data"}, {"persistentVolumeClaim", {{"claimName", server.name}}}},
+                               {{"name", "settings"}, {"secret", {{"secretName", server.name}}}}};
+    return dumped(made);
 }
 
 std::string temporary_claim(const TemporaryServer& server, const std::string& owner_uid) {

@@ -118,6 +118,15 @@ std::vector<changes::Check> gates_of_any_time(const topology::Picture& picture, 
             versions_gate(picture, now)};
 }
 
+const backup::CatalogEntry* newest_backup(const backup::Catalog& catalog, const std::string& context,
+                                          const topology::Picture& picture) {
+    const backup::CatalogEntry* newest = nullptr;
+    for (const backup::CatalogEntry& one : catalog.backups)
+        if (one.manifest.has_rdb() && one.manifest.full_name() == picture.full_name() && one.manifest.context == context)
+            newest = &one;
+    return newest;
+}
+
 changes::Check backup_gate(const topology::Picture& picture, const std::string& folder,
                            const backup::CatalogEntry* newest, int64_t now_seconds, Millis max_age) {
     const auto hours = std::chrono::duration_cast<std::chrono::hours>(max_age).count();

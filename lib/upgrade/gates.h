@@ -33,6 +33,10 @@ struct UpgradeState {
 std::vector<changes::Check> gates_of_any_time(const topology::Picture& picture, const UpgradeState& now,
                                               int64_t max_lag_bytes);
 
+// The newest backup with data of this instance in this kube context; nullptr if there is none.
+const backup::CatalogEntry* newest_backup(const backup::Catalog& catalog, const std::string& context,
+                                          const topology::Picture& picture);
+
 // The newest backup of that instance: nullptr, there is none; `now` in seconds since 1970.
 changes::Check backup_gate(const topology::Picture& picture, const std::string& folder,
                            const backup::CatalogEntry* newest, int64_t now_seconds, Millis max_age);
