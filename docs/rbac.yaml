@@ -160,6 +160,7 @@ kind: Role
 metadata:
   name: redisctl-backup
 rules:
+# Under another operator, add `get` for its custom resources.
 # Each object is read by its name; PodDisruptionBudgets are looked for by the pods that they select.
 - apiGroups: [""]
   resources: [services, configmaps, secrets, persistentvolumeclaims, serviceaccounts]

@@ -102,7 +102,8 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
             // API Priority and Fairness answers in plain text.
             return {ErrorCode::server, fmt::format("the API server answered 429 to {} {}", access.verb, what),
                     status ? said : printable(trim(body.substr(0, 200))),
-                    "the API server or its gateway limits the rate of requests: try again later", std::string(throttled)};
+                    "the API server or its gateway limits the rate of requests: try again later",
+                    std::string(throttled)};
         default:
             break;
     }

@@ -67,7 +67,8 @@ Result<void> ChannelSocket::upgrade(bool closed) {
         }
     }
     const std::optional<int64_t> seconds = parse_int(head->header("retry-after"));
-    if (head->status == 429 && seconds && retries_ < max_retries && *seconds < connect_deadline_.left().count() / 1000) {
+    if (head->status == 429 && seconds && retries_ < max_retries &&
+        *seconds < connect_deadline_.left().count() / 1000) {
         if (retries_++ == 0) client_.loop().add(*this);
         retry_at_ = Deadline::after(Millis(1000 * std::max<int64_t>(*seconds, 0)));
         return {};

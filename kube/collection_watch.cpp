@@ -2,6 +2,8 @@
 
 #include "kube/object_event.h"
 
+#include <algorithm>
+
 namespace redisctl::kube {
 
 namespace {

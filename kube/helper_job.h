@@ -1,5 +1,5 @@
-// The pods and Jobs that help redisctl for a while. Kubernetes removes a Job by itself if redisctl is killed: it ends in
-// time (activeDeadlineSeconds) and is deleted with all that it owns (ttlSecondsAfterFinished).
+// The pods and Jobs that help redisctl for a while. Kubernetes removes a Job by itself if redisctl is killed: it ends
+// in time (activeDeadlineSeconds) and is deleted with all that it owns (ttlSecondsAfterFinished).
 // https://kubernetes.io/docs/concepts/workloads/controllers/ttlafterfinished/
 #pragma once
 

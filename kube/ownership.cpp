@@ -22,7 +22,8 @@ namespace {
 constexpr Millis workload_timeout{5'000};
 constexpr Resource pod_autoscalers{"autoscaling", "v2", "horizontalpodautoscalers"};
 
-// These write only when a person runs them. kube-controller-manager stands for an autoscaler, which is named separately.
+// These write only when a person runs them. kube-controller-manager stands for an autoscaler, which is named
+// separately.
 bool is_foreign_manager(std::string_view name) {
     constexpr std::array<std::string_view, 5> known{"helm", "redisctl", "k9s", "before-first-apply",
                                                     "kube-controller-manager"};
@@ -41,7 +42,8 @@ std::optional<Owner> owner_of_field(const nlohmann::json& object, const std::str
         return referenced_owner(controller == meta.owners.end() ? meta.owners.front() : *controller, owned, meta.ns);
     if (const std::string gitops = managed_by(meta); !gitops.empty()) return Owner{gitops, owned, meta.ns, {}, true};
     for (const nlohmann::json& entry : list_at(member(object, "metadata"), "managedFields"))
-        if (member(member(entry, "fieldsV1"), "f:spec").contains(field) && is_foreign_manager(text_at(entry, "manager")))
+        if (member(member(entry, "fieldsV1"), "f:spec").contains(field) &&
+            is_foreign_manager(text_at(entry, "manager")))
             return Owner{"field manager " + printable(text_at(entry, "manager")), owned, meta.ns};
     return std::nullopt;
 }
@@ -66,7 +68,8 @@ std::string Owner::relation() const {
 
 std::string Owner::edit() const {
     if (resource.kind.empty()) return fmt::format("change the source from which it writes {}", owned);
-    const std::string group = is_built_in(resource) ? "" : "." + resource.api_version.substr(0, resource.api_version.find('/'));
+    const std::string group =
+        is_built_in(resource) ? "" : "." + resource.api_version.substr(0, resource.api_version.find('/'));
     return Hint::kubectl("edit", lower(resource.kind) + group, resource.name, "-n", ns);
 }
 
@@ -82,8 +85,9 @@ std::optional<Owner> custom_owner_of(const Pod& pod) {
 
 Result<Workload> read_workload(Client& client, const std::string& ns, const OwnerReference& workload) {
     const Resource& kind = workload.kind == "Deployment" ? resource::deployments : resource::stateful_sets;
-    TRY_ASSIGN(const std::string text, ask(client, {access_to("get", kind, ns, workload.name), path_of(kind, ns, workload.name)},
-                                           Deadline::after(workload_timeout)));
+    TRY_ASSIGN(const std::string text,
+               ask(client, {access_to("get", kind, ns, workload.name), path_of(kind, ns, workload.name)},
+                   Deadline::after(workload_timeout)));
     TRY_ASSIGN(const nlohmann::json object, read_object(text, "", true));
     const nlohmann::json& spec = member(object, "spec");
     const std::string owned = workload.kind + " " + workload.name;

@@ -44,7 +44,7 @@ struct Workload {
 Result<Workload> read_workload(Client& client, const std::string& ns, const OwnerReference& workload);
 
 struct Ownership {
-    std::vector<Owner> owners;   // distinct
+    std::vector<Owner> owners;    // distinct
     std::optional<Error> unread;  // there may be more
 
     std::vector<std::string> notes(std::string_view effect) const;

@@ -92,7 +92,8 @@ Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
     return judge(context, options, "UpgradeCheck", [&](const Look& seen, size_t i, const UpgradeState&) {
         if (options.dir.empty()) return std::vector<changes::Check>{};
         const topology::Picture& picture = seen.pictures[i];
-        return std::vector<changes::Check>{backup_gate(picture, options.dir, newest_backup(shelf, context.kube_context(), picture),
+        return std::vector<changes::Check>{backup_gate(picture, options.dir,
+                                                       newest_backup(shelf, context.kube_context(), picture),
                                                        static_cast<int64_t>(std::time(nullptr)), max_age)};
     });
 }

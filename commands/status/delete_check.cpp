@@ -114,8 +114,8 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
         topology::Picture named;
         named.ns = system.substr(0, system.find('/'));
         named.name = system.substr(system.find('/') + 1);
-        backups.push_back(backup_gate(named, dir, newest_backup(shelf, context.kube_context(), named), static_cast<int64_t>(std::time(nullptr)),
-                                      newest_backup_within));
+        backups.push_back(backup_gate(named, dir, newest_backup(shelf, context.kube_context(), named),
+                                      static_cast<int64_t>(std::time(nullptr)), newest_backup_within));
     }
     const int64_t clients = count_applications(context, seen);
     Json item{{"what", what}, {"command", deletion.command}, {"systems", deletion.systems}, {"clients", clients}};

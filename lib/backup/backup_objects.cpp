@@ -42,11 +42,12 @@ PasswordsInUse passwords_in_use(Context& context, const fleet::Instance& instanc
     const std::vector<fleet::Outcome> outcomes = context.ask(calls);
     PasswordsInUse in_use{.complete = !instance.nodes.empty()};
     for (size_t i = 0; i < calls.size(); i++) {
-        if (const auto login = context.login(*calls[i].node); login && *login) in_use.values.push_back((*login)->password);
+        if (const auto login = context.login(*calls[i].node); login && *login)
+            in_use.values.push_back((*login)->password);
         const auto& replies = outcomes[i].replies;
         // Sentinels have no CONFIG.
-        const bool has_answered = replies && !replies->front().is_error() &&
-                                  (i >= instance.nodes.size() || !replies->back().is_error());
+        const bool has_answered =
+            replies && !replies->front().is_error() && (i >= instance.nodes.size() || !replies->back().is_error());
         in_use.complete = in_use.complete && has_answered;
         if (!replies) continue;
         for (const redis::Value& user : replies->front().elements)
@@ -139,10 +140,13 @@ class Adding {
         if (kube::is_built_in(owner) || owner.kind == "RedisFailover") return {};
         if (!owners_seen_.insert(owner.kind + "/" + owner.name).second) return {};
         const std::string_view api = names_.emplace_back(owner.api_version);
-        Resource resource{api.substr(0, api.find('/')), api.substr(api.find('/') + 1), names_.emplace_back(lower(owner.kind))};
+        Resource resource{api.substr(0, api.find('/')), api.substr(api.find('/') + 1),
+                          names_.emplace_back(lower(owner.kind))};
         const Result<std::string> found = kube::ask(
-            client_, {kube::access_to("get", resource, instance_.ns, owner.name),
-                      fmt::format("/apis/{}/{}", kube::url_escaped(resource.group), kube::url_escaped(resource.version))}, deadline_);
+            client_,
+            {kube::access_to("get", resource, instance_.ns, owner.name),
+             fmt::format("/apis/{}/{}", kube::url_escaped(resource.group), kube::url_escaped(resource.version))},
+            deadline_);
         if (!found) return miss(resource, owner.name, found.error());
         const json document = json::parse(*found, nullptr, false);
         for (const json& entry : kube::list_at(document, "resources")) {

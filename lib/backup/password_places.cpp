@@ -90,11 +90,11 @@ class PasswordScanner {
         const std::string_view arguments = line_.substr(at, end - at);
         const size_t blank = arguments.rfind(' ');
         add(blank == std::string_view::npos ? at : at + blank + 1, end,
-            first_ == "tcp-check" ? PlaceKind::certain : PlaceKind::possible);
+            first_ == "tcp-check" && line_.find("send") < at ? PlaceKind::certain : PlaceKind::possible);
     }
 
     void scan_keyword(size_t at, std::string_view word) {
-        const std::string name = lower(word.substr(std::min(word.find_first_not_of("-\"'["), word.size())));
+        const std::string name = lower(word.substr(std::min(word.find_first_not_of("-\"'[{"), word.size())));
         const size_t next = next_word(at + word.size());
         const bool is_option = word.starts_with("--");
         if (is_acl_rule() && word.starts_with('>')) return add(at + 1, at + word.size(), PlaceKind::directive);
@@ -137,7 +137,8 @@ std::vector<PasswordPlace> password_places(std::string_view text) {
 
 bool is_secret_name(std::string_view name) {
     std::string word = lower(name);
-    std::ranges::replace_if(word, [](char c) { return c == '-' || c == '.'; }, '_');
+    std::ranges::replace_if(
+        word, [](char c) { return c == '-' || c == '.'; }, '_');
     if (word.find_first_of("$/{") != std::string::npos || word.find("allow_empty") != std::string::npos) return false;
     if (ends_with_any(word, {"password", "passwd", "_pass", "requirepass", "auth", "token", "_secret", "secret_key",
                              "access_key", "api_key"}))
@@ -153,8 +154,9 @@ bool is_literal(std::string_view value) {
     if (rest.empty() || rest[0] == '$' || rest[0] == '`' || rest.starts_with("--")) return false;
     if (has("${") || has("$(") || has(" $") || has("{{") || has("\n")) return false;
     const bool is_path = rest[0] == '/' && lower(rest) == rest;
-    return !is_path && !is_spelled_as(lower(rest.substr(0, rest.find('\\'))),
-                                      {"%s", "|", ">", "0", "1", "true", "false", "yes", "no", "on", "off", "none"});
+    return !is_path &&
+           !is_spelled_as(lower(rest.substr(0, rest.find('\\'))), {"%s", "|", ">", "0", "1", "true", "false", "yes",
+                                                                   "no", "on", "off", "none", "enabled", "disabled"});
 }
 
 bool is_substituted(std::string_view text, std::string_view word) {

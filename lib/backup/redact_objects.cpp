@@ -43,7 +43,8 @@ class Redactor {
 
     std::set<std::string> redact() {
         std::set<std::string> doubtful;
-        for (Text& text : texts_) std::erase_if(text.places, [&](auto& place) { return !judge(text, place, doubtful); });
+        for (Text& text : texts_)
+            std::erase_if(text.places, [&](auto& place) { return !judge(text, place, doubtful); });
         std::map<json*, int64_t> counts;
         for (Text& text : texts_) counts[text.object] += hide(text);
         for (const auto& [object, count] : counts)
@@ -150,7 +151,8 @@ class Redactor {
         for (const Secret& known : in_use_.values) {
             const std::string_view password = known.reveal();
             for (size_t at = 0; !password.empty() && (at = value.find(password, at)) != value.npos; at++) {
-                const bool is_whole = !is_word_character(value, at - 1) && !is_word_character(value, at + password.size());
+                const bool is_whole =
+                    !is_word_character(value, at - 1) && !is_word_character(value, at + password.size());
                 if ((is_whole || password.size() >= 12) && is_distinctive(password))
                     text.places.push_back({at, password.size()});
             }

@@ -14,9 +14,9 @@ namespace redisctl {
 
 // What the servers say about their passwords.
 struct PasswordsInUse {
-    std::vector<Secret> values;
-    std::set<std::string> hashes;  // SHA-256, from ACL LIST
-    bool complete = false;         // every server answered, so any other word is not one of its passwords
+    std::vector<Secret> values = {};
+    std::set<std::string> hashes = {};  // SHA-256, from ACL LIST
+    bool complete = false;              // every server answered, so any other word is not one of its passwords
 };
 
 // A Secret loses its data, because pods wait for a missing key but would start with a wrong one. Elsewhere a secret

@@ -1,14 +1,14 @@
 #include "sentinels/change.h"
 
-#include "kube/ownership.h"
-#include "session/node_container.h"
-#include "session/operators.h"
 #include "base/text.h"
 #include "health/sentinel_look.h"
+#include "kube/ownership.h"
 #include "redis/command_facts.h"
 #include "sentinels/reset.h"
 #include "sentinels/set.h"
 #include "sentinels/sync.h"
+#include "session/node_container.h"
+#include "session/operators.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>

@@ -122,7 +122,8 @@ const backup::CatalogEntry* newest_backup(const backup::Catalog& catalog, const 
                                           const topology::Picture& picture) {
     const backup::CatalogEntry* newest = nullptr;
     for (const backup::CatalogEntry& one : catalog.backups)
-        if (one.manifest.has_rdb() && one.manifest.full_name() == picture.full_name() && one.manifest.context == context)
+        if (one.manifest.has_rdb() && one.manifest.full_name() == picture.full_name() &&
+            one.manifest.context == context)
             newest = &one;
     return newest;
 }

@@ -54,7 +54,8 @@ class Scale {
         if (!target) return change_.refuse(target.error());
         target_ = *target;
         has_sentinels_ = !one.facts.picture.sentinels.empty();
-        if (target_.count == options_.count && settled(one.facts.instance, one.facts.picture).empty()) return change_.nothing_to_do();
+        if (target_.count == options_.count && settled(one.facts.instance, one.facts.picture).empty())
+            return change_.nothing_to_do();
         changes::Plan plan = change_.empty_plan();
         plan.checks = scale_checks(one.facts, target_, options_);
         plan.notes = target_.notes;
@@ -97,8 +98,10 @@ class Scale {
                        .why = "Wait until all pods are there and in sync.",
                        .kind = changes::Task::Kind::reads,
                        .run = [this](changes::TaskRun& run) {
-                           return wait_until(run, "the pods are not in sync", options_.patience,
-                                             [this](const Look& seen) { return settled(seen.found.inventory.instances.front(), seen.pictures.front()); });
+                           return wait_until(
+                               run, "the pods are not in sync", options_.patience, [this](const Look& seen) {
+                                   return settled(seen.found.inventory.instances.front(), seen.pictures.front());
+                               });
                        }});
         if (has_sentinels_)
             all.push_back({.id = "sentinels",

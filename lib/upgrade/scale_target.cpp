@@ -19,7 +19,8 @@ namespace {
 using failover::Facts;
 
 // By name.
-std::map<std::string, kube::OwnerReference> workloads_running(const Facts& facts, const std::vector<fleet::Node>& nodes) {
+std::map<std::string, kube::OwnerReference> workloads_running(const Facts& facts,
+                                                              const std::vector<fleet::Node>& nodes) {
     std::map<std::string, kube::OwnerReference> workloads;
     for (const kube::Pod* pod : pods_running(facts.instance, nodes))
         if (const kube::OwnerReference workload = kube::workload_of(*pod); !workload.kind.empty())
@@ -81,8 +82,9 @@ Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers)
     if (!servers && workloads_running(facts, facts.instance.nodes).contains(workload.name))
         return fail(no_owner(facts, "its Sentinels run in the pods of the servers", Hint("scale replicas", "N")));
     if (workloads.size() == 1) return workload;
-    return fail(no_owner(facts, "its pods belong to several workloads",
-                         Hint::kubectl("scale", lower(workload.kind), workload.name, "-n", facts.instance.ns, "--replicas=N")));
+    return fail(
+        no_owner(facts, "its pods belong to several workloads",
+                 Hint::kubectl("scale", lower(workload.kind), workload.name, "-n", facts.instance.ns, "--replicas=N")));
 }
 
 // Takes the number of pods from the workload, with whoever else sets it and what a lower one would delete.
@@ -111,8 +113,8 @@ Result<void> examine_workload(kube::Client& client, const std::string& ns, int64
         target.notes.push_back("unknown whether an autoscaler reverts the number: " + autoscalers.error().message);
     for (const std::string& name : autoscalers.value_or(std::vector<std::string>()))
         target.notes.push_back(
-            fmt::format("HorizontalPodAutoscaler {} sets the number too, and may revert it; change its limits: {}", name,
-                        Hint::kubectl("edit hpa", name, "-n", ns)));
+            fmt::format("HorizontalPodAutoscaler {} sets the number too, and may revert it; change its limits: {}",
+                        name, Hint::kubectl("edit hpa", name, "-n", ns)));
     return {};
 }
 

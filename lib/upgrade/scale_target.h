@@ -24,7 +24,7 @@ struct ScaleTarget {
     std::string kind, object;  // "statefulset", "redis-node"
     std::string path, field;   // "/spec/redis/replicas", "redis.replicas"
     kube::OwnerReference workload;  // of the pods
-    int64_t count = 0;  // now
+    int64_t count = 0;              // now
     int64_t first_ordinal = 0;
     std::optional<kube::Owner> controller;  // would revert the number, and redisctl cannot patch it
     std::vector<std::string> notes;

@@ -17,11 +17,11 @@ constexpr Millis target_round{5'000}, one_request{10'000};
 
 // An operator replaces pods and assigns roles by itself, so redisctl must not do it at the same time.
 Error operated_by(const kube::Owner& owner, bool keeps_image) {
-    const std::string with_image =
-        owner.resource.kind == "RedisFailover"
-            ? Hint::kubectl("patch redisfailover", owner.resource.name, "-n", owner.ns, "--type=merge", "-p",
-                            R"({"spec":{"redis":{"image":"IMAGE"}}})").text()
-            : "change the image there: " + owner.edit();
+    const std::string with_image = owner.resource.kind == "RedisFailover"
+                                       ? Hint::kubectl("patch redisfailover", owner.resource.name, "-n", owner.ns,
+                                                       "--type=merge", "-p", R"({"spec":{"redis":{"image":"IMAGE"}}})")
+                                             .text()
+                                       : "change the image there: " + owner.edit();
     return {ErrorCode::refused, owner.relation(),
             keeps_image ? "its operator replaces the pods, and could undo the switch of the master"
                         : "its operator replaces the pods, and would restore the previous image",
@@ -30,7 +30,7 @@ Error operated_by(const kube::Owner& owner, bool keeps_image) {
 }
 
 // The one that listens where the node is asked.
-Result<std::string> container_of(const kube::Rollout& rollout, const std::string& wanted, uint16_t port) {
+Result<std::string> redis_container_of(const kube::Rollout& rollout, const std::string& wanted, uint16_t port) {
     std::vector<std::string> names, fit;
     for (const kube::Container& one : rollout.containers) {
         names.push_back(one.name);
@@ -77,7 +77,8 @@ std::string set_of(const kube::Pod& pod) {
 }
 
 Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::Instance& instance,
-                                           const topology::Picture& picture, const std::string& container, bool keeps_image) {
+                                           const topology::Picture& picture, const std::string& container,
+                                           bool keeps_image) {
     if (picture.traits().is_cluster())
         return fail({ErrorCode::refused, fmt::format("{} is a Redis Cluster", picture.full_name()),
                      "each of its masters has its own replicas, but this command handles one master and its replicas",
@@ -118,8 +119,8 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
             set.begun = true;
         }
         TRY_ASSIGN(set.container,
-                   container_of(set.rollout, set.begun && container.empty() ? set.previous.container : container,
-                                node->address.port));
+                   redis_container_of(set.rollout, set.begun && container.empty() ? set.previous.container : container,
+                                      node->address.port));
         if (!set.begun) {
             set.previous = {{}, name, set.container, set.rollout.find(set.container)->image, set.rollout.strategy, {}, {}};
             for (const topology::NodePicture& one : picture.nodes) {

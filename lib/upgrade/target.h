@@ -34,7 +34,8 @@ std::string set_of(const kube::Pod& pod);
 // Errors: refused, where somebody else decides about these pods (an operator, a Deployment), or where there is nobody
 // to take over (NO_REPLICA); not_found for a container; those of the API.
 Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::Instance& instance,
-                                           const topology::Picture& picture, const std::string& container, bool keeps_image);
+                                           const topology::Picture& picture, const std::string& container,
+                                           bool keeps_image);
 
 // Once more, for what their controller says; the images that they are to have stay.
 Result<void> read_again(kube::Client& client, std::vector<UpgradedSet>& sets);

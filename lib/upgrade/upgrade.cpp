@@ -116,7 +116,8 @@ class ImageChange {
 
     // Which StatefulSets, from which image to which, and whose pods.
     Result<void> find_work(const Facts& facts) {
-        TRY_ASSIGN(job_.sets, find_sets(*context_.client(), facts.instance, facts.picture, options_.container, restarts()));
+        TRY_ASSIGN(job_.sets,
+                   find_sets(*context_.client(), facts.instance, facts.picture, options_.container, restarts()));
         begun_ = std::ranges::any_of(job_.sets, &UpgradedSet::begun);
         std::string of_operation;
         for (const UpgradedSet& set : job_.sets)

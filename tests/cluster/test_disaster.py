@@ -55,9 +55,9 @@ class Disaster:
     def bring_back(self, namespace: str) -> None:
         """As printed: the objects in their order, then the same command again."""
         refused = self.restore(namespace)
-        lines = re.search(r"hint: +(redisctl backup show .+)", refused.said)
+        lines = re.findall(r"redisctl backup show .+", refused.said)
         self.assertTrue(lines, refused)
-        for line in lines[1].split("; "):
+        for line in lines:
             self.paste(line)
         eventually(f"the pods of {namespace} are ready", lambda: sum(map(ready, pods(namespace).values())) == self.system.pods, 180, 1)
         self.check(self.restore(namespace), 0)

@@ -23,7 +23,8 @@ DRIFT = "redisctl.io/drift"
 OPERATION = "redisctl.io/operation"
 # The endpoints' controller takes its time.
 FOLLOW_AFTER = 0.02
-PATH = re.compile(r"^/apis?(?:/(?P<group>[a-z0-9.]+\.k8s\.io|apps|policy|autoscaling))?/v[12](?:/namespaces/default)?/(?P<kind>[a-z]+)(?:/(?P<name>[^/]+))?(?P<rest>/.*)?$")
+PATH = re.compile(r"^/apis?(?:/(?P<group>[a-z0-9.]+\.k8s\.io|apps|policy|autoscaling))?/v[12]"
+                  r"(?:/namespaces/default)?/(?P<kind>[a-z]+)(?:/(?P<name>[^/]+))?(?P<rest>/.*)?$")
 KINDS = {"pods": "Pod", "services": "Service", "endpointslices": "EndpointSlice", "leases": "Lease", "secrets": "Secret", "nodes": "Node",
          "statefulsets": "StatefulSet", "poddisruptionbudgets": "PodDisruptionBudget", "networkpolicies": "NetworkPolicy",
          "persistentvolumeclaims": "PersistentVolumeClaim", "persistentvolumes": "PersistentVolume", "volumesnapshots": "VolumeSnapshot",

@@ -147,6 +147,27 @@ class Deleting(unittest.TestCase):
         self.assertEqual(item["command"], f"kubectl --kubeconfig {API.kubeconfig} delete namespace {self.ns}")
         self.assertEqual({volume["why"] for volume in item["volumes"]}, {"the namespace goes", "the pod has no volume"})
 
+    def test_only_the_volume_with_the_data_counts(self):
+        workload = self.workload("redis")
+        for i, server in enumerate(SERVERS):
+            self.volume(f"logs-{i}", "Retain")
+            volumes = [{"name": "logs", "persistentVolumeClaim": {"claimName": f"logs-{i}"}}, {"name": "data", "emptyDir": {}}]
+            mounts = [{"name": "logs", "mountPath": "/data"}, {"name": "data", "mountPath": "/elsewhere" if i else str(server.folder)}]
+            API.pod(f"redis-{i}", server.port, {"app.kubernetes.io/name": "redis"}, owner(workload), namespace=self.ns,
+                    container={"volumeMounts": mounts}, spec={"volumes": volumes}, REDIS_PASSWORD=PASSWORD)
+        item, found = self.check("--instance", "redis")
+        self.assertEqual([(volume["pod"], volume["data"], volume["why"]) for volume in item["volumes"]],
+                         [("redis-0", "lost", f"{SERVERS[0].folder} is on a volume of type emptyDir"),
+                          ("redis-1", "lost", f"no volume is mounted at {SERVERS[1].folder}")])
+        self.assertIn("DELETE_LOSES_DATA", found)
+
+    def test_a_backup_from_another_context_does_not_count(self):
+        self.pods(self.workload("redis"), {"app.kubernetes.io/name": "redis"}, ["", ""])
+        other = API.kubeconfig.with_name("staging")
+        other.write_text(API.kubeconfig.read_text().replace('"test"', '"staging"'))
+        self.assertEqual(redisctl("backup", "rdb", "--kubeconfig", other, "--via", "direct", "-n", self.ns, "--dir", self.backups).code, 0)
+        self.assertIn("DELETE_WITHOUT_BACKUP", self.check("--instance", "redis")[1])
+
     def test_what_cannot_be_asked(self):
         answer = redisctl("delete-check", "--host", SERVERS[0].address)
         self.assertEqual(answer.code, 2)

@@ -123,6 +123,24 @@ class Reaching(unittest.TestCase):
         self.assertEqual((found["reads"]["reached"], found["reads"]["says"]), (True, "a replica"))
         self.assertEqual(self.kubelet.seen[0]["metadata"]["labels"]["app"], "checkout")
 
+    def test_the_client_is_made_after_the_instances_pod(self):
+        """The quota refuses a pod without resources, and the restricted standard one with the server's capability."""
+        API.kubectl("label", "namespace", self.shop, "pod-security.kubernetes.io/enforce=restricted")
+        hard = {"limits.memory": "1Gi"}
+        API.apply({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "quota", "namespace": self.shop}, "spec": {"hard": hard}})
+        API.kubectl("patch", "resourcequota", "quota", "-n", self.shop, "--subresource", "status", "--type", "merge",
+                    "-p", json.dumps({"status": {"hard": hard, "used": {"limits.memory": "0"}}}))
+        API.kubectl("delete", "pod", "redis-0", "-n", self.ns, "--force")
+        toleration = {"key": "redis", "operator": "Exists"}
+        API.pod("redis-0", MASTER.port, {**LABELS, POD_NAME: "redis-0"}, namespace=self.ns, secret="redis",
+                container={"resources": {"limits": {"memory": "64Mi"}}, "securityContext": {"runAsUser": 1001, "capabilities": {"add": ["SYS_RESOURCE"]}}},
+                spec={"imagePullSecrets": [{"name": "registry"}], "tolerations": [toleration], "serviceAccountName": "redis"})
+        self.assertTrue(self.reach({self.name: "127.0.0.1"}, "--wait", "30s")["writes"]["reached"])
+        spec = self.kubelet.seen[0]["spec"]
+        self.assertEqual((spec["imagePullSecrets"], spec["securityContext"]["runAsUser"]), ([{"name": "registry"}], 1001))
+        self.assertIn(toleration, spec["tolerations"])
+        self.assertNotIn("serviceAccountName", spec, "that account is in another namespace")
+
     def test_a_name_that_is_not_in_dns_while_status_is_healthy(self):
         found = self.reach({}, code=1)
         self.assertEqual((found["writes"]["reached"], found["writes"]["failedAt"]), (False, "name"))

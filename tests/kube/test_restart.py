@@ -2,7 +2,7 @@
 import json
 
 from changing import Change
-from cluster import NAME
+from cluster import NAME, refused
 from servers import eventually
 from switching import FIRST, SECOND, THIRD, Switching
 from workloads import Workloads
@@ -47,6 +47,13 @@ class Restart(Switching):
         self.assertEqual([step["id"] for step in plan["steps"]],
                          [f"replace-{THIRD}", f"replace-{SECOND}", "switch", f"replace-{FIRST}", "return-home", "verify"])
         self.assertEqual(self.cluster.deleted, [])
+
+    def test_permissions_that_cannot_be_reviewed_are_unknown(self):
+        self.cluster.on("POST", "/selfsubjectaccessreviews", refused(500, "InternalError"), for_ever=True)
+        answer = self.begin("restart", SECOND, "--dry-run", *LATE).finish()
+        self.assertEqual(answer.code, 6, answer)
+        plan = json.loads(answer.out.splitlines()[0])
+        self.assertEqual([check["verdict"] for check in plan["checks"] if check["name"] == "permissions"], ["unknown"])
 
     def test_no_other_node_holds_the_data(self):
         """The master saves nothing, and its replicas cannot log in: restarted it would be empty."""

@@ -84,15 +84,18 @@ class RealApi:
         return json.loads(self.kubectl("get", *words, "-o", "json").stdout)
 
     def pod(self, name: str, port: int, labels: dict, owner: dict = None, claim: str = "", namespace: str = "default",
-            secret: str = "", program: str = "redis-server", **env) -> None:
-        """One that is said to run; the server behind it is a process on loopback, reached with --via direct."""
+            secret: str = "", program: str = "redis-server", container: dict = None, spec: dict = None, **env) -> None:
+        """One that is said to run; the server behind it is a process on loopback, reached with --via direct.
+
+        The claim is mounted where the test servers keep their data. container, spec: more fields of those."""
         metadata = {"name": name, "namespace": namespace, "labels": labels, **({"ownerReferences": [owner]} if owner else {})}
         redis = {"name": "redis", "image": "redis:7", "command": [program], "args": ["--port", str(port)], "ports": [{"name": "redis", "containerPort": port}],
                  "env": [{"name": key, "value": value} for key, value in env.items()]}
         if secret:
             redis["env"].append({"name": "REDIS_PASSWORD", "valueFrom": {"secretKeyRef": {"name": secret, "key": "redis-password"}}})
         volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": claim}}] if claim else []
-        self.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": [redis], "volumes": volumes}})
+        redis |= {"volumeMounts": [{"name": "data", "mountPath": str(Path(tempfile.gettempdir()).resolve())}] if claim else [], **(container or {})}
+        self.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": [redis], "volumes": volumes, **(spec or {})}})
         status = {"phase": "Running", "podIP": "127.0.0.1", "podIPs": [{"ip": "127.0.0.1"}], "conditions": [{"type": "Ready", "status": "True"}],
                   "containerStatuses": [{"name": "redis", "image": "redis:7", "imageID": "", "ready": True, "restartCount": 0, "state": {"running": {}}}]}
         self.kubectl("patch", "pod", name, "-n", namespace, "--subresource", "status", "--type", "merge", "-p", json.dumps({"status": status}))

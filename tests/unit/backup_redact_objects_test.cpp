@@ -44,7 +44,8 @@ std::string redacted_text(const std::string& text, const PasswordsInUse& in_use 
 
 TEST_CASE("a Secret keeps the names of its keys only, and its passwords are hidden in other objects") {
     json map = config_map_with("login pa55 as user1");
-    json secret{{"kind", "Secret"}, {"metadata", {{"name", "a"}}}, {"data", {{"auth", "cGE1NQ=="}, {"user", "dXNlcjE="}}}};
+    json secret{
+        {"kind", "Secret"}, {"metadata", {{"name", "a"}}}, {"data", {{"auth", "cGE1NQ=="}, {"user", "dXNlcjE="}}}};
     hide_passwords({&map, &secret}, {});
     CHECK(!secret.contains("data"));
     CHECK(secret["metadata"]["annotations"]["redisctl.io/hidden"] == "auth,user");
@@ -89,7 +90,8 @@ TEST_CASE("placeholders, scripts and comments stay, whether or not the servers a
           R"(printf "\nsentinel auth-pass %s %s" "mymaster" "$REDIS_PASSWORD")", "masterauth {{ .Values.password }}",
           "requirepass `cat /run/password`", "redis-server --requirepass $PW --masterauth \"${PW}\"\nrequirepass \"\"",
           "redis-cli ping; tar -a x; export REDIS_PASSWORD=$(cat /pw) REDIS_PASSWORD_FILE=/pw", "AUTH=\"-a $PW\"",
-          R"(tcp-check send "AUTH ${AUTH}"\r\n)", "redis-cli --no-auth-warning ping", "xpa55 pa55x", "git://ann@host", ""}) {
+          R"(tcp-check send "AUTH ${AUTH}"\r\n)", "redis-cli --no-auth-warning ping", "xpa55 pa55x", "git://ann@host",
+          ""}) {
         CHECK(redacted_text(text) == text);
         CHECK(redacted_text(text, {}) == text);
     }
@@ -108,8 +110,10 @@ TEST_CASE("a password that is an ordinary word is hidden only in a password's pl
 }
 
 TEST_CASE("in random text the places are in bounds, and the password never survives") {
-    const std::vector<std::string> pieces{"requirepass", "AUTH", "\\", "\"", "'", " ", " ", "\n", "://", ":", "@", "=", "-a",
-                                          "user", ">", "#", "auth-pass", "--password", "x", "\\r", "long-pa55-in-use"};
+    const std::vector<std::string> pieces{
+        "requirepass", "AUTH", "\\",        "\"",         "'", " ",   " ",
+        "\n",          "://",  ":",         "@",          "=", "-a",  "user",
+        ">",           "#",    "auth-pass", "--password", "x", "\\r", "long-pa55-in-use"};
     std::minstd_rand random(7);  // NOLINT(bugprone-random-generator-seed): reproducible
     for (int round = 0; round < 2000; round++) {
         std::string text;
