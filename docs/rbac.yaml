@@ -126,6 +126,13 @@ rules:
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, patch]
+# Only for scale: the Sentinels' Deployment, and whether an autoscaler would revert the number.
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [get]
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [list]
 # One pod at a time, and only the one that was looked at (by its uid).
 - apiGroups: [""]
   resources: [pods]
@@ -153,6 +160,7 @@ kind: Role
 metadata:
   name: redisctl-backup
 rules:
+# Under another operator, add `get` for its custom resources.
 # Each object is read by its name; PodDisruptionBudgets are looked for by the pods that they select.
 - apiGroups: [""]
   resources: [services, configmaps, secrets, persistentvolumeclaims, serviceaccounts]

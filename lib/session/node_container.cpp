@@ -12,6 +12,13 @@ const kube::Pod* pod_of(const fleet::Instance& instance, const fleet::Node& node
     return found == instance.pods.end() ? nullptr : *found;
 }
 
+std::vector<const kube::Pod*> pods_running(const fleet::Instance& instance, const std::vector<fleet::Node>& nodes) {
+    std::vector<const kube::Pod*> pods;
+    for (const fleet::Node& node : nodes)
+        if (const kube::Pod* pod = pod_of(instance, node)) pods.push_back(pod);
+    return pods;
+}
+
 std::string container_of(const kube::Pod& pod, const fleet::Node& node) {
     std::string container;
     for (const fleet::Process& process : fleet::processes(pod)) {
@@ -19,6 +26,16 @@ std::string container_of(const kube::Pod& pod, const fleet::Node& node) {
         if (container.empty() && process.kind == node.kind) container = process.container->name;
     }
     return container;
+}
+
+const kube::VolumeMount* mount_of(const kube::Container& container, std::string_view directory) {
+    const auto with_slash = [](std::string_view path) { return std::string(path) + (path.ends_with('/') ? "" : "/"); };
+    const kube::VolumeMount* found = nullptr;
+    for (const kube::VolumeMount& mount : container.mounts)
+        if (with_slash(directory).starts_with(with_slash(mount.path)) &&
+            (found == nullptr || mount.path.size() > found->path.size()))
+            found = &mount;
+    return found;
 }
 
 std::vector<std::string> container_names(const kube::Pod& pod) {
