@@ -172,6 +172,12 @@ Result<int64_t> KeyReader::take(std::span<const Value> replies, int64_t now) {
     if (step_ == Step::header) {
         take_header(reply.text, replies[1], now);
     } else if (step_ == Step::short_string) {
+        // GETRANGE does not tell an empty string from an absent key.
+        if (!state_.exists() && bytes == 0) {
+            step_ = Step::header;
+            return 0;
+        }
+        state_.type = "string";
         // Most strings are short, and are complete without a request for their length.
         state_.length = bytes;
         if (bytes < short_string_bytes)

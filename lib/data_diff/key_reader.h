@@ -27,9 +27,15 @@ void append_request(std::string& out, std::initializer_list<std::string_view> wo
 
 class KeyReader {
   public:
-    // The key must outlive the reader. `assume_string` saves the request for its type; a wrong guess ends as torn.
-    KeyReader(std::string_view key, Features features, bool assume_string = false)
-        : key_(key), features_(features), step_(assume_string ? Step::assumed_string : Step::header) {}
+    // An assumption saves the requests for the key's type and expiry. A wrong one about the type ends as torn.
+    enum class Assume { nothing, string, string_without_expiry };
+    // The key must outlive the reader.
+    KeyReader(std::string_view key, Features features, Assume assume = Assume::nothing)
+        : key_(key),
+          features_(features),
+          step_(assume == Assume::nothing  ? Step::header
+                : assume == Assume::string ? Step::assumed_string
+                                           : Step::short_string) {}
 
     bool done() const { return step_ == Step::done; }
     // The estimated memory that the replies to the next requests take.

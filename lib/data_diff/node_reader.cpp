@@ -29,7 +29,11 @@ class NodeReader::Batch {
         for (const std::string& key : keys) {
             const bool is_string = next_string != strings.end() && *next_string == key;
             if (is_string) ++next_string;
-            readers_.emplace_back(key, node.features_, is_string);
+            using Assume = KeyReader::Assume;
+            readers_.emplace_back(key, node.features_,
+                                  !is_string         ? Assume::nothing
+                                  : node.has_expiry_ ? Assume::string
+                                                     : Assume::string_without_expiry);
         }
     }
 
@@ -165,6 +169,7 @@ void NodeReader::select(int64_t database) {
     const redis::Value reply = try_call({"SELECT", std::to_string(database)});
     has_database_ = reply.text != "ERR DB index is out of range";
     if (has_database_ && reply.is_error()) set_error(redis::reply_error(reply, "SELECT"));
+    keyspace_field_ = "db" + std::to_string(database);
     cursor_ = "0";
     scan_finished_ = !has_database_;
 }
@@ -172,15 +177,20 @@ void NodeReader::select(int64_t database) {
 Pages NodeReader::scan(std::span<NodeReader* const> nodes, int64_t count) {
     const std::string limit = std::to_string(count);
     for (NodeReader* node : nodes)
-        if (!node->scan_finished_) node->send(redis::encode({"SCAN", node->cursor_, "COUNT", limit}));
+        if (!node->scan_finished_)
+            node->send(redis::encode({"SCAN", node->cursor_, "COUNT", limit}) + redis::encode({"INFO", "keyspace"}));
     Pages pages;
     pages.by_node.resize(nodes.size());
     for (size_t i = 0; i < nodes.size(); i++) {
         NodeReader& node = *nodes[i];
+        node.has_expiry_ = true;
         if (node.scan_finished_) continue;
         // Scanning the same page again with a filter is much cheaper than TYPE for each key on each node.
         if (i == 0) node.send(redis::encode({"SCAN", node.cursor_, "COUNT", limit, "TYPE", "string"}));
-        std::vector<redis::Value> replies = node.receive(i == 0 ? 2 : 1);
+        std::vector<redis::Value> replies = node.receive(i == 0 ? 3 : 2);
+        // The servers' time goes to the requests for each key, and half of those are for its expiry.
+        node.has_expiry_ =
+            redis::parse_info(replies[1].text)[node.keyspace_field_].find(",expires=0,") == std::string::npos;
         redis::Value& page = replies.front();
         if (page.elements.size() != 2) {
             node.set_error(page.is_error()
@@ -191,7 +201,7 @@ Pages NodeReader::scan(std::span<NodeReader* const> nodes, int64_t count) {
         node.cursor_ = page.elements[0].text;
         node.scan_finished_ = node.cursor_ == "0";
         pages.by_node[i] = take_names(page.elements[1]);
-        if (i == 0 && replies[1].elements.size() == 2) pages.strings = take_names(replies[1].elements[1]);
+        if (i == 0 && replies[2].elements.size() == 2) pages.strings = take_names(replies[2].elements[1]);
     }
     return pages;
 }

@@ -73,8 +73,9 @@ class NodeReader {
     std::optional<Error> error_;
     int64_t clock_offset_ = 0;
     std::map<int64_t, int64_t> databases_;
-    std::string cursor_;
+    std::string keyspace_field_, cursor_;
     bool has_database_ = true, scan_finished_ = false;
+    bool has_expiry_ = true;  // false: no key of the database had one when the last page was scanned
 };
 
 }  // namespace redisctl::data_diff

@@ -15,7 +15,7 @@ from keyboard import Keyboard
 from memory import measured
 from program import REDISCTL, environment
 from resp import Client, ReplyError
-from servers import Server, eventually
+from servers import Authority, Server, eventually
 from versions import INSTALLED, VERSIONS
 
 WRITABLE = "replica-read-only no"
@@ -166,6 +166,31 @@ class Differences(Diffing):
         self.assertIn(f"redisctl resync-replica {replica.address} --full", text)
         self.paste(item["hint"])
         self.assertEqual(self.diff(master)["result"], "identical")
+
+    def test_expiry_is_read_only_on_a_node_where_keys_have_one(self):
+        master, replica = self.pair()
+        run(master, ("MSET", "a", 1, "b", 2, "c", 3))
+        replica.wait_linked()
+        self.assertEqual(self.diff(master)["equal"], 3)
+        self.assertEqual([server.info("commandstats").get("cmdstat_pexpiretime") for server in (master, replica)], [None, None])
+        run(master, ("SET", "empty", ""))
+        run(replica.wait_linked(), ("DEL", "empty", "c"))
+        self.assertEqual(kinds(self.diff(master, code=1)["differences"]), {"empty": "missing", "c": "missing"})
+        replica.command("PEXPIREAT", "a", FAR)
+        self.assertEqual(kinds(self.diff(master, code=1)["differences"])["a"], "expiry")
+        run(master, ("PEXPIREAT", "b", FAR))
+        run(replica.wait_linked(), ("PERSIST", "a"), ("PERSIST", "b"))
+        self.assertEqual(kinds(self.diff(master, code=1)["differences"]), {"empty": "missing", "c": "missing", "b": "expiry"})
+
+    def test_over_tls(self):
+        authority = self.enterContext(Authority())
+        master = self.server(tls=authority)
+        replica = self.server(WRITABLE, replica_of=master, tls=authority)
+        keys = fill(master)
+        replica.wait_linked().command("SETRANGE", "long", 299_999, "y")
+        item = self.diff(master, "--all", "--tls", "--cacert", authority["ca.crt"], "--cert", authority["client.crt"], "--key", authority["client.key"], code=1)
+        self.assertEqual((kinds(item["differences"]), item["equal"]), ({"long": "value"}, keys - 1))
+        self.assertIn("--cacert", item["hint"])
 
     def test_an_empty_replica_at_the_right_offset_and_a_bounded_list(self):
         master, replica = self.pair()

@@ -139,7 +139,7 @@ TEST_CASE("data diff: a key that changes during the read is torn") {
 }
 
 TEST_CASE("data diff: an assumed string is read in one step, and is torn if it is absent") {
-    KeyReader present("key", {}, true), absent("key", {}, true);
+    KeyReader present("key", {}, KeyReader::Assume::string), absent("key", {}, KeyReader::Assume::string);
     CHECK(next_request(present) == redis::encode({"GETRANGE", "key", "0", "1023"}) + redis::encode({"PTTL", "key"}));
     REQUIRE(present.take(std::vector{text(""), number(500)}, 1000));
     CHECK((present.done() && !present.state().torn));
