@@ -51,8 +51,7 @@ void check_links(const Pair& pair, Checks& out) {
         };
         if (!is_target(link.from) && !is_target(link.to)) continue;
         const std::optional<health::LinkFault> fault = health::diagnose(pair.facts, link);
-        // The switch itself gives the old master tls-replication.
-        if (!fault || (fault->setting == "tls-replication" && fault->node == pair.master_name())) continue;
+        if (!fault) continue;
         return Verdicts(out, check_names::links, fault->node, "all links of the target work", fault->fix)
             .warn(fault->why);
     }

@@ -60,7 +60,7 @@ void check_logins(const Pair& pair, Checks& out) {
 }
 
 // "save 3600 1 → (empty)" of each that differs; nullopt when one side did not tell.
-std::optional<std::vector<std::string>> differences(const Pair& pair, std::initializer_list<const char*> names) {
+std::optional<std::vector<std::string>> differences(const Pair& pair, const std::vector<const char*>& names) {
     std::vector<std::string> result;
     for (const char* name : names) {
         const std::string *master = setting(pair.master, name), *target = setting(pair.target, name);
@@ -154,15 +154,9 @@ void check_capacity(const Pair& pair, Checks& out) {
 void check_settings(const Pair& pair, Checks& out) {
     Verdicts same(out, check_names::settings, pair.target_name, "same as on the master",
                   "clients will get the target's values: if that is not intended, run CONFIG SET there");
-    auto found = differences(
-        pair, {"maxmemory", "notify-keyspace-events", "timeout", "client-output-buffer-limit", "databases"});
-    const health::Inspection *master = pair.facts.inspection_of(pair.master_name()),
-                             *target = pair.facts.inspection_of(pair.target_name);
-    if (found && master != nullptr && target != nullptr)
-        for (const char* name : health::noticed_settings())
-            if (setting(pair.master, name) == nullptr && master->settings.contains(name) &&
-                target->settings.contains(name) && master->setting(name) != target->setting(name))
-                found->push_back(fmt::format("{} {} → {}", name, master->setting(name), target->setting(name)));
+    std::vector<const char*> names = health::noticed_settings();
+    std::erase_if(names, [&](const char* name) { return !setting(pair.master, name) || !setting(pair.target, name); });
+    const auto found = names.empty() ? std::nullopt : differences(pair, names);
     // Shown so that nobody is surprised; not to know it is no reason to stay.
     if (!found) return same.warn(fmt::format("unknown: {}", why_not_compared(pair)));
     same.warn_unless(found->empty(), found->empty() ? "the same" : fmt::format("{}", fmt::join(*found, "; ")));

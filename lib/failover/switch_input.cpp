@@ -117,8 +117,7 @@ void follow_by_name(const Facts& facts, const SwitchNode& old, SwitchNode& targe
 // the user's names are also valid on the servers.
 void keep_host_name(const Facts& facts, size_t old, size_t target, SwitchNode& node) {
     const auto is_name = [](const std::string& host) {
-        return host.find(':') == host.npos && host.find_first_not_of("0123456789.") != host.npos &&
-               !topology::is_loopback(host);
+        return topology::is_host_name(host) && !topology::is_loopback(host);
     };
     const fleet::Node &master = facts.instance.nodes[old], &replica = facts.instance.nodes[target];
     if (!replica.pod.empty() || is_name(node.host) || !is_name(replica.address.host) || !is_name(node.followed_host) ||

@@ -132,7 +132,7 @@ Found take_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net:
                  const std::string& name) {
     Found found;
     Instance& instance = found.inventory.instances.emplace_back();
-    for (const net::HostPort& host : hosts) instance.nodes.push_back(host_node(host, NodeKind::redis));
+    for (const net::HostPort& host : hosts) instance.nodes.emplace_back(host_node(host, NodeKind::redis)).named = true;
     for (const net::HostPort& host : sentinels) instance.sentinels.push_back(host_node(host, NodeKind::sentinel));
     instance.name = !name.empty() ? name : net::to_string(hosts.empty() ? sentinels.front() : hosts.front());
     return found;

@@ -52,6 +52,7 @@ struct Node {
     std::optional<Error> not_running;
     // Nobody named it, and no server reports it: only Sentinels or an earlier change know of it (plain hosts).
     bool remembered = false;
+    bool named = false;            // by --host
     bool of_other_system = false;  // other_system.h
 };
 

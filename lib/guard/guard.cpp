@@ -53,16 +53,6 @@ bool counts_from_start(const redis::InfoFields& info, const redis::Value& client
     return connections && id && *id <= *connections + internal_clients;
 }
 
-// The commands that clients or scripts have run: "get", and from Redis 7.0 on also "config|get".
-std::vector<std::string> called_commands(const redis::Value& stats) {
-    constexpr std::string_view prefix = "cmdstat_";
-    std::vector<std::string> names;
-    for (const std::string_view line : split(stats.text, '\n'))
-        if (line.starts_with(prefix))
-            names.push_back(lower(line.substr(prefix.size(), line.find(':') - prefix.size())));
-    return names;
-}
-
 // `described`: the commands' entries in COMMAND INFO. A command without an entry counts as a write.
 bool any_writes(const std::vector<std::string>& names, const redis::Value& described) {
     if (described.is_error() || described.elements.size() != names.size()) return true;
@@ -85,7 +75,7 @@ std::vector<redis::Request> own_writes_requests() {
 redis::Request called_commands_request(const std::vector<redis::Value>& replies) {
     redis::Request request{"COMMAND", "INFO"};
     if (replies.size() == own_writes_requests().size())
-        std::ranges::move(called_commands(replies[2]), std::back_inserter(request));
+        std::ranges::move(redis::commands_run(redis::parse_info(replies[2].text)), std::back_inserter(request));
     if (request.size() == 2) request.emplace_back("info");  // without a name, COMMAND INFO describes all commands
     return request;
 }
@@ -104,7 +94,8 @@ Result<OwnWrites> read_own_writes(const std::vector<redis::Value>& replies) {
     const bool changed = *changes != 0 || *saved > *now - *uptime + clock_seconds;
     const bool counted = !replies[2].is_error() && (at_least(redis::text_of(info, "redis_version"), "7.0") == true ||
                                                     counts_from_start(info, replies[3]));
-    result.wrote = changed && (!counted || any_writes(called_commands(replies[2]), replies[4]));
+    result.wrote =
+        changed && (!counted || any_writes(redis::commands_run(redis::parse_info(replies[2].text)), replies[4]));
     result.keys = redis::count_keys(info);
     return result;
 }

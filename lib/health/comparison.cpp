@@ -8,7 +8,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
+#include <map>
 
 namespace redisctl::health {
 
@@ -16,14 +18,6 @@ namespace {
 
 using Harm = Difference::Harm;
 using Kind = Difference::Kind;
-
-// The patterns of `needed` that `granted` does not have. `everything`: the pattern that covers all others.
-std::vector<std::string> lacking_patterns(const std::set<std::string>& needed, const std::set<std::string>& granted,
-                                          const char* everything) {
-    std::vector<std::string> lacking;
-    if (!granted.contains(everything)) std::ranges::set_difference(needed, granted, std::back_inserter(lacking));
-    return lacking;
-}
 
 class Comparison {
   public:
@@ -91,13 +85,13 @@ class Comparison {
                  fmt::format("it has databases {}, but the master has {}: writes to the higher ones land in "
                              "another database",
                              *available, *needed),
-                 set_in_file(facts_, name_, fmt::format("databases {}", *needed)) +
+                 set_in_file(facts_, name_, {fmt::format("databases {}", *needed)}) +
                      (in_use ? "\n" + full_resync() : "")});
         }
         if (const auto modules = lacking_modules(*master_, *candidate_); !modules.empty())
             found_.push_back({Kind::features, Harm::likely,
                               printable(fmt::format("it lacks the modules {} (loadmodule)", fmt::join(modules, ", "))),
-                              set_in_file(facts_, name_, "loadmodule PATH")});
+                              set_in_file(facts_, name_, {"loadmodule PATH"})});
         compare_commands();
     }
 
@@ -129,15 +123,20 @@ class Comparison {
         return master.server == candidate.server && master.version == candidate.version;
     }
 
-    // Versions spell the same rules differently, so commands are compared by what the rules permit.
+    // Versions spell the same rules differently, so what they permit is compared. The most used commands come first.
     std::vector<std::string> lacking_rules(const redis::AclUser& expected, const redis::AclUser& actual) const {
-        std::vector<std::string> rules = lacking_patterns(expected.keys, actual.keys, "~*");
-        std::ranges::move(lacking_patterns(expected.channels, actual.channels, "&*"), std::back_inserter(rules));
+        std::multimap<int64_t, std::string, std::greater<>> by_calls;
         for (const auto& [command, entry] : master_->commands)
-            if (const CommandEntry* there = candidate_->command(command);
-                entry.exists && there != nullptr && there->exists && expected.may_run(command, entry.categories) &&
-                !actual.may_run(command, there->categories))
-                rules.push_back("+" + command);
+            if (entry.exists)
+                by_calls.emplace(redis::statistic_of(master_->info, "cmdstat_" + command, "calls"), command);
+        std::vector<std::string> rules;
+        for (const auto& [calls, command] : by_calls)
+            for (const redis::AclSelector& needed : expected.selectors)
+                if (const CommandEntry* there = candidate_->command(command);
+                    there != nullptr && there->exists &&
+                    redis::rules_permit(needed.commands, command, master_->command(command)->categories))
+                    for (std::string& rule : actual.lacks(command, there->categories, needed))
+                        if (std::ranges::count(rules, rule) == 0) rules.push_back(std::move(rule));
         return rules;
     }
 
@@ -163,11 +162,9 @@ class Comparison {
                        : add(Harm::likely, "lacks one of its passwords");
         if (const std::vector<std::string> rules = lacking_rules(expected, *actual); !rules.empty())
             return add(Harm::likely, "lacks " + topology::some_of(rules));
-        redis::AclUser with_other_rules = expected;
-        with_other_rules.commands = actual->commands;
-        if (same_version() && with_other_rules != expected)
-            add(Harm::possible, fmt::format("has the rules \"{}\", but \"{}\" on the master",
-                                            trim(actual->commands.front()), trim(expected.commands.front())));
+        if (same_version() && actual->selectors != expected.selectors)
+            add(Harm::possible,
+                fmt::format(R"(has the rules "{}", but "{}" on the master)", actual->rules, expected.rules));
     }
 
     const failover::Facts& facts_;
@@ -204,7 +201,7 @@ std::vector<std::string> lacking_commands(const Inspection& master, const Inspec
         const CommandEntry *here = master.command(name), *there = candidate.command(name);
         return here != nullptr && here->writes && there != nullptr && !there->exists;
     };
-    std::vector<std::string> names = master.commands_run();
+    std::vector<std::string> names = redis::commands_run(master.info);
     // Redis 8.2 replicates HINCRBYFLOAT as HSETEX (src/t_hash.c hincrbyfloatCommand).
     std::erase_if(
         names, [&](const std::string& name) { return !lacks(name) && !(name == "hincrbyfloat" && lacks("hsetex")); });
@@ -221,14 +218,10 @@ const std::vector<const char*>& implied_commands() {
 
 const std::vector<const char*>& noticed_settings() {
     static const std::vector<const char*> names{"maxmemory",
-                                                "maxmemory-policy",
-                                                "appendonly",
-                                                "save",
-                                                "maxclients",
-                                                "databases",
                                                 "notify-keyspace-events",
                                                 "timeout",
                                                 "client-output-buffer-limit",
+                                                "databases",
                                                 "proto-max-bulk-len",
                                                 "client-query-buffer-limit",
                                                 "maxmemory-clients",

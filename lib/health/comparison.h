@@ -35,7 +35,7 @@ std::vector<std::string> lacking_commands(const Inspection& master, const Inspec
 // Commands that a candidate needs although the master's statistics do not show them.
 const std::vector<const char*>& implied_commands();
 
-// Settings whose value clients notice.
+// Settings whose value clients notice, other than those that can block a switch.
 const std::vector<const char*>& noticed_settings();
 
 }  // namespace redisctl::health

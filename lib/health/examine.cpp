@@ -3,6 +3,7 @@
 #include "health/findings.h"
 #include "health/inspect.h"
 #include "health/link_findings.h"
+#include "health/lockout.h"
 #include "health/sentinel_look.h"
 #include "health/survey_redis.h"
 #include "health/unfinished_upgrades.h"
@@ -87,25 +88,22 @@ Result<void> examine_instance(Context& context, Facts facts, std::vector<Finding
     TRY(health::inspect(context, facts));
     Surroundings around = look_around(context, facts);
     around.open_nodes = open_nodes(context, facts);
-    replace_data_findings(findings, failover::find_about_condition(facts, around));
+    const std::vector<health::FaultyLink> faulty = health::faulty_links(facts);
+    add_new(findings, failover::find_about_condition(facts, around));
+    replace_data_findings(findings, health::find_about_candidates(facts, faulty));
     add_new(findings, find_unfinished_upgrades(context, facts.instance, facts.picture));
-    health::explain_link_findings(facts, findings);
-    add_new(findings, health::find_link_faults(facts, findings));
+    health::explain_link_findings(facts, faulty, findings);
+    add_new(findings, health::find_link_faults(facts, faulty, findings));
     return {};
-}
-
-Facts facts_of(const Look& seen, size_t i) {
-    Facts facts;
-    facts.instance = seen.found.inventory.instances[i];
-    facts.picture = seen.pictures[i];
-    return facts;
 }
 
 bool has_trouble_to_diagnose(const topology::Picture& picture) {
     const auto asks_for_diagnosis = [](const Finding& finding) {
         return finding.hint_command == "doctor" || finding.code == "REPLICA_SYNCING";
     };
-    return std::ranges::any_of(picture.findings, asks_for_diagnosis) ||
+    const auto locks_out = [](const auto& one) { return one.error && health::may_be_lockout(*one.error); };
+    return std::ranges::any_of(picture.findings, asks_for_diagnosis) || std::ranges::any_of(picture.nodes, locks_out) ||
+           std::ranges::any_of(picture.sentinels, locks_out) ||
            std::ranges::any_of(picture.nodes, [&](const topology::NodePicture& node) {
                return !topology::doubt_about_data(picture, node).empty();
            });
@@ -129,7 +127,8 @@ Result<Look> examine(Context& context) {
             std::ranges::find(others, picture.full_name(), &topology::Picture::full_name) - others.begin());
         // On plain hosts that observation has also found the Sentinels and replicas that nobody named.
         if (k < others.size()) add_sentinel_findings(picture.findings, sentinels.findings(k));
-        TRY(examine_instance(context, k < others.size() ? facts_of(sentinels.look, k) : facts_of(seen, i),
+        TRY(examine_instance(context,
+                             k < others.size() ? health::facts_of(sentinels.look, k) : health::facts_of(seen, i),
                              picture.findings));
         critical_first(picture.findings);
         topology::judge(picture);
@@ -142,15 +141,14 @@ Result<void> diagnose_trouble(Context& context, Look& seen) {
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         topology::Picture& picture = seen.pictures[i];
         if (!has_trouble_to_diagnose(picture)) continue;
-        Facts facts = facts_of(seen, i);
+        Facts facts = health::facts_of(seen, i);
         TRY(health::inspect(context, facts));
-        topology::Findings deep(facts.instance, facts.picture);
-        health::find_about_candidates(deep, facts);
-        std::vector<Finding> about_data = deep.take();
+        const std::vector<health::FaultyLink> faulty = health::faulty_links(facts);
+        std::vector<Finding> about_data = health::find_about_candidates(facts, faulty);
         // What else differs is shown only as the possible cause of different data.
         if (std::ranges::count(about_data, "REPLICA_DATA_DIFFERS", &Finding::code) == 0) about_data.clear();
         replace_data_findings(picture.findings, std::move(about_data));
-        health::explain_link_findings(facts, picture.findings);
+        health::explain_link_findings(facts, faulty, picture.findings);
         critical_first(picture.findings);
         topology::judge(picture);
     }

@@ -42,7 +42,6 @@ class Examination {
             about_lag(i);
         }
         about_backlog();
-        health::find_about_candidates(out_, facts_);
         health::find_early_warnings(out_, facts_);
         find_about_risks(out_, facts_, around_);
         find_about_names(out_, facts_);

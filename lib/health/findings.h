@@ -5,6 +5,7 @@
 #include "base/finding.h"
 #include "base/result.h"
 #include "health/facts.h"
+#include "health/links.h"
 #include "kube/failover_wishes.h"
 #include "kube/network_policy.h"
 #include "kube/pod_condition.h"
@@ -51,7 +52,7 @@ std::optional<bool> persists(const NodeFacts& node);
 namespace redisctl::health {
 
 // Each replica compared with the master (health/comparison).
-void find_about_candidates(topology::Findings& out, const failover::Facts& facts);
+std::vector<Finding> find_about_candidates(const failover::Facts& facts, const std::vector<FaultyLink>& faulty);
 
 // Settings that a switch would change, certificates near their end, clients near the limit, unsaved configuration.
 void find_early_warnings(topology::Findings& out, const failover::Facts& facts);

@@ -2,6 +2,7 @@
 // but those of pods are made of a headless Service and its endpoints, and these can be seen.
 #include "base/text.h"
 #include "health/findings.h"
+#include "topology/addresses.h"
 
 #include <fmt/format.h>
 
@@ -13,12 +14,6 @@
 namespace redisctl::failover {
 
 namespace {
-
-bool is_name(std::string_view host) {
-    const std::string_view last = host.substr(host.rfind('.') + 1);
-    return host.find(':') == std::string_view::npos && host != "localhost" &&
-           last.find_first_not_of("0123456789") != std::string_view::npos;
-}
 
 class Names {
   public:
@@ -42,7 +37,7 @@ class Names {
 
   private:
     void judge(const std::string& host, const std::string& node, const std::string& says, bool broken) {
-        if (!is_name(host)) return;
+        if (!topology::is_host_name(host) || host == "localhost") return;
         const std::optional<std::string> why = why_not_found(host);
         if (why && why->empty()) return;
         if (!judged_.insert({node, host}).second) return;

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <iterator>
 #include <map>
 
 namespace redisctl::health {
@@ -32,7 +33,9 @@ std::string preferred_value(std::string_view setting, const std::map<std::string
 }
 
 void about_different_settings(topology::Findings& out, const failover::Facts& facts) {
-    for (const std::string setting : noticed_settings()) {
+    std::vector<const char*> names = noticed_settings();
+    names.insert(names.end(), {"maxmemory-policy", "appendonly", "save", "maxclients"});
+    for (const std::string setting : names) {
         std::map<std::string, std::vector<std::string>> values;
         for (const fleet::Node& node : facts.instance.nodes)
             if (const Inspection* found = facts.inspection_of(node.name);
@@ -49,7 +52,7 @@ void about_different_settings(topology::Findings& out, const failover::Facts& fa
         out.add(
             Severity::warning, "SETTINGS_DIFFER", "",
             fmt::format("{} differs between the nodes, so a switch changes it: {}", setting, fmt::join(words, ", ")),
-            setting == "databases" ? set_in_file(facts, odd_node, "databases " + preferred)
+            setting == "databases" ? set_in_file(facts, odd_node, {"databases " + preferred})
                                    : out.command("config set", setting, preferred).text());
     }
 }
@@ -68,7 +71,9 @@ void about_required_replicas(topology::Findings& out, const failover::Facts& fac
         fmt::format("after a failover {} would refuse writes: it has min-replicas-to-write {}, and {} would be left",
                     candidate, required, counted(left, "replica")),
         on_master <= left ? out.command("config set", "min-replicas-to-write", on_master, "--node", candidate).text()
-                          : "add a replica, or accept that writes wait until the old master is back");
+        : left > 0        ? "add a replica; or, if fewer copies of a write are enough: " +
+                         out.command("config set", "min-replicas-to-write", left)
+                   : "add a replica, or accept that writes wait until the old master is back");
 }
 
 void about_certificate(topology::Findings& out, const fleet::Node& node, const Inspection& found) {
@@ -86,6 +91,17 @@ void about_certificate(topology::Findings& out, const fleet::Node& node, const I
             reload_certificate(out, node, found));
 }
 
+// Only a replica's next connection would show whether the others accept this certificate.
+void about_client_certificate(topology::Findings& out, const failover::Facts& facts, const fleet::Node& node,
+                              const Inspection& found) {
+    const std::string setting = "tls-client-cert-file";
+    if (found.setting(setting).empty() || usual_value(facts, setting) != "") return;
+    out.add(
+        Severity::warning, "SETTINGS_DIFFER", node.name,
+        fmt::format("unlike the other nodes, {} has a {}, which cannot be checked from outside", node.name, setting),
+        "unless it is valid and from a CA that they trust: " + set_on(out, node, setting, ""));
+}
+
 void about_connections(topology::Findings& out, const failover::Facts& facts, const fleet::Node& node,
                        const Inspection& found) {
     const std::optional<int64_t> limit =
@@ -100,7 +116,7 @@ void about_connections(topology::Findings& out, const failover::Facts& facts, co
                         "redisctl too",
                         node.name, used, *limit),
             node.kind == fleet::NodeKind::sentinel
-                ? set_in_file(facts, node.name, "maxclients " + larger)
+                ? set_in_file(facts, node.name, {"maxclients " + larger})
                 : set_on(out, node, "maxclients", larger) +
                       "\nto find a client that leaks connections: " + out.command("clients", "--node", node.name));
 }
@@ -120,23 +136,30 @@ void about_config_file(topology::Findings& out, const failover::Facts& facts, co
                         out.command("exec", "--node", node.name, "--", "CONFIG", "REWRITE")));
 }
 
+// The user's patterns of the kind that was denied.
+std::vector<std::string> patterns_of(const redis::AclUser& user, const redis::AclDenial& denial) {
+    std::vector<std::string> patterns;
+    for (const redis::AclSelector& one : user.selectors)
+        std::ranges::copy(denial.reason == "key" ? one.keys : one.channels, std::back_inserter(patterns));
+    return patterns;
+}
+
 bool would_allow(const redis::AclUser& user, const redis::AclUser* refusing, const redis::AclDenial& denial,
                  const Inspection& node) {
     if (!user.enabled || refusing == nullptr) return user.enabled;
     if (denial.reason == "auth") return !refusing->enabled || user.password_hashes != refusing->password_hashes;
-    if (denial.reason != "command") return user.keys != refusing->keys || user.channels != refusing->channels;
+    if (denial.reason != "command") return patterns_of(user, denial) != patterns_of(*refusing, denial);
     const CommandEntry* command = node.command(denial.object);
-    return user.may_run(denial.object, command != nullptr ? command->categories : std::vector<std::string>());
+    return user.lacks(denial.object, command != nullptr ? command->categories : std::vector<std::string>()).empty();
 }
 
 // Returns the users for which the master is no model: the fault of a link names them, or the master refuses them.
 std::set<std::string> about_users_refused_by(topology::Findings& out, const failover::Facts& facts,
-                                             const std::string& master) {
+                                             const std::vector<FaultyLink>& faulty, const std::string& master) {
     std::set<std::string> users;
     constexpr std::string_view prefix = "user ";
-    for (const Link& link : links_of(facts))
-        if (const auto fault = diagnose(facts, link); fault && fault->setting.starts_with(prefix))
-            users.insert(fault->setting.substr(prefix.size()));
+    for (const auto& [link, fault] : faulty)
+        if (fault.setting.starts_with(prefix)) users.insert(fault.setting.substr(prefix.size()));
     const Inspection* own = facts.inspection_of(master);
     if (own == nullptr || !own->users) return users;
     for (const redis::AclDenial& denial : own->denials) {
@@ -155,8 +178,7 @@ std::set<std::string> about_users_refused_by(topology::Findings& out, const fail
             denial.reason == "auth" ? "logins"
             : denial.reason == "command"
                 ? "+" + denial.object
-                : fmt::format("a {} of {}", denial.reason,
-                              fmt::join(denial.reason == "key" ? there.keys : there.channels, " "));
+                : fmt::format("a {} of {}", denial.reason, fmt::join(patterns_of(there, denial), " "));
         out.add(
             Severity::warning, "CANDIDATE_DIFFERS", master,
             printable(fmt::format("{} has just refused {} for the ACL user {} (ACL LOG), which differs from that on {}",
@@ -197,17 +219,18 @@ void about_users_of_sentinels(topology::Findings& out, const failover::Facts& fa
             continue;
         out.add(Severity::warning, "SENTINEL_DRIFT", others.front(),
                 printable(fmt::format("the ACL user {} on {} differs from that on {}, whose rules are {}", name,
-                                      topology::some_of(others), like, trim(user_on(like)->commands.front()))),
+                                      topology::some_of(others), like, user_on(like)->rules)),
                 copy_user(out, name, like));
     }
 }
 
 }  // namespace
 
-void find_about_candidates(topology::Findings& out, const failover::Facts& facts) {
+std::vector<Finding> find_about_candidates(const failover::Facts& facts, const std::vector<FaultyLink>& faulty) {
+    topology::Findings out(facts.instance, facts.picture);
     const topology::NodePicture* master = only_master(facts.picture);
-    if (master == nullptr) return;
-    const std::set<std::string> refused_users = about_users_refused_by(out, facts, master->name);
+    if (master == nullptr) return {};
+    const std::set<std::string> refused_users = about_users_refused_by(out, facts, faulty, master->name);
     for (const topology::NodePicture& node : facts.picture.nodes) {
         if (!node.view || node.view->role != redis::Role::replica) continue;
         const bool is_candidate = node.view->priority != 0;
@@ -227,6 +250,7 @@ void find_about_candidates(topology::Findings& out, const failover::Facts& facts
         out.add(Severity::warning, "CANDIDATE_DIFFERS", barred->name,
                 "no replica can take over when the master fails: all have replica-priority 0",
                 out.command("config set", "replica-priority", 100, "--node", barred->name));
+    return out.take();
 }
 
 void find_early_warnings(topology::Findings& out, const failover::Facts& facts) {
@@ -236,6 +260,7 @@ void find_early_warnings(topology::Findings& out, const failover::Facts& facts) 
         for (const fleet::Node& node : *nodes)
             if (const Inspection* found = facts.inspection_of(node.name)) {
                 about_certificate(out, node, *found);
+                about_client_certificate(out, facts, node, *found);
                 about_connections(out, facts, node, *found);
                 about_config_file(out, facts, node, *found);
             }

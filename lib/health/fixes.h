@@ -4,20 +4,29 @@
 #include "health/facts.h"
 #include "topology/findings.h"
 
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace redisctl::health {
+
+// The value that more than half of the inspected nodes have.
+std::optional<std::string> usual_value(const failover::Facts& facts, const std::string& setting);
+std::string usual_directive(const failover::Facts& facts, const std::string& setting);  // "dbfilename dump.rdb"
 
 // CONFIG SET on a node, SENTINEL CONFIG SET on a Sentinel.
 std::string set_on(const topology::Findings& hints, const fleet::Node& node, const std::string& name,
                    const std::string& value);
 
-// For settings that are read only at the start. `directive`: "databases 32".
-std::string set_in_file(const failover::Facts& facts, const std::string& node, const std::string& directive);
+// For settings that are read only at the start, and processes that no command reaches. A directive: "databases 32".
+std::string set_in_file(const failover::Facts& facts, const std::string& node,
+                        const std::vector<std::string>& directives);
 std::string remove_from_file(const failover::Facts& facts, const std::string& node, const std::string& directive);
 
 std::string copy_user(const topology::Findings& hints, const std::string& user, const std::string& from);
 
+// Loads a certificate from where most nodes have theirs.
+Hint load_certificate(const failover::Facts& facts, const fleet::Node& node, const Hint::Words& flags = {});
 // Loads the renewed certificate of the process.
 std::string reload_certificate(const topology::Findings& hints, const fleet::Node& node, const Inspection& inspection);
 

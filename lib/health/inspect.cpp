@@ -2,10 +2,8 @@
 
 #include "health/comparison.h"
 #include "health/links.h"
+#include "health/node_questions.h"
 #include "kube/pod_log.h"
-#include "redis/command_facts.h"
-#include "redis/reply_error.h"
-#include "redis/sensitive.h"
 #include "session/node_container.h"
 #include "topology/addresses.h"
 
@@ -23,46 +21,33 @@ using redis::Value;
 constexpr Millis inspection_round_timeout{3'000}, write_rate_interval{250};
 
 std::vector<Request> inspection_requests(const fleet::Node& node) {
-    const bool is_sentinel = node.kind == fleet::NodeKind::sentinel;
-    return {{"INFO", "all"},    is_sentinel ? Request{"SENTINEL", "CONFIG", "GET", "*"} : Request{"CONFIG", "GET", "*"},
-            {"ACL", "LIST"},    {"ACL", "LOG"},
-            {"CLIENT", "LIST"}, is_sentinel ? Request{"PING"} : Request{"MODULE", "LIST"}};
-}
-
-Result<std::set<std::string>> module_names(const Value& reply) {
-    if (reply.is_error()) return fail(redis::reply_error(reply, "MODULE LIST"));
-    std::set<std::string> names;
-    for (const Value& module : reply.elements)
-        for (size_t i = 0; i + 1 < module.elements.size(); i += 2)
-            if (module.elements[i].text == "name") names.insert(module.elements[i + 1].text);
-    names.erase("lua");  // the script engine of Valkey 9, which has no data
-    return names;
+    const auto of_server = [&](Request request) {
+        return node.kind == fleet::NodeKind::sentinel ? Request{"PING"} : std::move(request);
+    };
+    return {{"INFO", "all"},
+            node.kind == fleet::NodeKind::sentinel ? Request{"SENTINEL", "CONFIG", "GET", "*"}
+                                                   : Request{"CONFIG", "GET", "*"},
+            {"ACL", "LIST"},
+            {"ACL", "LOG"},
+            {"CLIENT", "LIST"},
+            of_server({"MODULE", "LIST"}),
+            {"ACL", "WHOAMI"},
+            of_server({"CONFIG", "GET", "rdb-key-save-delay"})};  // from 7.0 on, no pattern matches it
 }
 
 Result<Inspection> read_inspection(const std::vector<Value>& replies) {
     Inspection found;
     TRY_ASSIGN(found.info, redis::read_info(replies[0], "server"));
-    found.settings = redis::read_pairs(replies[1], "CONFIG GET").value_or(redis::InfoFields());
-    found.link_password = Secret(found.setting("masterauth") + found.setting("sentinel-pass"));
-    std::erase_if(found.settings, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
+    failover::Settings settings = failover::read_settings(replies[1]).value_or(failover::Settings());
+    found.settings = std::move(settings.values);
+    found.settings.merge(redis::read_pairs(replies[7], "CONFIG GET").value_or(redis::InfoFields()));
+    found.link_password = std::move(settings.master_password);
+    if (!replies[6].is_error()) found.own_user = replies[6].text;
     found.users = redis::read_acl_users(replies[2]);
     found.denials = redis::read_acl_log(replies[3]);
     found.clients = redis::read_client_list(replies[4]).value_or(std::vector<redis::ConnectedClient>());
-    found.modules = module_names(replies[5]);
+    found.modules = failover::read_module_names(replies[5]);
     return found;
-}
-
-// [name, arity, [flag…], first key, last key, step, [category…], …]
-CommandEntry read_command_entry(const Value& entry) {
-    CommandEntry command;
-    command.exists = redis::is_known(entry);
-    if (entry.elements.size() > 2) {
-        command.writes = std::ranges::count(entry.elements[2].elements, "write", &Value::text) > 0;
-        command.is_admin = std::ranges::count(entry.elements[2].elements, "admin", &Value::text) > 0;
-    }
-    if (entry.elements.size() > 6)
-        for (const Value& category : entry.elements[6].elements) command.categories.push_back(category.text);
-    return command;
 }
 
 class Inspector {
@@ -121,7 +106,7 @@ class Inspector {
     Result<void> read_commands() {
         std::set<std::string> names = commands_of_links();
         for (const auto& [node, found] : facts_.inspections)
-            for (std::string& name : found.commands_run()) names.insert(std::move(name));
+            for (std::string& name : redis::commands_run(found.info)) names.insert(std::move(name));
         for (const char* name : implied_commands()) names.insert(name);
         for (const std::string& name : std::set(names)) names.insert(name.substr(0, name.find('|')));
         Request request{"COMMAND", "INFO"};
@@ -137,7 +122,8 @@ class Inspector {
             Inspection& found = of(*nodes_[i]);
             const std::vector<Value>& entries = outcomes[i].replies->front().elements;
             if (auto entry = entries.begin(); entries.size() == names.size())
-                for (const std::string& name : names) found.commands.emplace(name, read_command_entry(*entry++));
+                for (const std::string& name : names)
+                    found.commands.emplace(name, failover::read_command_entry(*entry++));
             const auto before = found.counter("master_repl_offset");
             const auto after =
                 redis::count_of(redis::parse_info(outcomes[i].replies->back().text), "master_repl_offset");
@@ -206,6 +192,13 @@ class Inspector {
 };
 
 }  // namespace
+
+failover::Facts facts_of(const Look& seen, size_t instance) {
+    failover::Facts facts;
+    facts.instance = seen.found.inventory.instances[instance];
+    facts.picture = seen.pictures[instance];
+    return facts;
+}
 
 Result<void> inspect(Context& context, failover::Facts& facts) {
     context.fleet().keep_connections();

@@ -4,8 +4,12 @@
 #include "base/result.h"
 #include "health/facts.h"
 #include "session/context.h"
+#include "session/look.h"
 
 namespace redisctl::health {
+
+// One instance of a look, neither surveyed nor inspected.
+failover::Facts facts_of(const Look& seen, size_t instance);
 
 // Fills facts.inspections for the processes that answered in facts.picture, in two round trips. Errors: interrupted.
 Result<void> inspect(Context& context, failover::Facts& facts);

@@ -31,6 +31,7 @@ struct Inspection {
     redis::InfoFields info;      // all sections
     redis::InfoFields settings;  // CONFIG GET or SENTINEL CONFIG GET, without passwords; empty if that is denied
     Secret link_password;        // masterauth, or a Sentinel's sentinel-pass
+    std::string own_user;        // as whom redisctl is logged in; empty if it does not tell
     Result<redis::AclUsers> users;
     std::vector<redis::AclDenial> denials;
     std::vector<redis::ConnectedClient> clients;
@@ -48,7 +49,6 @@ struct Inspection {
     const redis::AclUser* user(std::string_view name) const;  // nullptr: missing, or the users are unknown
     // nullptr if it was not asked. A subcommand of a server before 7.0 has the entry of its command.
     const CommandEntry* command(std::string_view name) const;
-    std::vector<std::string> commands_run() const;
 };
 
 // By the name of the node or Sentinel; only those that answered.

@@ -7,19 +7,18 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
-#include <span>
+#include <vector>
 
 namespace redisctl::health {
 
 namespace {
 
 // redis src/replication.c syncWithMaster; src/sentinel.c sentinelSendPeriodicCommands and sentinelSendSlaveOf.
-constexpr std::array<std::string_view, 3> replica_commands{"ping", "psync", "replconf"};
-constexpr std::array<std::string_view, 9> monitoring_commands{
+const std::vector<std::string_view> replica_commands{"ping", "psync", "replconf"};
+const std::vector<std::string_view> monitoring_commands{
     "ping", "info", "publish", "subscribe", "multi", "slaveof", "config|rewrite", "client|kill", "exec"};
-constexpr std::array<std::string_view, 3> peer_commands{"ping", "publish", "sentinel|is-master-down-by-addr"};
-constexpr const char* hello_channel = "__sentinel__:hello";
+const std::vector<std::string_view> peer_commands{"ping", "publish", "sentinel|is-master-down-by-addr"};
+constexpr const char* hello_channel_rule = "&__sentinel__:hello";
 
 std::string or_default(const std::string& user) {
     return user.empty() ? "default" : user;
@@ -187,6 +186,26 @@ std::optional<LinkFault> monitoring_login_fault(const InspectedLink& at) {
         (user.empty() ? "" : set("auth-user").with(user) + "\n") + set("auth-pass", "--value-file", "FILE")};
 }
 
+// No Sentinel accepts this login, and neither side shows which password is meant, so both get one.
+LinkFault shared_login_fault(const InspectedLink& at, const std::string& name, const redis::AclUser* user) {
+    Hint::Words nodes, rules;
+    for (const fleet::Node& node : at.facts.instance.sentinels)
+        if (at.facts.inspection_of(node.name) != nullptr) nodes.insert(nodes.end(), {"--node", node.name});
+    if (user == nullptr) {
+        rules = {hello_channel_rule, "+client|setname"};
+        for (const std::string_view command : peer_commands) rules.push_back(fmt::format("+{}", command));
+    }
+    return {Layer::login,
+            {},
+            "user " + name,
+            fmt::format("the Sentinels log in to each other as {} (sentinel-user, sentinel-pass), which {} there",
+                        printable(name), why_refused(user)),
+            at.hints.command("exec", nodes, "--", "ACL", "SETUSER", name, "on", ">PASSWORD", rules) +
+                "\nwith the same password: " +
+                at.hints.command("exec", nodes, "--value-file", "FILE", "--", "SENTINEL", "CONFIG", "SET",
+                                 "sentinel-pass")};
+}
+
 std::optional<LinkFault> peer_login_fault(const InspectedLink& at) {
     const Link& link = at.link;
     const Secret& password = at.from.link_password;
@@ -209,6 +228,12 @@ std::optional<LinkFault> peer_login_fault(const InspectedLink& at) {
                          fmt::format("{} logs in as {} (sentinel-user), but its sentinel-pass is the password of {}",
                                      link.from.name(), printable(name), printable(owner)),
                          set_on(at.hints, *link.from.node, "sentinel-user", owner)};
+    const auto logs_in = [&](const fleet::Node& other) {
+        const Inspection* inspection = at.facts.inspection_of(other.name);
+        return inspection != nullptr && user != nullptr && user->accepts(inspection->link_password);
+    };
+    if (name != "default" && at.to.users && std::ranges::none_of(at.facts.instance.sentinels, logs_in))
+        return shared_login_fault(at, name, user);
     const bool needs_user = (user == nullptr || !user->enabled) && at.from.setting("sentinel-user").empty();
     return LinkFault{Layer::login, link.from.name(), "sentinel-pass",
                      fmt::format("{} logs in to other Sentinels as {} (sentinel-user, sentinel-pass), which {} there",
@@ -221,9 +246,9 @@ std::optional<LinkFault> peer_login_fault(const InspectedLink& at) {
 }  // namespace
 
 std::set<std::string> commands_of_links() {
-    std::set<std::string> names(replica_commands.begin(), replica_commands.end());
-    for (const std::string_view name : monitoring_commands) names.emplace(name);
-    for (const std::string_view name : peer_commands) names.emplace(name);
+    std::set<std::string> names{"sync"};
+    for (const auto* commands : {&replica_commands, &monitoring_commands, &peer_commands})
+        for (const std::string_view name : *commands) names.emplace(name);
     return names;
 }
 
@@ -235,10 +260,12 @@ std::optional<LinkFault> login_fault(const InspectedLink& at) {
 std::optional<LinkFault> permission_fault(const InspectedLink& at) {
     const Link& link = at.link;
     const std::string& node = link.to.name();
-    const std::span<const std::string_view> needed =
-        link.is_replication()         ? std::span<const std::string_view>(replica_commands)
-        : link.to.sentinel != nullptr ? std::span<const std::string_view>(peer_commands)
-                                      : monitoring_commands;
+    std::vector<std::string_view> needed = link.is_replication()         ? replica_commands
+                                           : link.to.sentinel != nullptr ? peer_commands
+                                                                         : monitoring_commands;
+    // Valkey then sends the RDB file on a second connection, which asks for it with SYNC.
+    constexpr const char* dual_channel = "dual-channel-replication-enabled";
+    if (at.from.setting(dual_channel) == "yes" && at.to.setting(dual_channel) == "yes") needed.emplace_back("sync");
     std::string name = user_of(at);
     if (const redis::AclDenial* denial = recent_denial(at.to, "command");
         name.empty() && link.state == LinkState::refused && denial != nullptr && denial->object == "ping")
@@ -260,11 +287,10 @@ std::optional<LinkFault> permission_fault(const InspectedLink& at) {
                 remove_from_file(at.facts, node, directive)};
         // A replica takes NOPERM as an answer to its PING.
         if (link.is_replication() && command == "ping") continue;
-        if (entry->exists && user != nullptr && !user->may_run(command, entry->categories))
-            rules.push_back(fmt::format("+{}", command));
+        if (entry->exists && user != nullptr)
+            for (std::string& rule : user->lacks(command, entry->categories, {.channels = {hello_channel_rule}}))
+                if (std::ranges::count(rules, rule) == 0) rules.push_back(std::move(rule));
     }
-    if (user != nullptr && !link.is_replication() && !user->may_use_channel(hello_channel))
-        rules.push_back(fmt::format("&{}", hello_channel));
     if (rules.empty()) return std::nullopt;
     return LinkFault{Layer::permissions, node, "user " + name,
                      fmt::format("the ACL user {} lacks {} on {}", printable(name), fmt::join(rules, " "), node),

@@ -59,21 +59,9 @@ std::optional<LinkFault> logged_fault(const InspectedLink& at) {
 
 // Settings that can break a link in ways that only the log shows.
 constexpr std::array link_settings{
-    "bind-source-addr", "tls-ca-cert-file",   "tls-ca-cert-dir",         "tls-auth-clients",
-    "tls-ciphers",      "tls-ciphersuites",   "tls-protocols",           "tls-client-cert-file",
-    "repl-timeout",     "repl-diskless-load", "repl-diskless-sync-delay"};
-
-// The value that more than half of the nodes have, if it is not that of this one.
-std::optional<std::string> usual_value(const failover::Facts& facts, const Inspection& node, const char* setting) {
-    std::map<std::string, size_t> votes;
-    for (const auto& [name, other] : facts.inspections)
-        if (other.settings.contains(setting)) votes[other.setting(setting)]++;
-    for (const auto& [value, count] : votes)
-        if (2 * count > facts.instance.nodes.size() && node.settings.contains(setting) &&
-            value != node.setting(setting))
-            return value;
-    return std::nullopt;
-}
+    "bind-source-addr",         "tls-ca-cert-file", "tls-ca-cert-dir",      "tls-auth-clients", "tls-ciphers",
+    "tls-ciphersuites",         "tls-protocols",    "tls-client-cert-file", "repl-timeout",     "repl-diskless-load",
+    "repl-diskless-sync-delay", "dbfilename"};
 
 LinkFault unknown_fault(const InspectedLink& at) {
     const Link& link = at.link;
@@ -84,14 +72,23 @@ LinkFault unknown_fault(const InspectedLink& at) {
                     at.hints.read_log(*link.from.node, at.from.setting("logfile"))};
     if (link.is_replication() && repeats_full_resyncs(at))
         fault.why += fmt::format("; {} has started {} full resyncs", link.to.name(), *at.to.counter("sync_full"));
-    if (!link.is_replication() && at.to.certificate)
+    if (!link.is_replication() && at.to.certificate) {
         fault.why += "; a Sentinel does not show its tls-replication and tls-ca-cert-file";
+        if (redis::has_flag(link.from.sentinel->master->flags, "s_down"))
+            fault.fix += "\nif it is off: " + set_in_file(at.facts, link.from.name(), {"tls-replication yes"});
+    }
     for (const LinkEnd* end : {&link.from, &link.to})
-        for (const char* setting : link_settings)
-            if (const std::optional<std::string> usual = usual_value(at.facts, *end->inspection, setting)) {
-                fault.why += fmt::format("; {} of {} differs from the other nodes", setting, end->name());
-                fault.fix += "\nif the log confirms it: " + set_on(at.hints, *end->node, setting, *usual);
-            }
+        for (const std::string setting : link_settings) {
+            const std::optional<std::string> usual = usual_value(at.facts, setting);
+            if (!usual || !end->inspection->settings.contains(setting) || *usual == end->inspection->setting(setting))
+                continue;
+            fault.why += fmt::format("; {} of {} differs from the other nodes", setting, end->name());
+            // From 7.0 on, CONFIG SET refuses to change where a server writes.
+            fault.fix +=
+                "\nif the log confirms it: " +
+                (setting == "dbfilename" ? set_in_file(at.facts, end->name(), {usual_directive(at.facts, setting)})
+                                         : set_on(at.hints, *end->node, setting, *usual));
+        }
     return fault;
 }
 
@@ -126,6 +123,15 @@ std::optional<LinkFault> diagnose(const failover::Facts& facts, const Link& link
     if (!fault && (link.is_broken() || (link.state == LinkState::resyncing && repeats_full_resyncs(at))))
         return unknown_fault(at);
     return fault;
+}
+
+std::vector<FaultyLink> faulty_links(const failover::Facts& facts) {
+    std::vector<FaultyLink> found;
+    for (Link& link : links_of(facts))
+        if (std::optional<LinkFault> fault = diagnose(facts, link))
+            found.push_back({std::move(link), std::move(*fault)});
+    std::ranges::stable_partition(found, [](const FaultyLink& one) { return one.link.is_in_trouble(); });
+    return found;
 }
 
 }  // namespace redisctl::health

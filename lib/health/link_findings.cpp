@@ -1,6 +1,6 @@
 #include "health/link_findings.h"
 
-#include "health/links.h"
+#include "health/lockout.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,21 +14,6 @@ namespace redisctl::health {
 
 namespace {
 
-struct FaultyLink {
-    Link link;
-    LinkFault fault;
-};
-
-// Those in trouble first.
-std::vector<FaultyLink> faulty_links(const failover::Facts& facts) {
-    std::vector<FaultyLink> found;
-    for (Link& link : links_of(facts))
-        if (std::optional<LinkFault> fault = diagnose(facts, link))
-            found.push_back({std::move(link), std::move(*fault)});
-    std::ranges::stable_partition(found, [](const FaultyLink& one) { return one.link.is_in_trouble(); });
-    return found;
-}
-
 bool is_about_own_link(const Finding& finding) {
     return finding.code == "REPLICA_LINK_DOWN" || finding.code == "REPLICA_SYNCING" ||
            finding.code == "SENTINEL_LINK_DOWN";
@@ -41,6 +26,19 @@ bool follows_from_sentinel_links(const Finding& finding) {
         "SENTINEL_MASTER_DOWN", "SENTINEL_UNKNOWN_PEER", "SENTINEL_GHOSTS",
         "SENTINEL_EPOCHS"};
     return finding.severity != Severity::info && std::ranges::count(codes, finding.code) > 0;
+}
+
+// A Sentinel that refuses connections is also why the others miss its vote.
+bool explain_lockout(const failover::Facts& facts, const std::vector<LinkFault>& lockouts, Finding& finding) {
+    const auto found = std::ranges::find_if(lockouts, [&](const LinkFault& one) {
+        return finding.code.starts_with("NODE_") ? one.node == finding.node
+                                                 : follows_from_sentinel_links(finding) && !facts.index_of(one.node);
+    });
+    if (found == lockouts.end()) return false;
+    if (found->node == finding.node && !found->why.empty()) finding.message += "; " + found->why;
+    finding.hint = found->fix;
+    finding.hint_command.clear();
+    return finding.code.starts_with("NODE_");
 }
 
 std::string effect_of(const Link& link) {
@@ -63,9 +61,11 @@ std::string code_of(const FaultyLink& one) {
 
 }  // namespace
 
-void explain_link_findings(const failover::Facts& facts, std::vector<Finding>& findings) {
-    const std::vector<FaultyLink> faulty = faulty_links(facts);
+void explain_link_findings(const failover::Facts& facts, const std::vector<FaultyLink>& faulty,
+                           std::vector<Finding>& findings) {
+    const std::vector<LinkFault> locked_out = lockouts(facts);
     for (Finding& finding : findings) {
+        if (explain_lockout(facts, locked_out, finding)) continue;
         const bool own = is_about_own_link(finding), of_sentinels = follows_from_sentinel_links(finding);
         const bool asks_for_diagnosis = finding.hint_command == "doctor";
         if (!own && !of_sentinels && !asks_for_diagnosis) continue;
@@ -94,14 +94,12 @@ void explain_link_findings(const failover::Facts& facts, std::vector<Finding>& f
     }
 }
 
-std::vector<Finding> find_link_faults(const failover::Facts& facts, const std::vector<Finding>& explained) {
+std::vector<Finding> find_link_faults(const failover::Facts& facts, const std::vector<FaultyLink>& faulty,
+                                      const std::vector<Finding>& explained) {
     topology::Findings out(facts.instance, facts.picture);
     std::set<std::pair<std::string, std::string>> reported;
-    for (const FaultyLink& one : faulty_links(facts)) {
+    for (const FaultyLink& one : faulty) {
         const std::string code = code_of(one);
-        // Without Sentinels only redisctl demotes the master, and it sets tls-replication when it does.
-        const bool is_master = one.link.is_replication() && one.link.from.redis->view->role == redis::Role::master;
-        if (is_master && one.fault.setting == "tls-replication" && facts.picture.sentinels.empty()) continue;
         if (one.fault.layer == Layer::unknown || !reported.emplace(one.fault.node, one.fault.setting).second) continue;
         const auto names_it = [&](const Finding& finding) {
             return finding.message.find(one.fault.why) != std::string::npos;

@@ -13,23 +13,10 @@ namespace redisctl::health {
 
 namespace {
 
-struct BufferLimit {
-    int64_t hard = 0, soft = 0, soft_seconds = 0;
-};
-
-// "normal 0 0 0 slave 268435456 67108864 60 pubsub …"
-BufferLimit replica_buffer_limit(const Inspection& master) {
-    const std::string text = master.setting("client-output-buffer-limit");
-    const std::vector<std::string_view> words = split(text, ' ');
-    const auto number = [&](size_t i) { return parse_int(words[i]).value_or(0); };
-    for (size_t i = 0; i + 3 < words.size(); i++)
-        if (words[i] == "slave" || words[i] == "replica") return {number(i + 1), number(i + 2), number(i + 3)};
-    return {};
-}
-
 std::optional<LinkFault> output_buffer_fault(const InspectedLink& at) {
     if (!at.link.is_replication() || !at.link.is_in_trouble() || !repeats_full_resyncs(at)) return std::nullopt;
-    const BufferLimit limit = replica_buffer_limit(at.to);
+    const auto limit =
+        redis::replica_buffer_limit(at.to.setting("client-output-buffer-limit")).value_or(redis::BufferLimit());
     const int64_t rate = at.to.write_rate.value_or(0);
     const int64_t seconds = std::max({int64_t{1}, at.to.counter("rdb_last_bgsave_time_sec").value_or(0),
                                       at.to.counter("rdb_current_bgsave_time_sec").value_or(0)});
@@ -66,7 +53,7 @@ std::optional<LinkFault> capacity_fault(const InspectedLink& at) {
     const std::string larger = std::to_string(std::max<int64_t>(2 * *limit, 10'000));
     return LinkFault{Layer::capacity, to.name(), "maxclients",
                      fmt::format("{} has reached maxclients {}", to.name(), *limit),
-                     to.sentinel != nullptr ? set_in_file(at.facts, to.name(), "maxclients " + larger)
+                     to.sentinel != nullptr ? set_in_file(at.facts, to.name(), {"maxclients " + larger})
                                             : set_on(at.hints, *to.node, "maxclients", larger)};
 }
 
@@ -109,6 +96,14 @@ std::optional<LinkFault> timing_fault(const InspectedLink& at) {
             Layer::timing, at.link.to.name(), "repl-diskless-sync-delay",
             fmt::format("{} waits {} s before a full resync (repl-diskless-sync-delay)", at.link.to.name(), *delay),
             set_on(at.hints, *at.link.to.node, "repl-diskless-sync-delay", "5")};
+    if (const int64_t micros = at.to.number("rdb-key-save-delay").value_or(0) * redis::count_keys(at.to.info);
+        at.link.is_replication() && at.link.is_in_trouble() && micros > default_timeout * 1'000'000)
+        return LinkFault{
+            Layer::timing, at.link.to.name(), "rdb-key-save-delay",
+            fmt::format("rdb-key-save-delay makes a full resync from {} take {} s", at.link.to.name(),
+                        micros / 1'000'000),
+            set_on(at.hints, *at.link.to.node, "rdb-key-save-delay", "0") + "\n" +
+                at.hints.command("exec", "--node", at.link.to.name(), "--", "CLIENT", "KILL", "TYPE", "replica")};
     const auto timeout = at.from.number("repl-timeout"), period = at.to.number("repl-ping-replica-period");
     if (!timeout || !period || *timeout > *period) return std::nullopt;
     const bool period_is_long = *period > default_period && *timeout > default_period;

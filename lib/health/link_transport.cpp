@@ -13,31 +13,42 @@ namespace redisctl::health {
 
 namespace {
 
-bool is_host_name(std::string_view host) {
-    return host.find(':') == host.npos && host.find_first_not_of("0123456789.") != host.npos;
-}
-
 std::string announce_setting(const LinkEnd& end, std::string_view part) {
     return fmt::format("{}announce-{}", end.sentinel != nullptr ? "" : "replica-", part);
 }
 
-// A master lists the address that a replica gave when it connected, so the replica must connect again.
 std::string stop_announcing(const InspectedLink& at, const std::string& setting) {
     const LinkEnd& to = at.link.to;
-    std::string fix = set_on(at.hints, *to.node, setting, setting.ends_with("ip") ? "" : "0");
-    if (to.redis != nullptr)
-        fix += "\n" + at.hints.command("exec", "--node", to.name(), "--", "CLIENT", "KILL", "TYPE", "master");
+    // Set to "", a Sentinel announces the empty string.
+    if (setting == "announce-ip") return remove_from_file(at.facts, to.name(), "sentinel announce-ip");
+    std::string fix = set_on(at.hints, *to.node, setting, setting.ends_with("port") ? "0" : "");
+    const auto then = [&](const std::string& node, auto... words) {
+        fix += "\n" + at.hints.command("exec", "--node", node, "--", words...);
+    };
+    // A master lists the address that a replica gave when it connected.
+    if (to.redis != nullptr) then(to.name(), "CLIENT", "KILL", "TYPE", "master");
+    // Sentinels that take the master's address for a replica's tell it to follow itself, until they are reset.
+    for (const topology::NodePicture& node : at.facts.picture.nodes) {
+        if (node.master_node != node.name || at.to.announced != AnnouncedAddress::other_process) continue;
+        for (const topology::SentinelPicture& sentinel : at.facts.picture.sentinels)
+            if (sentinel.master) then(sentinel.name, "SENTINEL", "RESET", sentinel.master->name);
+        then(node.name, "REPLICAOF", "NO", "ONE");
+    }
     return fix;
 }
 
 std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     const Link& link = at.link;
-    const std::string ip_setting = announce_setting(link.to, "ip"), port_setting = announce_setting(link.to, "port");
+    std::string ip_setting = announce_setting(link.to, "ip");
+    // Unless it announces another, a replica is listed with the address that it connects from.
+    if (at.to.setting(ip_setting).empty()) ip_setting = "bind-source-addr";
+    const std::string port_setting = announce_setting(link.to, "port");
     const std::string ip = at.to.setting(ip_setting);
     const int64_t port = at.to.number(port_setting).value_or(0);
     // A master is reached at the address in the other side's configuration.
     if (link.to.redis != nullptr && link.to.redis->view->role == redis::Role::master) return std::nullopt;
-    if (link.state == LinkState::unknown_to && is_host_name(ip) && at.from.setting("resolve-hostnames") == "no")
+    if (link.state == LinkState::unknown_to && topology::is_host_name(ip) &&
+        at.from.setting("resolve-hostnames") == "no")
         return LinkFault{Layer::address, link.from.name(), "resolve-hostnames",
                          fmt::format("{} announces the name {} ({}), but {} has resolve-hostnames no", link.to.name(),
                                      printable(ip), ip_setting, link.from.name()),
@@ -53,7 +64,7 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
         effect = "nothing listens there";
     // In Kubernetes every replica announces its pod's name, so a broken link proves nothing about the name.
     else if (link.state == LinkState::down && !link.is_replication() && at.to.announced != AnnouncedAddress::itself &&
-             (other_port || !is_host_name(ip)))
+             (other_port || !topology::is_host_name(ip)))
         effect = "it cannot be reached there";
     else
         return std::nullopt;
@@ -77,7 +88,7 @@ std::optional<LinkFault> local_only_fault(const InspectedLink& at) {
         return LinkFault{
             Layer::address, link.to.name(), "bind",
             fmt::format("{} listens only on its loopback interface (bind {})", link.to.name(), printable(bind)),
-            set_in_file(at.facts, link.to.name(), "bind * -::*")};
+            set_in_file(at.facts, link.to.name(), {"bind * -::*"})};
     // Before 7.0, any bind directive turns protected mode off.
     const redis::AclUser* anybody = at.to.user("default");
     const bool applies = bind.empty() || failover::at_least(redis::text_of(at.to.info, "redis_version"), "7.0") == true;
@@ -125,6 +136,10 @@ std::optional<LinkFault> tls_fault(const InspectedLink& at) {
         const int64_t port = link.port != 0                                                 ? link.port
                              : plain_port == 0 || at.to.setting("tls-replication") == "yes" ? tls_port
                                                                                             : plain_port;
+        // Without Sentinels only redisctl demotes the master, and it turns tls-replication on when it does.
+        if (link.from.redis->view->role == redis::Role::master && at.facts.picture.sentinels.empty() && port != 0 &&
+            port == tls_port)
+            uses_tls = true;
         if (port != 0 && port == (uses_tls ? plain_port : tls_port))
             return LinkFault{
                 Layer::tls, link.from.name(), "tls-replication",
@@ -141,8 +156,13 @@ std::optional<LinkFault> tls_fault(const InspectedLink& at) {
     if (!uses_tls) return std::nullopt;
     if (auto fault = certificate_fault(at, link.to)) return fault;
     const bool presents_server_certificate = link.is_replication() && at.from.setting("tls-client-cert-file").empty();
-    return presents_server_certificate && at.to.setting("tls-auth-clients") != "no" ? certificate_fault(at, link.from)
-                                                                                    : std::nullopt;
+    if (!presents_server_certificate || at.to.setting("tls-auth-clients") == "no") return std::nullopt;
+    if (!at.from.certificate || at.from.certificate->for_clients) return certificate_fault(at, link.from);
+    return LinkFault{
+        Layer::tls, link.from.name(), "tls-cert-file",
+        fmt::format("{} has no tls-client-cert-file, and its tls-cert-file is not valid for clients (clientAuth)",
+                    link.from.name()),
+        "install one for servers and clients, then: " + load_certificate(at.facts, *link.from.node)};
 }
 
 }  // namespace redisctl::health

@@ -53,6 +53,13 @@ struct LinkFault {
 // layer is `unknown`, and the fix names the log to read.
 std::optional<LinkFault> diagnose(const failover::Facts& facts, const Link& link);
 
+struct FaultyLink {
+    Link link;
+    LinkFault fault;
+};
+// All links that have a fault, those in trouble first.
+std::vector<FaultyLink> faulty_links(const failover::Facts& facts);
+
 // The commands that any link needs at its target.
 std::set<std::string> commands_of_links();
 

@@ -4,14 +4,15 @@
 #include "changes/lock/lock.h"
 #include "net/endpoint.h"
 #include "redis/acl.h"
+#include "redis/client_list.h"
+#include "redis/command_facts.h"
 #include "redis/reply_error.h"
+#include "redis/sensitive.h"
 #include "topology/addresses.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
-#include <span>
 #include <utility>
 
 namespace redisctl::failover {
@@ -60,37 +61,8 @@ const std::vector<Needed>& needed_by_sentinels() {
     return list;
 }
 
-constexpr std::array settings{
-    "maxmemory",
-    "maxmemory-policy",
-    "appendonly",
-    "save",
-    "maxclients",
-    "min-replicas-to-write",
-    "min-replicas-max-lag",
-    "tls-replication",
-    "masteruser",
-    "masterauth",
-
-    "repl-backlog-size",
-    "repl-ping-replica-period",
-    "replica-announce-ip",
-    "replica-announce-port",
-    "replica-read-only",
-    "replica-priority",
-    "replica-ignore-disk-write-errors",
-    "repl-diskless-load",
-    "notify-keyspace-events",
-    "timeout",
-    "lua-time-limit",
-    "client-output-buffer-limit",
-    "databases",
-    "hz",
-    "dir",
-};
-
-// The questions before CONFIG GET, in this order.
-enum Question : size_t { info, role, command_info, whoami, modules, command_calls, clients, listeners, first_setting };
+// In the order of first_questions().
+enum Question : size_t { info, role, command_info, whoami, modules, command_calls, clients, listeners, config };
 
 Request command_info_request() {
     Request request = {"COMMAND", "INFO"};
@@ -101,34 +73,6 @@ Request command_info_request() {
 // An INFO of all sections answers as each of its sections would.
 Result<redis::NodeView> read_view(const Value& all, const Value& role) {
     return redis::parse_node_view({all, all, all, role});
-}
-
-void read_settings(std::span<const Value> replies, NodeFacts& facts) {
-    Settings found;
-    for (size_t i = 0; i < settings.size(); i++) {
-        if (replies[i].is_error()) {
-            facts.settings = fail(redis::reply_error(replies[i], "CONFIG GET"));
-            return;
-        }
-        const auto pair = replies[i].as_array();
-        if (!pair || (*pair)->size() < 2) continue;  // the server has no such setting
-        const auto value = (**pair)[1].as_text();
-        if (!value) continue;
-        const std::string_view name = settings[i];
-        if (name == "masterauth")
-            found.master_password = Secret(std::string(*value));
-        else
-            found.values.emplace(name, *value);
-    }
-    facts.settings = std::move(found);
-}
-
-// Element 6 of a command's description, from 6.0 on: "@admin" …
-std::vector<std::string> categories_of(const Value& command) {
-    std::vector<std::string> categories;
-    if (command.elements.size() < 7) return categories;
-    for (const Value& category : command.elements[6].elements) categories.push_back(lower(category.text));
-    return categories;
 }
 
 // Of our own list; what has subcommands is renamed as a whole.
@@ -148,7 +92,7 @@ void read_allowed_commands(const Value& reply, NodeFacts& facts) {
         const Value& command = (**commands)[i];
         const std::string key(needed()[i].key);
         facts.abilities[key] = command.is_nil() ? Ability::missing : known;
-        facts.categories[key] = categories_of(command);
+        facts.categories[key] = read_command_entry(command).categories;
     }
     for (const Needed& one : needed_by_sentinels())
         if (of_same_command(facts, one)->second == Ability::missing)
@@ -157,19 +101,8 @@ void read_allowed_commands(const Value& reply, NodeFacts& facts) {
 
 Result<std::vector<std::string>> read_modules(const Value& reply, const Value& statistics,
                                               const redis::NodeView& view) {
-    if (reply.is_error()) return fail(redis::reply_error(reply, "MODULE LIST"));
-    TRY_ASSIGN(const auto* list, reply.as_array());
-    std::vector<std::string> names;
-    for (const Value& module : *list) {
-        std::string name, path;
-        for (size_t i = 0; i + 1 < module.elements.size(); i += 2) {
-            if (module.elements[i].text == "name") name = printable(module.elements[i + 1].text);
-            if (module.elements[i].text == "path") path = module.elements[i + 1].text;
-        }
-        // Valkey 9's engine of EVAL, a part of the server and no file: it writes when a client says so, and only then.
-        if (name == "lua" && path == "lua") continue;
-        names.push_back(std::move(name));
-    }
+    TRY_ASSIGN(const std::set<std::string> all, read_module_names(reply));
+    std::vector<std::string> names(all.begin(), all.end());
     const auto text = statistics.as_text();
     if (!text) return names;
     // A write during a pause crashes the server. Of the modules that come with Redis 8, two write outside a client's
@@ -182,30 +115,21 @@ Result<std::vector<std::string>> read_modules(const Value& reply, const Value& s
     return names;
 }
 
-std::string field_of(std::string_view line, std::string_view name) {
-    for (const std::string_view field : split(line, ' '))
-        if (field.starts_with(name)) return printable(field.substr(name.size()));
-    return {};
-}
-
 Result<Company> read_company(const Value& clients, const Value& listeners, std::string_view own_name) {
-    if (clients.is_error()) return fail(redis::reply_error(clients, "CLIENT LIST"));
-    TRY_ASSIGN(const std::string_view text, clients.as_text());
+    TRY_ASSIGN(const std::vector<redis::ConnectedClient> list, redis::read_client_list(clients));
     Company company;
-    for (const std::string_view line : split(text, '\n')) {
-        std::string name = field_of(line, "name=");
+    for (const redis::ConnectedClient& client : list) {
         if (!company.local_address)
-            if (const auto local = net::parse_host_port(field_of(line, "laddr="), 0);
+            if (const auto local = net::parse_host_port(client.local_address, 0);
                 local && local->port != 0 && !topology::is_loopback(local->host))
                 company.local_address = *local;
-        if (name.starts_with("sentinel-")) {
-            company.sentinels.push_back(std::move(name));
-            if (std::string user = field_of(line, "user="); !user.empty())
-                company.sentinel_users.push_back(std::move(user));
-        } else if (names_operation(name) && name != own_name &&
+        if (client.name.starts_with("sentinel-")) {
+            company.sentinels.push_back(printable(client.name));
+            if (!client.user.empty()) company.sentinel_users.push_back(printable(client.user));
+        } else if (names_operation(client.name) && client.name != own_name &&
                    // The server keeps the connections of a vanished machine for a quarter of an hour.
-                   Millis(1000 * parse_int(field_of(line, "idle=")).value_or(0)) < lock_lifetime)
-            company.operations.push_back(std::move(name));
+                   Millis(1000 * client.idle_seconds.value_or(0)) < lock_lifetime)
+            company.operations.push_back(client.name);
     }
     for (auto* names : {&company.operations, &company.sentinels, &company.sentinel_users}) {
         std::sort(names->begin(), names->end());
@@ -255,23 +179,56 @@ void read_sentinel_rules(const Value& user, NodeFacts& facts) {
 
 }  // namespace
 
+// [name, arity, [flag…], first key, last key, step, [category…], …]
+health::CommandEntry read_command_entry(const Value& entry) {
+    health::CommandEntry command;
+    command.exists = redis::is_known(entry);
+    if (entry.elements.size() > 2) {
+        command.writes = std::ranges::count(entry.elements[2].elements, "write", &Value::text) > 0;
+        command.is_admin = std::ranges::count(entry.elements[2].elements, "admin", &Value::text) > 0;
+    }
+    if (entry.elements.size() > 6)
+        for (const Value& category : entry.elements[6].elements) command.categories.push_back(lower(category.text));
+    return command;
+}
+
+Result<std::set<std::string>> read_module_names(const Value& reply) {
+    if (reply.is_error()) return fail(redis::reply_error(reply, "MODULE LIST"));
+    TRY_ASSIGN(const auto* list, reply.as_array());
+    std::set<std::string> names;
+    for (const Value& module : *list) {
+        std::map<std::string, std::string> fields;
+        for (size_t i = 0; i + 1 < module.elements.size(); i += 2)
+            fields[module.elements[i].text] = module.elements[i + 1].text;
+        // Valkey 9's script engine is a part of the server: it has no data, and writes only for a client.
+        if (fields["name"] != "lua" || fields["path"] != "lua") names.insert(printable(fields["name"]));
+    }
+    return names;
+}
+
+Result<Settings> read_settings(const Value& reply) {
+    TRY_ASSIGN(redis::InfoFields values, redis::read_pairs(reply, "CONFIG GET"));
+    Secret password(redis::text_of(values, "masterauth") + redis::text_of(values, "sentinel-pass"));
+    std::erase_if(values, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
+    return Settings{std::move(values), std::move(password)};
+}
+
 std::vector<Request> first_questions() {
-    std::vector<Request> questions = {{"INFO"},
-                                      {"ROLE"},
-                                      command_info_request(),
-                                      {"ACL", "WHOAMI"},
-                                      {"MODULE", "LIST"},
-                                      {"INFO", "everything"},
-                                      {"CLIENT", "LIST", "TYPE", "normal"},
-                                      {"PUBSUB", "NUMSUB", "__sentinel__:hello"}};
-    for (const char* name : settings) questions.push_back({"CONFIG", "GET", name});
-    return questions;
+    return {{"INFO"},
+            {"ROLE"},
+            command_info_request(),
+            {"ACL", "WHOAMI"},
+            {"MODULE", "LIST"},
+            {"INFO", "everything"},
+            {"CLIENT", "LIST", "TYPE", "normal"},
+            {"PUBSUB", "NUMSUB", "__sentinel__:hello"},
+            {"CONFIG", "GET", "*"}};
 }
 
 Result<NodeFacts> read_first(const std::vector<Value>& replies, std::string_view own_name) {
-    if (replies.size() != first_setting + settings.size())
-        return fail(ErrorCode::protocol, fmt::format("the node sent {} replies to {} requests", replies.size(),
-                                                     first_setting + settings.size()));
+    if (replies.size() != config + 1)
+        return fail(ErrorCode::protocol,
+                    fmt::format("the node sent {} replies to {} requests", replies.size(), config + 1));
     NodeFacts facts;
     TRY_ASSIGN(redis::NodeView view, read_view(replies[info], replies[role]));
     facts.view = std::move(view);
@@ -280,7 +237,7 @@ Result<NodeFacts> read_first(const std::vector<Value>& replies, std::string_view
     read_allowed_commands(replies[command_info], facts);
     facts.modules = read_modules(replies[modules], replies[command_calls], *facts.view);
     facts.company = read_company(replies[clients], replies[listeners], own_name);
-    read_settings(std::span(replies).subspan(first_setting), facts);
+    facts.settings = read_settings(replies[config]);
     return facts;
 }
 

@@ -6,10 +6,17 @@
 #include "redis/codec.h"
 #include "redis/value.h"
 
+#include <set>
 #include <string_view>
 #include <vector>
 
 namespace redisctl::failover {
+
+health::CommandEntry read_command_entry(const redis::Value& entry);          // one element of COMMAND INFO
+Result<std::set<std::string>> read_module_names(const redis::Value& reply);  // of MODULE LIST
+
+// The reply to CONFIG GET, or to SENTINEL CONFIG GET. Errors: an error reply, protocol.
+Result<Settings> read_settings(const redis::Value& reply);
 
 // First round: everything that needs no answer before it. CONFIG GET a name at a time, because servers before 7.0 take
 // only one pattern; all go in one write.

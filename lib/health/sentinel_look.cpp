@@ -34,28 +34,15 @@ Views views_of(const topology::Picture& picture) {
     return views;
 }
 
-// One for each Sentinel of the instance; those that did not answer, or watch none of our masters, are not asked.
-std::vector<Memories> ask_memories(Context& context, const Look& look) {
-    std::vector<fleet::Call> calls;
-    for (size_t i = 0; i < look.pictures.size(); i++)
-        for (size_t n = 0; n < look.pictures[i].sentinels.size(); n++)
-            if (const auto& master = look.pictures[i].sentinels[n].master)
-                calls.push_back(
-                    {&look.found.inventory.instances[i].sentinels[n], redis::sentinel_memory_requests(master->name)});
-    const std::vector<fleet::Outcome> outcomes = context.ask(calls);
-    std::vector<Memories> memories(look.pictures.size());
-    size_t next = 0;
-    for (size_t i = 0; i < look.pictures.size(); i++)
-        for (const topology::SentinelPicture& sentinel : look.pictures[i].sentinels) {
-            if (!sentinel.master) {
-                memories[i].push_back(fail(sentinel.error.value_or(
-                    Error{ErrorCode::not_found, "it watches no master of this instance", {}, {}, "WATCHES_NOTHING"})));
-                continue;
-            }
-            const fleet::Outcome& outcome = outcomes[next++];
-            memories[i].push_back(outcome.replies ? redis::parse_sentinel_memory(*outcome.replies)
-                                                  : fail(outcome.replies.error()));
-        }
+// One for each Sentinel of the instance.
+Memories memories_of(const topology::Picture& picture) {
+    const Error unrelated{ErrorCode::not_found, "it watches no master of this instance", {}, {}, "WATCHES_NOTHING"};
+    Memories memories;
+    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+        memories.push_back(!sentinel.master ? fail(sentinel.error.value_or(unrelated))
+                           : sentinel.master->memory
+                               ? Result<redis::SentinelMemory>(*sentinel.master->memory)
+                               : fail(ErrorCode::server, "it refuses SENTINEL REPLICAS or SENTINEL SENTINELS"));
     return memories;
 }
 
@@ -117,9 +104,10 @@ std::string foreign_master(const redis::SentinelView& view, const fleet::Node& s
 // Plain hosts: what the Sentinels of the instance's master remember and nobody named. Those that answer, each process
 // once, are added. One that watches another master remembers that one's Sentinels, and they are not ours.
 // Nor is one that nobody named and that watches another system's master; it is told of in `strangers`, by its address.
-bool add_remembered(Context& context, Look& look, const Memories& memories, const topology::Council& council,
+bool add_remembered(Context& context, Look& look, const topology::Council& council,
                     std::map<std::string, std::string>& strangers) {
     fleet::Instance& instance = look.found.inventory.instances.front();
+    const Memories memories = memories_of(look.pictures.front());
     std::vector<fleet::Node> nodes, sentinels;
     const auto add = [](std::vector<fleet::Node>& to, const std::vector<fleet::Node>& known,
                         const redis::Remembered& told, const fleet::Node& speaker, fleet::NodeKind kind) {
@@ -204,8 +192,7 @@ namespace {
 
 // A short name ("redis-2") is another pod in every namespace.
 bool is_whole(const std::string& host, const std::string& ns) {
-    const bool ip = host.find(':') != std::string::npos || host.find_first_not_of("0123456789.") == std::string::npos;
-    return ip || (host + ".").find("." + ns + ".") != std::string::npos;
+    return !topology::is_host_name(host) || (host + ".").find("." + ns + ".") != std::string::npos;
 }
 
 Views unasked(const fleet::Instance& instance) {
@@ -263,18 +250,15 @@ std::vector<Finding> SentinelLook::findings(size_t instance) const {
             std::ranges::none_of(findings, is_same))
             findings.push_back(finding);
     }
-    if (!inspected.empty()) health::explain_link_findings(inspected[instance], findings);
+    if (!inspected.empty())
+        health::explain_link_findings(inspected[instance], health::faulty_links(inspected[instance]), findings);
     critical_first(findings);
     return findings;
 }
 
 Result<void> SentinelLook::inspect(Context& context) {
-    for (size_t i = 0; i < look.pictures.size(); i++) {
-        failover::Facts& facts = inspected.emplace_back();
-        facts.instance = look.found.inventory.instances[i];
-        facts.picture = look.pictures[i];
-        TRY(health::inspect(context, facts));
-    }
+    for (size_t i = 0; i < look.pictures.size(); i++)
+        TRY(health::inspect(context, inspected.emplace_back(health::facts_of(look, i))));
     return {};
 }
 
@@ -289,16 +273,13 @@ Result<SentinelLook> look_at_sentinels(Context& context) {
         others->all.push_back(books_of(instance, unasked(instance)));
     result.others = others;
     TRY(keep_those_with_sentinels(result.look));
-    std::vector<Memories> memories = ask_memories(context, result.look);
     std::vector<topology::Refusals> refusals(result.look.pictures.size());
     const auto compared = [&](size_t i) {
-        return topology::compare(result.look.found.inventory.instances[i], result.look.pictures[i], memories[i],
-                                 result.whose(i), refusals[i]);
+        return topology::compare(result.look.found.inventory.instances[i], result.look.pictures[i],
+                                 memories_of(result.look.pictures[i]), result.whose(i), refusals[i]);
     };
-    for (int i = 0; i < rounds && !context.in_kubernetes(); i++) {
-        if (!add_remembered(context, result.look, memories.front(), compared(0), others->strangers)) break;
-        memories = ask_memories(context, result.look);
-    }
+    for (int i = 0; i < rounds && !context.in_kubernetes(); i++)
+        if (!add_remembered(context, result.look, compared(0), others->strangers)) break;
     refusals = ask_refusals(context, result.look);
     for (size_t i = 0; i < result.look.pictures.size(); i++) result.councils.push_back(compared(i));
     return result;

@@ -7,7 +7,6 @@
 #include "topology/addresses.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <functional>
 #include <map>
 #include <utility>
@@ -195,13 +194,10 @@ class Survey {
     Result<QuitCounts> count_quits() {
         TRY_ASSIGN(const auto outcomes, ask_present({redis::Request{"INFO", "commandstats"}}));
         QuitCounts counts{now(), {}};
-        for (const auto& [node, outcome] : outcomes) {
-            if (!outcome.replies) continue;
-            constexpr std::string_view field = "cmdstat_quit:calls=";
-            const std::string& text = outcome.replies->front().text;
-            const size_t at = text.find(field);
-            counts.calls[node] = at == text.npos ? 0 : std::atoll(text.c_str() + at + field.size());
-        }
+        for (const auto& [node, outcome] : outcomes)
+            if (outcome.replies)
+                counts.calls[node] =
+                    redis::statistic_of(redis::parse_info(outcome.replies->front().text), "cmdstat_quit", "calls");
         return counts;
     }
 

@@ -127,16 +127,6 @@ void check_lacking(const StartFacts& start, Checks& out) {
                                                        : fmt::format("unknown: {}", fmt::join(lacking.commands, ", ")));
 }
 
-// "normal 0 0 0 slave 268435456 67108864 60 pubsub …": the hard limit of replicas; 0: none.
-std::optional<int64_t> replica_buffer(const NodeFacts& source) {
-    const std::string* value = setting(source, "client-output-buffer-limit");
-    if (value == nullptr) return std::nullopt;
-    const std::vector<std::string_view> words = split(*value, ' ');
-    for (size_t i = 0; i + 1 < words.size(); i++)
-        if (words[i] == "slave" || words[i] == "replica") return parse_int(words[i + 1]);
-    return std::nullopt;
-}
-
 // A server that never had a replica keeps no offset; then all that its clients send has to stand for their writes.
 std::optional<int64_t> written_in_a_second(NodeFacts source) {
     if (source.view->backlog_active == false && source.earlier && source.later) {
@@ -150,14 +140,15 @@ std::optional<int64_t> written_in_a_second(NodeFacts source) {
 void check_buffer(const StartFacts& start, const NodeFacts& source, Checks& out) {
     Verdicts buffer(out, "output-buffer", start.sides.source, "room for what is written during the copy",
                     "raise the replica class of client-output-buffer-limit on the source for the copy");
-    const auto limit = replica_buffer(source), rate = written_in_a_second(source),
-               used = redis::count_of(source.info, "used_memory");
+    const std::string* limits = setting(source, "client-output-buffer-limit");
+    const auto limit = redis::replica_buffer_limit(limits != nullptr ? *limits : "");
+    const auto rate = written_in_a_second(source), used = redis::count_of(source.info, "used_memory");
     if (!limit || !rate || !used) return buffer.warn("unknown");
     const int64_t needed = *rate * (*used / copied_in_a_second + 1);
-    buffer.warn_unless(*limit == 0 || needed < *limit,
-                       *limit == 0
+    buffer.warn_unless(limit->hard == 0 || needed < limit->hard,
+                       limit->hard == 0
                            ? "no limit"
-                           : fmt::format("{}, about {} needed", failover::bytes(*limit), failover::bytes(needed)));
+                           : fmt::format("{}, about {} needed", failover::bytes(limit->hard), failover::bytes(needed)));
 }
 
 // By its loopback the target would follow itself.

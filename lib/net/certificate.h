@@ -10,6 +10,7 @@ namespace redisctl::net {
 
 struct Validity {
     int64_t not_before = 0, not_after = 0;  // seconds since the epoch
+    bool for_clients = true;                // its key usage also permits a client to present it
 };
 
 // The DNS names of the first certificate of a PEM text, "*.…" among them; none when it is no certificate.

@@ -117,12 +117,12 @@ bool TlsStream::connected() const {
 }
 
 std::optional<Validity> TlsStream::peer_validity() const {
-    const X509* certificate = session_->ssl ? SSL_get0_peer_certificate(session_->ssl.get()) : nullptr;
+    X509* certificate = session_->ssl ? SSL_get0_peer_certificate(session_->ssl.get()) : nullptr;
     std::tm from{}, until{};
     if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &from) != 1 ||
         ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &until) != 1)
         return std::nullopt;
-    return Validity{timegm(&from), timegm(&until)};
+    return Validity{timegm(&from), timegm(&until), X509_check_purpose(certificate, X509_PURPOSE_SSL_CLIENT, 0) == 1};
 }
 
 Interest TlsStream::interest(bool) const {

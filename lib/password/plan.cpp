@@ -347,6 +347,9 @@ Plan plan_password_sync(const PasswordFacts& state) {
     builder.masterauth(answering_nodes(state, [&](size_t i) {
         return state.nodes[i].differs ? logs_in_as_default(state.facts.nodes[i]) : has_other_masterauth(state, i);
     }));
+    // A Sentinel that was refused logs in again only when it reconnects, which setting its password makes it do.
+    if (std::ranges::any_of(state.nodes, &NodePasswords::differs) && sentinels_are_default(state.facts))
+        builder.auth_pass();
     builder.persist();
     return std::move(builder.plan());
 }

@@ -15,24 +15,35 @@ namespace {
 
 AclUser read_acl_rules(std::span<const std::string_view> rules) {
     AclUser user;
-    user.commands.emplace_back();
+    user.selectors.emplace_back();
     bool has_channel_rules = false;
     for (std::string_view rule : rules) {
+        if (!rule.starts_with('#')) user.rules.append(user.rules.empty() ? "" : " ").append(rule);
         if (rule.starts_with('(')) {
             rule.remove_prefix(1);
-            user.commands.emplace_back();
+            user.selectors.emplace_back();
         }
-        if (user.commands.size() > 1 && rule.ends_with(')')) rule.remove_suffix(1);
+        if (user.selectors.size() > 1 && rule.ends_with(')')) rule.remove_suffix(1);
+        AclSelector& selector = user.selectors.back();
         user.enabled = user.enabled || rule == "on";
         user.no_password = user.no_password || rule == "nopass";
         has_channel_rules = has_channel_rules || rule == "resetchannels" || rule.starts_with('&');
         if (rule.starts_with('#')) user.password_hashes.emplace(rule.substr(1));
-        if (rule.starts_with('~') || rule.starts_with('%')) user.keys.emplace(rule);
-        if (rule.starts_with('&')) user.channels.emplace(rule);
-        if (rule.starts_with('+') || rule.starts_with('-')) user.commands.back().append(rule).append(" ");
+        if (rule.starts_with('~') || rule.starts_with('%')) selector.keys.emplace(rule);
+        if (rule.starts_with('&')) selector.channels.emplace(rule);
+        if (rule.starts_with('+') || rule.starts_with('-')) selector.commands.append(rule).append(" ");
     }
-    if (!has_channel_rules) user.channels.emplace("&*");  // Redis 6.0 does not restrict channels
+    if (!has_channel_rules) user.selectors.front().channels.emplace("&*");  // Redis 6.0 does not restrict channels
     return user;
+}
+
+// Whether `granted` permits all that `needed` does, as far as their spelling shows: "~a*" covers "%R~app:*".
+bool covers_pattern(const std::string& granted, const std::string& needed) {
+    const size_t own = granted.find_first_of("~&") + 1, other = needed.find_first_of("~&") + 1;
+    if (own > 1 && granted.substr(0, own) != needed.substr(0, other)) return false;
+    const std::string glob = granted.substr(own), name = needed.substr(other);
+    if (name.find_first_of("*?[\\") == name.npos) return fnmatch(glob.c_str(), name.c_str(), 0) == 0;
+    return glob == name || (glob.ends_with('*') && name.starts_with(glob.substr(0, glob.size() - 1)));
 }
 
 }  // namespace
@@ -41,22 +52,35 @@ bool AclUser::accepts(const Secret& password) const {
     return enabled && (no_password || password_hashes.contains(sha256_of(password.reveal())));
 }
 
-bool AclUser::may_run(std::string_view command, const std::vector<std::string>& categories) const {
-    return std::ranges::any_of(commands,
-                               [&](const std::string& rules) { return rules_permit(rules, command, categories); });
+std::vector<std::string> AclUser::lacks(std::string_view command, const std::vector<std::string>& categories,
+                                        const AclSelector& needed) const {
+    std::vector<AclSelector> permitting = selectors;
+    std::erase_if(permitting, [&](const AclSelector& one) { return !rules_permit(one.commands, command, categories); });
+    std::vector<std::string> lacking;
+    if (permitting.empty()) {
+        lacking.push_back("+" + std::string(command));
+        permitting = {selectors.front()};  // where that rule would go
+    }
+    const auto is = [&](const char* category) { return std::ranges::count(categories, category) > 0; };
+    if (!is("@pubsub") && !is("@read") && !is("@write") && !is("@scripting")) return lacking;
+    const auto patterns = is("@pubsub") ? &AclSelector::channels : &AclSelector::keys;
+    for (const std::string& pattern : needed.*patterns) {
+        const auto covers = [&](const std::string& granted) { return covers_pattern(granted, pattern); };
+        if (std::ranges::none_of(permitting,
+                                 [&](const auto& one) { return std::ranges::any_of(one.*patterns, covers); }))
+            lacking.push_back(pattern);
+    }
+    return lacking;
 }
 
-bool AclUser::may_use_channel(const std::string& channel) const {
-    return std::ranges::any_of(
-        channels, [&](const std::string& pattern) { return fnmatch(pattern.c_str() + 1, channel.c_str(), 0) == 0; });
+bool AclSelector::operator==(const AclSelector& other) const {
+    return keys == other.keys && channels == other.channels &&
+           std::ranges::is_permutation(split(commands, ' '), split(other.commands, ' '));
 }
 
 bool AclUser::operator==(const AclUser& other) const {
-    const auto same_rules = [](const std::string& a, const std::string& b) {
-        return std::ranges::is_permutation(split(a, ' '), split(b, ' '));
-    };
     return enabled == other.enabled && no_password == other.no_password && password_hashes == other.password_hashes &&
-           keys == other.keys && channels == other.channels && std::ranges::equal(commands, other.commands, same_rules);
+           selectors == other.selectors;
 }
 
 Result<AclUsers> read_acl_users(const Value& reply) {

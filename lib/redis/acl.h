@@ -14,18 +14,26 @@
 
 namespace redisctl::redis {
 
+// A command is permitted if one selector alone permits it with all its keys and channels.
+struct AclSelector {
+    std::string commands = {};                       // "-@all +get"
+    std::set<std::string> keys = {}, channels = {};  // patterns as written: "%R~app:*", "&*"
+
+    // Ignores the order of command rules, which depends on how the user was edited.
+    bool operator==(const AclSelector& other) const;
+};
+
 struct AclUser {
     bool enabled = false, no_password = false;
     std::set<std::string> password_hashes;  // never printed
-    // The command rules of the user, then those of each of its selectors: "-@all +get".
-    std::vector<std::string> commands;
-    std::set<std::string> keys, channels;  // patterns as written, those of selectors too: "%R~app:*", "&*"
+    std::vector<AclSelector> selectors;     // the user's own rules, then those in parentheses
+    std::string rules;                      // as listed, without the passwords
 
     bool accepts(const Secret& password) const;
+    // The rules that the user lacks to run a command on the keys or channels of `needed`: "+get", "~app:*".
     // `command`: "get" or "config|set". `categories`: the command's own, as COMMAND INFO lists them.
-    bool may_run(std::string_view command, const std::vector<std::string>& categories) const;
-    bool may_use_channel(const std::string& channel) const;
-    // Ignores the order of command rules, which depends on how the user was edited.
+    std::vector<std::string> lacks(std::string_view command, const std::vector<std::string>& categories,
+                                   const AclSelector& needed = {}) const;
     bool operator==(const AclUser& other) const;
 };
 using AclUsers = std::map<std::string, AclUser, std::less<>>;

@@ -56,6 +56,7 @@ Result<std::vector<ConnectedClient>> read_client_list(const Value& reply) {
         client.age_seconds = count_of(fields, "age");
         client.idle_seconds = count_of(fields, "idle");
         client.output_bytes = count_of(fields, "omem");
+        client.local_address = text_of(fields, "laddr");
         clients.push_back(std::move(client));
     }
     return clients;

@@ -20,6 +20,7 @@ struct ConnectedClient {
     bool blocked = false;
     std::optional<int64_t> age_seconds, idle_seconds;
     std::optional<int64_t> output_bytes;  // waiting to be sent
+    std::string local_address = {};       // where it has connected to; empty before 6.2
 
     std::string host() const;  // the address without its port
     // Of somebody who uses the data: no node, no Sentinel, and no redisctl.

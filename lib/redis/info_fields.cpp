@@ -74,6 +74,24 @@ int64_t statistic_of(const InfoFields& fields, std::string_view key, std::string
     return 0;
 }
 
+std::vector<std::string> commands_run(const InfoFields& fields) {
+    constexpr std::string_view prefix = "cmdstat_";
+    std::vector<std::string> names;
+    for (const auto& [field, value] : fields)
+        if (field.starts_with(prefix) && statistic_of(fields, field, "calls") > 0)
+            names.push_back(lower(field.substr(prefix.size())));
+    return names;
+}
+
+std::optional<BufferLimit> replica_buffer_limit(std::string_view setting) {
+    const std::vector<std::string_view> words = split(setting, ' ');
+    const auto number = [&](size_t i) { return parse_int(words[i]).value_or(0); };
+    for (size_t i = 0; i + 3 < words.size(); i++)
+        if (words[i] == "slave" || words[i] == "replica")
+            return BufferLimit{number(i + 1), number(i + 2), number(i + 3)};
+    return std::nullopt;
+}
+
 std::optional<DataSummary> data_summary(const InfoFields& fields) {
     const auto offset =
         count_of(fields, text_of(fields, "role") == "master" ? "master_repl_offset" : "slave_repl_offset");

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace redisctl::redis {
 
@@ -29,6 +30,15 @@ std::optional<bool> flag_of(const InfoFields& fields, std::string_view key);    
 // One number of a field that has several: statistic_of(fields, "cmdstat_set", "calls"). 0 if it is missing, because
 // servers list only what has happened.
 int64_t statistic_of(const InfoFields& fields, std::string_view key, std::string_view name);
+
+// The commands that INFO commandstats shows calls of: "set", "config|get".
+std::vector<std::string> commands_run(const InfoFields& fields);
+
+struct BufferLimit {
+    int64_t hard = 0, soft = 0, soft_seconds = 0;
+};
+// `setting`: client-output-buffer-limit, "normal 0 0 0 slave 268435456 67108864 60 pubsub …"
+std::optional<BufferLimit> replica_buffer_limit(std::string_view setting);
 
 // nullopt unless the fields come from an INFO with the keyspace and a replication offset.
 std::optional<DataSummary> data_summary(const InfoFields& fields);

@@ -37,15 +37,21 @@ Result<std::vector<net::HostPort>> named_by_sentinels(const fleet::Instance& ins
                                                       const std::string& wanted) {
     std::vector<net::HostPort> addresses;
     std::set<std::string> names;
+    bool one_each = true;
     for (size_t i = 0; i < views.sentinels.size(); i++) {
         if (!views.sentinels[i]) continue;
+        one_each = one_each && views.sentinels[i]->masters.size() <= 1;
         for (const redis::SentinelMaster& master : views.sentinels[i]->masters) {
             names.insert(master.name);
             if (master.port && (wanted.empty() || master.name == wanted))
                 addresses.push_back(as_we_see(master.host, master.port, instance.sentinels[i]));
         }
     }
-    if (names.empty() || (wanted.empty() && names.size() == 1)) return addresses;
+    // Sentinels that give one master different names are one system with a fault.
+    const bool is_one_master =
+        names.size() == 1 ||
+        (one_each && !addresses.empty() && std::ranges::count(addresses, addresses.front()) == std::ssize(addresses));
+    if (names.empty() || (wanted.empty() && is_one_master)) return addresses;
     const std::string list = fmt::format("{}", fmt::join(names, ", "));
     if (wanted.empty())
         return fail(ErrorCode::not_found, "the Sentinels monitor more than one master", "there are: " + list,

@@ -12,6 +12,10 @@ bool is_loopback(std::string_view host) {
     return host.substr(0, 4) == "127." || host == "::1" || host == "localhost";
 }
 
+bool is_host_name(std::string_view host) {
+    return host.find(':') == host.npos && host.find_first_not_of("0123456789.") != host.npos;
+}
+
 namespace {
 
 // One spelling for each host: lower case, no final dot, no cluster domain, IPv4 out of IPv6, one loopback.

@@ -17,6 +17,7 @@ namespace redisctl::topology {
 
 // 127.x, ::1, localhost
 bool is_loopback(std::string_view host);
+bool is_host_name(std::string_view host);  // not an IP address
 
 class AddressBook {
   public:

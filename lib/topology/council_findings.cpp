@@ -126,11 +126,15 @@ class Judgement {
                 if (std::find(names.begin(), names.end(), sentinel.name) != names.end())
                     processes.insert(sentinel.view ? sentinel.view->run_id : std::string());
             if (processes.size() < 2) continue;
+            std::string fix;
+            for (size_t i = 1; i < names.size(); i++)
+                fix += fmt::format(R"({}remove "sentinel myid" from sentinel.conf on {}, and restart it)",
+                                   i > 1 ? "\n" : "", names[i]);
             out_.add(Severity::critical, "SENTINEL_SAME_ID", "",
                      fmt::format(
                          "{} have the same id: the other Sentinels count them as one, and they do not see each other",
                          some_of(names)),
-                     "remove `sentinel myid` from the copied configuration and restart it");
+                     fix);
         }
     }
 

@@ -55,6 +55,9 @@ void find_about_master(Findings& out, const fleet::Instance& instance, const Pic
 // About Sentinels and Services.
 void find_about_surroundings(Findings& out, const fleet::Instance& instance, const Picture& picture);
 
+// Its master heard from it a moment ago, so it is running.
+bool heard_by_master(const fleet::Node& node, const Picture& picture);
+
 // No answer that a server gives: it is down, or cut off from here.
 bool is_gone(const Error& error);
 

@@ -21,19 +21,6 @@ std::string master_text(const NodePicture& node) {
     return fmt::format("{}:{}", node.view->master_host, node.view->master_port.value_or(0));
 }
 
-// Its master heard from it a moment ago, so it is up: only the way from here is missing.
-bool heard_by_master(const fleet::Node& node, const Picture& picture) {
-    constexpr int64_t moment = 2;
-    for (const NodePicture& other : picture.nodes) {
-        if (!other.view) continue;
-        for (const redis::AttachedReplica& line : other.view->replicas)
-            if (node.address == net::HostPort{line.host, line.port} && line.state == "online" &&
-                line.lag_seconds.value_or(moment + 1) <= moment)
-                return true;
-    }
-    return false;
-}
-
 bool is_tls_error(const Error& error) {
     return error.reason == reasons::certificate || error.reason == "TLS";
 }
@@ -68,20 +55,6 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
             hint += "\nto give it the password of the others: " +
                     out.command("password sync", "--to-password-file", "FILE");
     }
-    if (others_answer && is_tls_error(error))
-        message += error.reason == reasons::certificate
-                       ? "; the others are trusted, so its tls-cert-file differs"
-                       : "; the others accept this client, so compare its tls-ca-cert-file, tls-protocols, tls-ciphers "
-                         "and tls-ciphersuites";
-    if (error.reason == reasons::max_clients && node.kind == fleet::NodeKind::redis)
-        hint = "close some clients, for example by restarting an application, then: " +
-               out.command("config set", "maxclients", "N", "--node", name);
-    // It cannot be reached to load the renewed file unless its certificate is ignored once.
-    if (error.reason == reasons::certificate && message.find("expired") != std::string::npos)
-        hint = node.kind == fleet::NodeKind::redis
-                   ? "renew its tls-cert-file, then load it: " +
-                         out.command("config set", "tls-cert-file", "FILE", "--node", name, "--insecure")
-                   : "renew its tls-cert-file, and restart it";
     if (error.reason == "BUSY")
         hint = "wait for it; if it never ends and has written nothing: " +
                out.command("exec", "--node", name, "--", "SCRIPT", "KILL");
@@ -91,7 +64,7 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
         }))
         hint += "\nif it stays silent: " + out.command("failover", "--accept-data-loss");
     if (hint.empty() && is_gone(error))
-        hint = picture.sentinels.empty()
+        hint = picture.sentinels.empty() && node.named
                    ? fmt::format("start it again; if it is gone for good, leave out --host {}", name)
                    : "start it again";
     out.add(may_be_removed ? Severity::warning : Severity::critical, code, name, std::move(message), std::move(hint));
@@ -215,6 +188,18 @@ void about_label(Findings& out, const fleet::Instance& instance, const NodePictu
 }
 
 }  // namespace
+
+bool heard_by_master(const fleet::Node& node, const Picture& picture) {
+    constexpr int64_t moment = 2;
+    for (const NodePicture& other : picture.nodes) {
+        if (!other.view) continue;
+        for (const redis::AttachedReplica& line : other.view->replicas)
+            if (node.address == net::HostPort{line.host, line.port} && line.state == "online" &&
+                line.lag_seconds.value_or(moment + 1) <= moment)
+                return true;
+    }
+    return false;
+}
 
 void find_about_nodes(Findings& out, const fleet::Instance& instance, const Picture& picture, const Graph& graph) {
     bool cluster = picture.traits().is_cluster();

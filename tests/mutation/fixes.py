@@ -1,12 +1,13 @@
 """Carries out the fix that a hint prints: redisctl commands, and these three forms in words.
 
-    set "DIRECTIVE VALUE" in FILE on NODE, and restart it
+    set "DIRECTIVE VALUE", … in FILE on NODE, and restart it
     remove "DIRECTIVE…" from FILE on NODE, and restart it       removes the lines that start with these words
     make PATH writable on NODE                                  exactly this file or directory
 
 NODE is HOST:PORT. FILE is the path of the node's config file, or its base name (redis.conf, sentinel.conf) for a node that cannot be asked.
 PASSWORD and `--value-file FILE` stand for the correct password of the login concerned, `--to-password-file FILE` for the one that a mutation has set.
 """
+import functools
 import re
 import shlex
 import stat
@@ -18,7 +19,7 @@ import operator_cli
 from hints import COMMAND
 from nodes import Node
 from systems import System
-from waiting import NotMet
+from waiting import NotMet, problem_of
 
 NODE = r"(?P<node>[\w.]+:\d+)"
 SET = re.compile(rf'\bset "(?P<directive>[^\n]+?)" in (?P<file>\S+) on {NODE}, and restart it')
@@ -82,9 +83,12 @@ def edit_and_restart(system: System, step: re.Match) -> None:
     node = node_named(system, step["node"])
     if step["file"] not in (str(node.config_file), node.config_file.name):
         raise NotMet(f"the node's config file is {node.config_file}")
+    # Otherwise the restart alone would undo a mutation that was made by a command. A Sentinel saves by itself.
+    if not node.is_sentinel:
+        problem_of(lambda: node.command("CONFIG", "REWRITE"))
     if step.re is SET:
-        directive = " ".join(with_passwords(system, step["directive"].split(" "), node.is_sentinel))
-        node.restart(lambda lines: config_file.with_directive(lines, directive))
+        directives = [" ".join(with_passwords(system, text.split(" "), node.is_sentinel)) for text in step["directive"].split('", "')]
+        node.restart(lambda lines: functools.reduce(config_file.with_directive, directives, lines))
         return
     prefix = step["directive"].rstrip(" .…")
     current = node.config_file.read_text().splitlines()

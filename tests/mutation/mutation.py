@@ -30,6 +30,7 @@ class Mutation:
     steps: tuple[Step, ...]
     words: tuple[str, ...]  # a finding names the setting if it has one of these; case matters
     since: str = "7.0"  # "valkey-N" for a directive that Redis lacks
+    removed_in_valkey: int = 0  # the major version that no longer has the directive
     harmless: bool = False  # the experiment has to pass
     invisible: str = ""  # why the cause cannot be seen from outside
 
@@ -57,6 +58,8 @@ class Mutation:
 
     def applies_to(self, version: str) -> bool:
         is_valkey, number = release_of(version)
+        if is_valkey and 0 < self.removed_in_valkey <= number[0]:
+            return False
         minimum = tuple(int(part) for part in self.since.removeprefix("valkey-").split("."))
         if self.since.startswith("valkey-"):
             return is_valkey and number >= minimum

@@ -108,7 +108,7 @@ REPLICATION = [
     harmless("candidate", "replica-lazy-flush yes", FULL_RESYNC),
     harmless("candidate", "propagation-error-behavior panic"),
     harmless("master", "rdbcompression no", FULL_RESYNC),
-    harmless("candidate", "sanitize-dump-payload yes", FULL_RESYNC),
+    harmless("candidate", "sanitize-dump-payload yes", FULL_RESYNC, removed_in_valkey=9),
     harmless("master", "rdb-del-sync-files yes", FULL_RESYNC),
     harmless("master", "shutdown-timeout 0"),
     harmless("candidate", "replica-full-sync-buffer-limit 1", FULL_RESYNC, since="8.0"),

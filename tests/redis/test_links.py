@@ -1,5 +1,7 @@
 """`status` and `doctor` name the setting that breaks a link, and their hint repairs it. tests/mutation tries many more settings."""
 import contextlib
+import random
+import re
 import shlex
 import socket
 import unittest
@@ -8,6 +10,7 @@ from asking import PASSWORD, Asking, codes
 from council import NAME, Council, known, master
 from program import redisctl
 from servers import Authority, Server, eventually, free_port
+from versions import INSTALLED
 
 LOGIN = {"REDISCLI_AUTH": PASSWORD}
 SAVES = "save 3600 1"
@@ -122,6 +125,61 @@ class Sentinels(Diagnosing):
             self.assertIn("--sentinel-password-file", answer.out + answer.err)
 
 
+class Lockouts(Diagnosing):
+    """tests/mutation carries out these hints."""
+
+    def test_a_node_that_lacks_the_operators_user(self):
+        with Server(SAVES, "user oncall on >pa55-o ~* &* +@all") as main, Server(SAVES, replica_of=main) as replica:
+            replica.wait_linked()
+            found = self.findings("status", "--host", main.address, "--user", "oncall", env={"REDISCLI_AUTH": "pa55-o"})["NODE_DENIED"]
+            self.assertRegex(found["hint"], rf'^set "user oncall on .*~\* &\* \+@all >PASSWORD" in redis.conf on {replica.address}, and restart it$')
+
+    def test_a_master_with_another_cipher(self):
+        with Authority() as authority, Server(SAVES, tls=authority) as main, Server(SAVES, tls=authority, replica_of=main) as replica:
+            replica.wait_linked()
+            main.command("CONFIG", "SET", "tls-ciphersuites", "TLS_AES_128_CCM_SHA256")
+            found = self.findings("status", "--host", replica.address, "--tls", "--cacert", authority["ca.crt"], "--cert", authority["client.crt"],
+                                  "--key", authority["client.key"])["NODE_UNREACHABLE"]
+            self.assertIn(f"""tls-ciphersuites ''" in redis.conf on {main.address}, and restart it\nit is a master""", found["hint"])
+            self.assertNotIn("failover", found["hint"])
+
+    def test_a_dead_node_is_no_lockout_and_only_a_typed_host_can_be_left_out(self):
+        with Server(SAVES) as replica:
+            dead = f"127.0.0.1:{free_port()}"
+            replica.command("REPLICAOF", *dead.split(":"))
+            self.assertEqual(self.findings("status", "--host", replica.address)["NODE_UNREACHABLE"]["hint"], "start it again")
+            self.assertIn(f"leave out --host {dead}", self.findings("status", "--host", replica.address, "--host", dead)["NODE_UNREACHABLE"]["hint"])
+
+
+class Permissions(Diagnosing):
+    def test_rules_are_judged_as_acl_dryrun_does(self):
+        """Each user may run one command on the master, and has random rules and selectors on the replica."""
+        calls = {"get": ("%R~app:1", "GET", "app:1"), "hset": ("%W~app:1", "HSET", "app:1", "f", "v"), "publish": ("&news", "PUBLISH", "news", "x"),
+                 "config|get": ("", "CONFIG", "GET", "hz"), "client|list": ("", "CLIENT", "LIST")}
+        commands = [sign + name for sign in "++-" for name in (*calls, "config", "client", *"@all @read @write @hash @fast @slow @admin @pubsub".split())]
+        patterns = ["~*", "~app:*", "%R~app:*", "%W~a??:1", "~other", "&*", "&n[a-f]ws", "&other"]
+        chance = random.Random(4)
+
+        def rules() -> list:
+            return [chance.choice(patterns[:5]), chance.choice(patterns[5:]), *chance.choices(commands, k=4)]
+
+        for version in (INSTALLED, "8.0"):
+            with self.subTest(version), Server(SAVES, version=version) as main, Server(SAVES, replica_of=main, version=version) as replica:
+                for _, *call in calls.values():
+                    main.command(*call)
+                denied = set()
+                for number, (command, (pattern, *call)) in enumerate(list(calls.items()) * 40):
+                    user = f"user{number}"
+                    main.command("ACL", "SETUSER", user, "on", "nopass", f"+{command}", *pattern.split())
+                    replica.command("ACL", "SETUSER", user, "on", "nopass", *rules(), *(f"({' '.join(rules())})" for _ in range(number % 3)))
+                    if replica.command("ACL", "DRYRUN", user, *call) not in ("OK", b"OK"):
+                        denied.add(user)
+                replica.wait_linked()
+                findings = redisctl("doctor", "--host", main.address, "--json").document["findings"]
+                self.assertEqual({user for finding in findings for user in re.findall(r"ACL user (\w+) lacks", finding["message"])}, denied)
+                self.assertTrue(40 < len(denied) < 160, len(denied))
+
+
 class EarlyWarnings(Diagnosing):
     def test_clients_near_the_limit(self):
         with Server(SAVES, "maxclients 40") as server, contextlib.ExitStack() as clients:
@@ -152,6 +210,15 @@ class EarlyWarnings(Diagnosing):
             self.assertRegex(answer.out + answer.err, rf"CONFIG REWRITE failed on {replica.address}, {main.address} \(.+\), so a restart undoes the change")
             document = self.document("doctor", "Doctor", "--host", main.address)
             self.assertIn(("CONFIG_NOT_SAVED", "warning"), codes(document))
+
+    def test_a_sentinel_that_cannot_save_a_change(self):
+        with Council(replicas=1, sentinels=1, quorum=1) as council:
+            sentinel, = council.sentinels
+            (sentinel.folder / "server.conf").unlink()
+            (sentinel.folder / "server.conf" / "x").mkdir(parents=True)
+            answer = self.ask("sentinel", "set", "parallel-syncs", 3, *council.flags(), "--yes")
+            self.assertIn(f"Sentinel {sentinel.address} could not save its configuration file", answer.out + answer.err)
+            self.assertEqual(master(sentinel)["parallel-syncs"], "3")
 
     def test_a_switch_leaves_no_refused_write_behind(self):
         with Server(SAVES) as main, Server(SAVES, replica_of=main) as replica:

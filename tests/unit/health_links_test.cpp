@@ -21,7 +21,7 @@ struct LinkDown : FactsWorld {
             redis::AclUser& user = (*inspection.users)["default"];
             user.enabled = true;
             user.password_hashes = {sha256_of("right")};
-            user.commands = {"+@all"};
+            user.selectors = {{"+@all"}};
             inspection.commands["psync"].exists = true;
         }
     }
@@ -41,7 +41,7 @@ TEST_CASE("The first layer that fails is reported") {
     LinkDown it;
     it.of("redis-1").settings["repl-timeout"] = "5";
     CHECK(it.fault().setting == "repl-timeout");
-    it.of("redis-0").users->at("default").commands = {"+@all -psync"};
+    it.of("redis-0").users->at("default").selectors = {{"+@all -psync"}};
     CHECK(it.fault().why == "the ACL user default lacks +psync on redis-0");
     it.of("redis-1").link_password = Secret("wrong");
     CHECK(it.fault().setting == "masterauth");
@@ -84,4 +84,15 @@ TEST_CASE("Each node has a standby link as a replica and as a master") {
         if (link.state == health::LinkState::standby)
             pairs += link.from.name().substr(6) + link.to.name().substr(6) + " ";
     CHECK(pairs == "01 02 12 21 ");
+}
+
+TEST_CASE("A certificate that is only for servers fails when a replica presents it") {
+    LinkDown it;
+    for (auto& [name, inspection] : it.facts.inspections) {
+        inspection.settings = {{"tls-port", "6379"}, {"tls-replication", "yes"}};
+        inspection.certificate = net::Validity{0, INT64_MAX, name != "redis-1"};
+    }
+    CHECK(it.fault().setting == "tls-cert-file");
+    it.of("redis-0").settings["tls-auth-clients"] = "no";
+    CHECK(it.fault().layer == Layer::unknown);
 }

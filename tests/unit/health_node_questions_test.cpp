@@ -51,8 +51,8 @@ struct Answers {
                     commands.push_back(command(question[i], {status("@slow")}));
                 replies.push_back(list(std::move(commands)));
             } else if (question[0] == "CONFIG") {
-                const std::string& name = question[2];
-                replies.push_back(list({text(name), text(name == "masterauth" ? "s3cret" : "of " + name)}));
+                replies.push_back(list({text("maxmemory"), text("of maxmemory"), text("masterauth"), text("s3cret"),
+                                        text("requirepass"), text("s3cret")}));
             } else {
                 replies.push_back(question == Request{"INFO"} ? text(info_of_master)
                                   : question[0] == "ROLE"     ? list({text("master"), number(42), list({})})
@@ -109,7 +109,7 @@ TEST_CASE("What a node does not permit stays unknown with its reason, the rest c
     Answers answers;
     answers.to({"MODULE", "LIST"}) = error("NOPERM this user has no permissions to run the 'module|list' command");
     answers.to(client_list) = error("NOPERM this user has no permissions to run the 'client|list' command");
-    answers.to({"CONFIG", "GET", "maxmemory"}) = error("ERR unknown command 'CONFIG', with args beginning with: 'GET'");
+    answers.to({"CONFIG", "GET", "*"}) = error("ERR unknown command 'CONFIG', with args beginning with: 'GET'");
     const NodeFacts facts = answers.read();
     CHECK(facts.modules.error().reason == "NOPERM");
     CHECK(facts.company.error().reason == "NOPERM");
@@ -150,9 +150,9 @@ TEST_CASE("The vector sets of Redis 8 count as a module once they were used") {
     answers.to({"MODULE", "LIST"}) = list({vectors, search});
     CHECK(*answers.read().modules == std::vector<std::string>{"search"});
     answers.to({"INFO", "everything"}) = text("cmdstat_VADD:calls=1\r\n");
-    CHECK(*answers.read().modules == std::vector<std::string>{"vectorset", "search"});
+    CHECK(*answers.read().modules == std::vector<std::string>{"search", "vectorset"});
     answers.to({"INFO", "everything"}) = error("NOPERM no");
-    CHECK(*answers.read().modules == std::vector<std::string>{"vectorset", "search"});
+    CHECK(*answers.read().modules == std::vector<std::string>{"search", "vectorset"});
 }
 
 TEST_CASE("The modules that come with Redis 8 count only if they can write outside a command") {
@@ -167,7 +167,7 @@ TEST_CASE("The modules that come with Redis 8 count only if they can write outsi
     answers.to({"INFO", "everything"}) = text("search_number_of_indexes:0\r\n");
     CHECK(*answers.read().modules == std::vector<std::string>{"graph"});
     answers.to({"INFO", "everything"}) = text("search_number_of_indexes:2\r\n");
-    CHECK(*answers.read().modules == std::vector<std::string>{"search", "graph"});
+    CHECK(*answers.read().modules == std::vector<std::string>{"graph", "search"});
 }
 
 TEST_CASE("The engine of EVAL is no module of Valkey 9, a file of its name is one") {

@@ -15,6 +15,8 @@ redis::AclUser acl_user(const std::string& rules) {
     return redis::read_acl_users({Value::Type::array, {}, 0, {line}})->at("shop");
 }
 
+using Rules = std::vector<std::string>;
+
 // The SHA-256 of "abc".
 const std::string hash_of_abc = "#ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
 
@@ -29,18 +31,44 @@ TEST_CASE("An ACL user accepts the passwords whose hashes it has, if it is enabl
 
 TEST_CASE("The last matching ACL rule decides, and a selector is an alternative") {
     const redis::AclUser user = acl_user("on ~a:* -@all +@read -hget +config|get (~b:* resetchannels -@all +set)");
-    CHECK(user.may_run("get", {"@read"}));
-    CHECK(!user.may_run("hget", {"@read"}));
-    CHECK(user.may_run("config|get", {"@admin"}));
-    CHECK(!user.may_run("config|set", {"@admin"}));
-    CHECK(user.may_run("set", {"@write"}));
-    CHECK(user.keys == std::set<std::string>{"~a:*", "~b:*"});
+    CHECK(user.lacks("get", {"@read"}).empty());
+    CHECK(user.lacks("hget", {"@read"}) == Rules{"+hget"});
+    CHECK(user.lacks("config|get", {"@admin"}).empty());
+    CHECK(user.lacks("config|set", {"@admin"}) == Rules{"+config|set"});
+    CHECK(user.lacks("set", {"@write"}).empty());
+}
+
+TEST_CASE("A pattern counts only in a selector that permits the command") {
+    const redis::AclUser user = acl_user("on ~a:* resetchannels -@all +get +publish (~b:* &news -@all +set)");
+    CHECK(user.lacks("get", {"@read"}, {.keys = {"~a:*", "~b:*"}}) == Rules{"~b:*"});
+    CHECK(user.lacks("set", {"@write"}, {.keys = {"~a:*", "~b:*"}}) == Rules{"~a:*"});
+    CHECK(user.lacks("publish", {"@pubsub"}, {.channels = {"&news"}}) == Rules{"&news"});
+    CHECK(acl_user("on ~a -@all +get (~b -@all +set)") != acl_user("on ~b -@all +get (~a -@all +set)"));
+}
+
+TEST_CASE("A wider key pattern covers a narrower one") {
+    const auto covers = [](const std::string& granted, const std::string& needed) {
+        return acl_user("on +@all " + granted).lacks("get", {"@read"}, {.keys = {needed}}).empty();
+    };
+    CHECK(covers("~*", "%W~[ab]*"));
+    CHECK(covers("~a*", "%R~app:*"));
+    CHECK(covers("%R~a?", "%R~ab"));
+    CHECK(!covers("%R~*", "~app:*"));
+    CHECK(!covers("~a?", "~a*"));
+    CHECK(!covers("~app:*", "~a*"));
 }
 
 TEST_CASE("A user without channel rules is one of Redis 6.0, and may use all channels") {
-    CHECK(acl_user("on ~* +@all").may_use_channel("__sentinel__:hello"));
-    CHECK(!acl_user("on resetchannels +@all").may_use_channel("__sentinel__:hello"));
-    CHECK(acl_user("on resetchannels &__sentinel__:* +@all").may_use_channel("__sentinel__:hello"));
+    const auto may_greet = [](const std::string& rules) {
+        return acl_user(rules).lacks("publish", {"@pubsub"}, {.channels = {"&__sentinel__:hello"}}).empty();
+    };
+    CHECK(may_greet("on ~* +@all"));
+    CHECK(!may_greet("on resetchannels +@all"));
+    CHECK(may_greet("on resetchannels &__sentinel__:* +@all"));
+}
+
+TEST_CASE("An ACL user's rules are kept without its passwords") {
+    CHECK(acl_user("on " + hash_of_abc + " ~a -@all (~b +set)").rules == "on ~a -@all (~b +set)");
 }
 
 TEST_CASE("The order of an ACL user's passwords and patterns does not matter") {

@@ -84,7 +84,10 @@ class Performer {
                 const auto inner = std::ranges::find_if(reply->elements, &redis::Value::is_error);
                 if (inner != reply->elements.end()) reply = &*inner;
                 if (!reply->is_error() || may_be_refused(send.to[i].commands, c)) continue;
-                if (is_applied_but_not_saved(*reply)) continue;
+                if (is_applied_but_not_saved(*reply)) {
+                    readings_.unsaved_sentinels.insert(send.to[i].node);
+                    continue;
+                }
                 Error error = redis::reply_error(*reply, send.to[i].commands[c].front());
                 if (send.to[i].commands[c] == Words{"CONFIG", "REWRITE"}) {
                     not_saved += (not_saved.empty() ? "" : ", ") + send.to[i].node;

@@ -9,6 +9,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 namespace redisctl::changes {
@@ -26,6 +28,7 @@ struct Readings {
     std::optional<int64_t> final_offset;     // the old master's, equal in two polls after the fence
     bool fenced_at_reading = false;
     std::vector<DivergentWrites> saved;  // from the demoted masters of a split brain
+    std::set<std::string> unsaved_sentinels;  // they made a change, but could not write their file
 };
 
 // False only if no connection existed. A connection that broke has a reason (CLOSED, TLS).

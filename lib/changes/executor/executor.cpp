@@ -99,6 +99,15 @@ class PlanExecution {
             // One replica that fails to follow must not keep the others, or the clients, from the new master.
             report_.errors.push_back(std::move(done).error());
         }
+        for (const std::string& sentinel : std::exchange(report_.readings.unsaved_sentinels, {}))
+            report_.warnings.push_back(
+                {ErrorCode::server,
+                 fmt::format("Sentinel {} could not save its configuration file, so a restart undoes the change",
+                             sentinel),
+                 {},
+                 "make the file and its directory writable, then: " +
+                     Hint("exec", "--node", sentinel, "--", "SENTINEL", "FLUSHCONFIG"),
+                 "CONFIG_NOT_SAVED"});
         report_.outcome = !report_.errors.empty() ? Outcome::incomplete
                           : report_.changed       ? Outcome::done
                                                   : Outcome::noop;
