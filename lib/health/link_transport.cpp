@@ -22,18 +22,9 @@ std::string stop_announcing(const InspectedLink& at, const std::string& setting)
     // Set to "", a Sentinel announces the empty string.
     if (setting == "announce-ip") return remove_from_file(at.facts, to.name(), "sentinel announce-ip");
     std::string fix = set_on(at.hints, *to.node, setting, setting.ends_with("port") ? "0" : "");
-    const auto then = [&](const std::string& node, auto... words) {
-        fix += "\n" + at.hints.command("exec", "--node", node, "--", words...);
-    };
     // A master lists the address that a replica gave when it connected.
-    if (to.redis != nullptr) then(to.name(), "CLIENT", "KILL", "TYPE", "master");
-    // Sentinels that take the master's address for a replica's tell it to follow itself, until they are reset.
-    for (const topology::NodePicture& node : at.facts.picture.nodes) {
-        if (node.master_node != node.name || at.to.announced != AnnouncedAddress::other_process) continue;
-        for (const topology::SentinelPicture& sentinel : at.facts.picture.sentinels)
-            if (sentinel.master) then(sentinel.name, "SENTINEL", "RESET", sentinel.master->name);
-        then(node.name, "REPLICAOF", "NO", "ONE");
-    }
+    if (to.redis != nullptr)
+        fix += "\n" + at.hints.command("exec", "--node", to.name(), "--", "CLIENT", "KILL", "TYPE", "master");
     return fix;
 }
 

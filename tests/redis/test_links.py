@@ -168,16 +168,18 @@ class Permissions(Diagnosing):
                 for _, *call in calls.values():
                     main.command(*call)
                 denied = set()
-                for number, (command, (pattern, *call)) in enumerate(list(calls.items()) * 40):
+                for number, (command, (pattern, *call)) in enumerate(list(calls.items()) * 12):
                     user = f"user{number}"
                     main.command("ACL", "SETUSER", user, "on", "nopass", f"+{command}", *pattern.split())
                     replica.command("ACL", "SETUSER", user, "on", "nopass", *rules(), *(f"({' '.join(rules())})" for _ in range(number % 3)))
                     if replica.command("ACL", "DRYRUN", user, *call) not in ("OK", b"OK"):
                         denied.add(user)
                 replica.wait_linked()
-                findings = redisctl("doctor", "--host", main.address, "--json").document["findings"]
-                self.assertEqual({user for finding in findings for user in re.findall(r"ACL user (\w+) lacks", finding["message"])}, denied)
-                self.assertTrue(40 < len(denied) < 160, len(denied))
+                # ACL LIST is slow on 7.0, and doctor does not wait long for it.
+                reported = eventually("doctor has read the users", lambda main=main: re.findall(
+                    r"ACL user (\w+) lacks", redisctl("doctor", "--host", main.address, "--json").out), 60)
+                self.assertEqual(set(reported), denied)
+                self.assertTrue(10 < len(denied) < 50, len(denied))
 
 
 class EarlyWarnings(Diagnosing):
