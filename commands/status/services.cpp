@@ -20,12 +20,12 @@ using Json = nlohmann::ordered_json;
 using topology::ServicePicture;
 using topology::ServiceVerdict;
 
-// A Redis, a Sentinel, or neither: a pod that is gone, or an address that is no pod's.
+// Its kind is "other" for a pod that is gone, or an address that is no pod's.
 struct ServiceEndpoint {
     std::string name;
     bool ready = false;
     const topology::NodePicture* node = nullptr;
-    bool sentinel = false;
+    std::string kind;  // redis | sentinel | proxy | other
 };
 
 template <class List>
@@ -38,8 +38,12 @@ std::vector<ServiceEndpoint> endpoints_of(const ServicePicture& service, const t
     std::vector<ServiceEndpoint> endpoints;
     for (const bool ready : {true, false})
         for (const std::string& name : ready ? service.ready : service.not_ready) {
-            const topology::NodePicture* node = named(picture.nodes, name);
-            endpoints.push_back({name, ready, node, !node && named(picture.sentinels, name)});
+            if (service.type == "proxy")
+                endpoints.push_back({name, ready, nullptr, "proxy"});
+            else if (const topology::NodePicture* node = named(picture.nodes, name))
+                endpoints.push_back({name, ready, node, "redis"});
+            else
+                endpoints.push_back({name, ready, nullptr, named(picture.sentinels, name) ? "sentinel" : "other"});
         }
     return endpoints;
 }
@@ -47,7 +51,7 @@ std::vector<ServiceEndpoint> endpoints_of(const ServicePicture& service, const t
 Json endpoint_json(const ServiceEndpoint& endpoint) {
     const Json node = endpoint.node ? to_json(*endpoint.node) : Json();
     Json json{{"name", endpoint.name}};
-    json["kind"] = endpoint.node ? "redis" : endpoint.sentinel ? "sentinel" : "other";
+    json["kind"] = endpoint.kind;
     json["ready"] = endpoint.ready;
     json["role"] = endpoint.node ? node.at("role") : Json("unknown");
     json["linkStatus"] = endpoint.node ? node.at("linkStatus") : Json(nullptr);
@@ -74,7 +78,7 @@ output::Cell verdict_cell(const ServiceVerdict& verdict) {
 }
 
 output::Cell endpoint_role(const ServiceEndpoint& endpoint) {
-    if (endpoint.sentinel) return "sentinel";
+    if (!endpoint.node && endpoint.kind != "other") return endpoint.kind;
     return endpoint.node ? node_column("ROLE").cell(*endpoint.node) : output::Cell("?", output::Tone::warn);
 }
 
@@ -113,7 +117,7 @@ Result<ExitCode> run_services(Context& context) {
         return fail(ErrorCode::not_found, "plain hosts have no Services",
                     "Services exist only in Kubernetes, which --host and --sentinel do not use",
                     Hint("services", "-n", "NAMESPACE") + "; for plain hosts: " + Hint("status"));
-    TRY_ASSIGN(const Look seen, look(context));
+    TRY_ASSIGN(const Look seen, look(context, LookFor::routes));
     if (seen.found.services_error) return fail(*seen.found.services_error);
     output::Document document = begin_document("Services", context, seen);
     for (const topology::Picture& picture : seen.pictures) {

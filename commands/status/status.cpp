@@ -19,7 +19,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 Result<ExitCode> run_status(Context& context, bool draw) {
-    TRY_ASSIGN(Look seen, look(context));
+    TRY_ASSIGN(Look seen, look(context, LookFor::routes));
     TRY(look_for_operator(context, seen.pictures));
     TRY(diagnose_trouble(context, seen));
     add_left_changes(context, seen);

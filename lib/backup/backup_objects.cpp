@@ -42,6 +42,7 @@ class Adding {
         if (seen_.found.services_error) TRY(miss(kube::resource::services, "", *seen_.found.services_error));
         for (const kube::Service& service : instance_.services) want(kube::resource::services, service.meta.name);
         for (const kube::Pod* pod : instance_.pods) want_of(*pod);
+        for (const kube::Pod* pod : instance_.helpers) want_of(*pod);
         if (const std::string name = failover_name(instance_); !name.empty())
             want(kube::resource::redis_failovers, name);
         TRY(read_wanted());

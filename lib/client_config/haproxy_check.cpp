@@ -244,7 +244,7 @@ class Judge {
 
     void names() {
         for (const HaproxyServer& server : backend_.servers) {
-            if (!is_dns_name(server.host)) continue;
+            if (!is_dns_name(server.host) || (upstream_ && has_cluster_ip(server, *upstream_))) continue;
             const bool pod = contains(server.host, ".svc") || (upstream_ && upstream_->in_kubernetes());
             if (server.resolvers.empty()) {
                 add("HAPROXY_NO_RESOLVERS", pod ? Severity::critical : Severity::warning, server.line,

@@ -1,6 +1,7 @@
 #include "client_config/haproxy_match.h"
 
 #include "base/text.h"
+#include "topology/addresses.h"
 
 #include <algorithm>
 
@@ -10,18 +11,9 @@ namespace {
 
 constexpr uint16_t kRedisPort = 6379, kSentinelPort = 26379;
 
-// One spelling for each host: lower case, no final dot, nothing behind ".svc", one loopback.
-std::string plain(std::string_view host) {
-    std::string text = lower(host);
-    if (!text.empty() && text.back() == '.') text.pop_back();
-    if (const size_t at = text.find(".svc"); at != std::string::npos && (at + 4 == text.size() || text[at + 4] == '.'))
-        text.resize(at);
-    return text == "localhost" || text == "::1" || text.starts_with("127.") ? "127.0.0.1" : text;
-}
-
 bool same(const net::HostPort& known, const HaproxyServer& server, const std::string& ns) {
     if (server.port && *server.port != known.port) return false;
-    const std::string a = plain(known.host), b = plain(server.host);
+    const std::string a = topology::plain_host(known.host), b = topology::plain_host(server.host);
     // "redis-0.redis-headless" is asked for in HAProxy's own namespace.
     return a == b || (!ns.empty() && a == b + "." + ns);
 }
@@ -58,12 +50,15 @@ bool leads_to_redis(const HaproxyBackend& backend, const std::optional<Upstream>
 
 std::string node_of(const HaproxyServer& server, const Upstream& upstream) {
     for (const UpstreamNode& node : upstream.nodes) {
-        const bool is = same(node.address, server, upstream.ns) ||
-                        std::any_of(node.also.begin(), node.also.end(),
-                                    [&](const net::HostPort& address) { return same(address, server, upstream.ns); });
-        if (is) return node.name;
+        const auto matches = [&](const net::HostPort& address) { return same(address, server, upstream.ns); };
+        if (matches(node.address) || std::ranges::any_of(node.also, matches)) return node.name;
     }
     return {};
+}
+
+bool has_cluster_ip(const HaproxyServer& server, const Upstream& upstream) {
+    return std::ranges::any_of(upstream.cluster_ip_services,
+                               [&](const net::HostPort& address) { return same(address, server, upstream.ns); });
 }
 
 bool is_dns_name(std::string_view host) {

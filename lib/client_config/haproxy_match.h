@@ -16,6 +16,9 @@ bool leads_to_redis(const HaproxyBackend& backend, const std::optional<Upstream>
 // The name of the node that has the server's address; empty when none has.
 std::string node_of(const HaproxyServer& server, const Upstream& upstream);
 
+// The server is a Service whose IP stays when its pod is replaced.
+bool has_cluster_ip(const HaproxyServer& server, const Upstream& upstream);
+
 // A name that DNS resolves: no IP, no path, no ${VARIABLE}, not localhost.
 bool is_dns_name(std::string_view host);
 

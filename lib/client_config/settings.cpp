@@ -103,7 +103,9 @@ Access access_to(const Upstream& upstream, const SettingsWish& options) {
     else
         for (const UpstreamNode& node : upstream.nodes)
             if (node.linked) access.replicas.push_back(node.address);
-    if (asks_sentinels(upstream)) {
+    // A library that can ask the Sentinels needs no proxy. A plain URI is understood by all only without them.
+    const bool by_proxy = upstream.proxy_service && (options.library == "uri" || options.library == "env");
+    if (asks_sentinels(upstream) && !by_proxy) {
         access.way = Way::sentinel;
         access.master_name = upstream.master_name;
         // Any Sentinel answers, so the Service of all of them is enough, and stays when pods come and go.
@@ -111,7 +113,7 @@ Access access_to(const Upstream& upstream, const SettingsWish& options) {
             access.sentinels.push_back({service->host, service->port});
         else
             for (const UpstreamNode& node : upstream.sentinels) access.sentinels.push_back(node.address);
-    } else if (const auto& service = upstream.master_service) {
+    } else if (const auto& service = upstream.proxy_service ? upstream.proxy_service : upstream.master_service) {
         access.way = Way::service;
         access.writes = {service->host, service->port};
     } else if (const UpstreamNode* master = master_of(upstream)) {
@@ -175,7 +177,12 @@ class Findings {
     }
 
     void reaching(const Access& access) {
-        const auto& service = upstream_.master_service;
+        const auto& proxy = upstream_.proxy_service;
+        const auto& service = proxy ? proxy : upstream_.master_service;
+        if (proxy && access.way == Way::sentinel)
+            add(Severity::info, "CLIENTS_PROXY",
+                fmt::format("clients can also connect through the proxy at {}:{}", proxy->host, proxy->port),
+                Hint("uri"));
         if (access.way == Way::none && upstream_.outside && !upstream_.master.empty())
             shut_in("the master");
         else if (access.way == Way::none)

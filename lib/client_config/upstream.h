@@ -59,7 +59,8 @@ struct Upstream {
     bool sentinels_miss_master = false;  // a Sentinel says s_down of a master that answers us
     std::string master;                  // a node's name; empty when it is unknown
     std::string master_name;             // what the Sentinels call it; empty without Sentinels
-    std::optional<UpstreamService> master_service, replica_service, sentinel_service;
+    std::optional<UpstreamService> master_service, replica_service, sentinel_service, proxy_service;
+    std::vector<net::HostPort> cluster_ip_services;  // by their DNS names
 
     bool in_kubernetes() const { return !ns.empty(); }
     std::string full_name() const { return ns.empty() ? name : ns + "/" + name; }

@@ -40,6 +40,22 @@ clients::UpstreamNode node_of(const Context& context, const fleet::Node& node, c
     return out;
 }
 
+// Servers and proxies may address a node by a Service of its own.
+void add_service_addresses(clients::Upstream& upstream, const fleet::Instance& instance,
+                           const topology::Picture& picture) {
+    const topology::AddressBook book(instance, picture);
+    for (const kube::Service& service : instance.services) {
+        const std::optional<uint16_t> port = topology::redis_port(service, instance);
+        if (!port) continue;
+        const net::HostPort name{fmt::format("{}.{}.svc", service.meta.name, service.meta.ns), *port};
+        if (service.cluster_ip != "None") upstream.cluster_ip_services.push_back(name);
+        const std::optional<size_t> node = book.of_pod(topology::pinned_pod(service));
+        if (!node || !topology::is_per_pod(service, instance)) continue;
+        std::vector<net::HostPort>& also = upstream.nodes[*node].also;
+        also.insert(also.end(), {name, {service.cluster_ip, *port}});
+    }
+}
+
 // Nodes that are not there are logged in to by nobody; where their password is, is known all the same.
 std::optional<clients::Credential> credential_of(Context& context, const fleet::Node& node) {
     const std::string source = context.password_source(node);
@@ -99,11 +115,13 @@ class Services {
         std::optional<UpstreamService> best;
         for (const topology::ServicePicture& seen : picture_.services) {
             const kube::Service* service = find(seen.name);
-            const auto port = service ? topology::sentinel_port(*service) : std::nullopt;
-            // From outside each Sentinel may have a Service of its own: one of those is not the way to all of them.
-            const bool one_alone = from_ == From::outside && instance_.sentinels.size() > 1 &&
-                                   seen.ready.size() + seen.not_ready.size() == 1;
-            if (!port || one_alone) continue;
+            const auto port = service ? topology::sentinel_port(*service, instance_) : std::nullopt;
+            if (!port) continue;
+            // Each Sentinel may have a Service of its own: one of those is not the way to all of them.
+            const kube::LabelSelector selector{true, service->selector, {}};
+            const auto is_selected = [&](const fleet::Node& one) { return selector.selects(one.labels); };
+            if (instance_.sentinels.size() > 1 && std::ranges::count_if(instance_.sentinels, is_selected) == 1)
+                continue;
             auto next = see(*service, *port, true, seen.ready);
             if (!next) continue;
             const bool better = !best || (next->certified && !best->certified) ||
@@ -225,9 +243,14 @@ clients::Upstream upstream_of(Context& context, const Look& look, size_t i, From
         if (picture.sentinels[n].master && out.master_name.empty()) out.master_name = picture.sentinels[n].master->name;
     }
     if (out.tls && out.client_certificate) out.client_certificate = asks_for_certificate(context, instance);
+    add_service_addresses(out, instance, picture);
     out.outside = from == From::outside && out.in_kubernetes();
     const Services services(instance, picture, out.outside ? From::outside : From::inside, names);
     out.master_service = services.of_type("master", "master");
+    if (!out.master_service && instance.nodes.size() == 1) out.master_service = services.of_type("all", "master");
+    // Only a proxy that was seen to reach the master is offered: another one may be for reads.
+    if (auto proxy = services.of_type("proxy", "master"); proxy && proxy->leads_there)
+        out.proxy_service = std::move(proxy);
     out.replica_service = services.of_type("replicas", "replica");
     if (!out.sentinels.empty()) out.sentinel_service = services.of_sentinels();
     if (out.outside) {

@@ -42,12 +42,12 @@ std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const fleet::In
         const std::vector<std::string> behind = all_behind(seen);
         // One for the master or the replicas leads to another pod tomorrow.
         if (behind.size() != 1 || pod_of(behind.front()) != node.pod || seen.type == "master" ||
-            seen.type == "replicas")
+            seen.type == "replicas" || seen.type == "proxy")
             continue;
         const auto service =
             std::ranges::find_if(instance.services, [&](const auto& one) { return one.meta.name == seen.name; });
         if (service == instance.services.end()) continue;
-        const auto port = node.kind == fleet::NodeKind::sentinel ? topology::sentinel_port(*service)
+        const auto port = node.kind == fleet::NodeKind::sentinel ? topology::sentinel_port(*service, instance)
                                                                  : topology::redis_port(*service, instance);
         if (!port) continue;
         for (net::HostPort& way : ways_into(*service, *port, instance, behind)) ways.push_back(std::move(way));

@@ -415,8 +415,8 @@ void SwitchSteps::persist() {
     if (plan_.mode == Mode::planned) rewrite(cast_.old);
     for (const SwitchNode& other : cast_.others) rewrite(other);
     if (send.to.empty()) return;
-    add_step(plan_, "persist", "Save the roles in the configuration files, so that a restart keeps them.", "",
-             std::move(send))
+    add_step(plan_, "persist", "Save the roles in the configuration files, for a server that restarts from its file.",
+             "", std::move(send))
         .essential = false;
 }
 

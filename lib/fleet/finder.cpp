@@ -1,6 +1,7 @@
 #include "fleet/finder.h"
 
 #include "base/text.h"
+#include "fleet/helpers.h"
 #include "fleet/process.h"
 
 #include <fmt/core.h>
@@ -8,6 +9,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 
 namespace redisctl::fleet {
 
@@ -85,18 +87,21 @@ Result<void> select_instance(Inventory& inventory, const Selection& selection,
 }  // namespace
 
 Result<Found> find_in_kubernetes(kube::Client& client, const Selection& selection, Deadline deadline) {
-    const auto pods = kube::list_pods(client, selection.ns, selection.selector,
-                                      [](const kube::Pod& pod) { return !processes(pod).empty(); });
+    const auto is_relevant = [](const kube::Pod& pod) { return !processes(pod).empty() || may_be_helper(pod); };
+    const auto pods = kube::list_pods(client, selection.ns, "", is_relevant);
+    // The API server evaluates the selector, but it must not hide the Sentinels of the servers that it selects.
+    const auto selected =
+        selection.selector.empty() ? nullptr : kube::list_pods(client, selection.ns, selection.selector, is_relevant);
     const auto services = selection.services ? kube::list_services(client, selection.ns) : nullptr;
     const auto slices = selection.services ? kube::list_endpoint_slices(client, selection.ns) : nullptr;
     if (selection.port_forwards) client.warm(warm_connections);
-    const Result<void> listed_all = client.loop().run(
-        [&] { return pods->done() && (!services || (services->done() && slices->done())); }, deadline);
-    if (!listed_all && listed_all.error().code == ErrorCode::timeout)
-        return fail((!pods->done()       ? pods->fetch
-                     : !services->done() ? services->fetch
-                                         : slices->fetch)
-                        ->too_late("--timeout"));
+    std::vector<kube::Fetch*> fetches{pods->fetch.get()};
+    if (selected) fetches.push_back(selected->fetch.get());
+    if (services) fetches.insert(fetches.end(), {services->fetch.get(), slices->fetch.get()});
+    const auto pending = [&] { return std::ranges::find(fetches, false, &kube::Fetch::done); };
+    const Result<void> listed_all = client.loop().run([&] { return pending() == fetches.end(); }, deadline);
+    if (!listed_all && listed_all.error().code == ErrorCode::timeout && pending() != fetches.end())
+        return fail((*pending())->too_late("--timeout"));
     TRY(listed_all);
 
     Found found;
@@ -116,6 +121,13 @@ Result<Found> find_in_kubernetes(kube::Client& client, const Selection& selectio
     }
     const std::vector<std::string> for_redis = services_for_redis(listed.services);
     found.inventory = make_inventory(std::move(listed));
+    if (selection.settle_membership) selection.settle_membership(found.inventory);
+    if (selected) {
+        TRY_ASSIGN(const std::vector<kube::Pod> matching, selected->take());
+        std::set<std::string> names;
+        for (const kube::Pod& pod : matching) names.insert(pod.meta.ns + "/" + pod.meta.name);
+        keep_selected(found.inventory, names);
+    }
     TRY(select_instance(found.inventory, selection, for_redis));
     return found;
 }

@@ -21,6 +21,8 @@ struct Selection {
     std::string instance;       // one instance's name; empty: all
     // Of several that are meant: the place of the one, nullopt when nobody chooses.
     std::function<Result<std::optional<size_t>>(const std::vector<std::string>& names)> choose = {};
+    // Called with all instances, before `selector` and `instance` leave any out.
+    std::function<void(Inventory&)> settle_membership = {};
     bool part_of_name = false;  // a part of it is enough, where only one has it
     bool port_forwards = true;  // connections to the API server will be wanted
     bool services = true;       // Services and EndpointSlices are wanted as witnesses

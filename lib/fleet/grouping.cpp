@@ -33,6 +33,10 @@ const kube::OwnerReference* controller(const kube::Pod& pod) {
     return nullptr;
 }
 
+bool same_label(const kube::Meta& a, const kube::Meta& b, std::string_view key) {
+    return !kube::label(a, key).empty() && kube::label(a, key) == kube::label(b, key);
+}
+
 // A group while groups are still being put together.
 struct Draft {
     std::string name;
@@ -178,6 +182,11 @@ class Assembly {
                 for (const auto& host : named_masters(members_[member])) {
                     auto target = by_pod.find(host);
                     if (target == by_pod.end()) target = by_pod.find(pod_behind(host, services));
+                    // While the master's pod is gone, the groups that name its Service still belong together.
+                    if (target == by_pod.end() && std::ranges::any_of(services, [&](const auto* one) {
+                            return one->meta.name == host && !one->selector.empty();
+                        }))
+                        target = by_pod.emplace(host, i).first;
                     if (target != by_pod.end() && may_join(target->second, i)) unite(target->second, i);
                 }
     }
@@ -233,7 +242,7 @@ std::string workload(const kube::Pod& pod) {
     if (hash.size() > 1 && owner->name.size() > hash.size() &&
         owner->name.compare(owner->name.size() - hash.size(), hash.size(), hash) == 0)
         return owner->name.substr(0, owner->name.size() - hash.size());
-    return owner->name.substr(0, owner->name.rfind('-'));
+    return owner->name;  // a ReplicaSet without a Deployment
 }
 
 std::string family(std::string_view workload) {
@@ -251,6 +260,23 @@ bool selects(const kube::Labels& selector, const kube::Labels& labels) {
         auto it = labels.find(wanted.first);
         return it != labels.end() && it->second == wanted.second;
     });
+}
+
+bool same_release(const kube::Meta& a, const kube::Meta& b) {
+    return same_label(a, b, "app.kubernetes.io/instance") || same_label(a, b, "release");
+}
+
+bool same_application(const kube::Meta& a, const kube::Meta& b) {
+    return (same_label(a, b, "app.kubernetes.io/instance") && same_label(a, b, "app.kubernetes.io/name")) ||
+           (same_label(a, b, "release") && same_label(a, b, "app"));
+}
+
+uint16_t target_port(const kube::ServicePort& port, const kube::Pod& pod) {
+    if (port.target_port.empty()) return port.port;
+    for (const kube::Container& container : pod.containers)
+        for (const kube::ContainerPort& declared : container.ports)
+            if (declared.name == port.target_port) return declared.port;
+    return parse_port(port.target_port).value_or(0);
 }
 
 std::vector<Group> group_members(std::vector<Member> members, const std::vector<kube::Service>& services) {

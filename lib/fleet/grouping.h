@@ -8,7 +8,8 @@
 //     a workload that is called by its role alone ("sentinel") counts by its label app
 // Then groups are put together, unless a chart or an operator has said what they are:
 //  5. whose labels are the same but for pod and role;
-//  6. whose arguments name a pod or Service of the other (--replicaof, sentinel monitor, REDIS_MASTER_HOST);
+//  6. whose arguments name a pod or Service of the other (--replicaof, sentinel monitor, REDIS_MASTER_HOST), or the
+//     same Service as the other's do;
 //  7. Sentinels alone also with the one Redis group that has the same instance, release, part-of or app label.
 #pragma once
 
@@ -44,5 +45,12 @@ std::string family(std::string_view workload);
 
 // Is every key of the selector a label with that value? An empty selector selects nothing.
 bool selects(const kube::Labels& selector, const kube::Labels& labels);
+
+// Whether two objects carry the label of one Helm release; and also the same application name within it.
+bool same_release(const kube::Meta& a, const kube::Meta& b);
+bool same_application(const kube::Meta& a, const kube::Meta& b);
+
+// The pod's port that a Service port leads to; 0 if the pod has no port with the name in targetPort.
+uint16_t target_port(const kube::ServicePort& port, const kube::Pod& pod);
 
 }  // namespace redisctl::fleet

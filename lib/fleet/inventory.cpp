@@ -2,12 +2,14 @@
 
 #include "base/text.h"
 #include "fleet/grouping.h"
+#include "fleet/helpers.h"
 #include "fleet/pod_secrets.h"
 #include "fleet/pod_state.h"
 #include "fleet/process.h"
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
@@ -69,10 +71,15 @@ void add_nodes(Instance& instance, const Member& member) {
 }
 
 void add_leaving(std::vector<Instance>& instances, const Member& member) {
+    const auto is_sibling = [&](const kube::Pod* pod) { return workload(*pod) == workload(*member.pod); };
     for (const auto& process : member.processes)
-        for (auto& instance : instances)
-            if (process.kind == NodeKind::redis && instance.ns == member.pod->meta.ns)
+        for (auto& instance : instances) {
+            if (instance.ns != member.pod->meta.ns) continue;
+            if (process.kind == NodeKind::redis)
                 instance.leaving.push_back(make_node(*member.pod, process, member.pod->meta.name));
+            else if (std::ranges::any_of(instance.pods, is_sibling))
+                instance.leaving_sentinels++;
+        }
 }
 
 void sort_nodes(std::vector<Node>& nodes) {
@@ -104,13 +111,8 @@ bool would_select(const kube::Labels& selector, const std::vector<const kube::Po
 
 // One that selects nobody is still a Service of the release that it was installed with.
 bool of_release(const kube::Service& service, const std::vector<const kube::Pod*>& pods) {
-    constexpr std::array<std::string_view, 2> keys{"app.kubernetes.io/instance", "app.kubernetes.io/name"};
-    return !service.selector.empty() && std::ranges::any_of(pods, [&](const kube::Pod* pod) {
-        return std::ranges::all_of(keys, [&](std::string_view key) {
-            const std::string value = kube::label(service.meta, key);
-            return !value.empty() && value == kube::label(pod->meta, key);
-        });
-    });
+    return !service.selector.empty() &&
+           std::ranges::any_of(pods, [&](const kube::Pod* pod) { return same_application(service.meta, pod->meta); });
 }
 
 void add_services(std::vector<Instance>& instances, const Listed& listed) {
@@ -141,19 +143,33 @@ void add_services(std::vector<Instance>& instances, const Listed& listed) {
     for (const auto& slice : listed.slices)
         if (auto it = takers.find({slice.meta.ns, slice.service}); it != takers.end())
             for (auto* instance : it->second) instance->slices.push_back(slice);
-    for (auto& instance : instances)
-        std::sort(instance.services.begin(), instance.services.end(),
-                  [](const auto& a, const auto& b) { return natural_less(a.meta.name, b.meta.name); });
 }
 
-// "redis-0.redis-headless.default" and "redis-0" of the same with .svc.cluster.local, or of less.
-bool is_name_of(const Node& node, std::string_view host) {
-    auto text = lower(host);
-    if (auto at = text.find(".svc"); at != std::string::npos && (at + 4 == text.size() || text[at + 4] == '.'))
-        text.resize(at);
-    auto full = node.dns_name.substr(0, node.dns_name.rfind(".svc"));
-    return text == node.pod || (full.size() >= text.size() && full.compare(0, text.size(), text) == 0 &&
-                                (full.size() == text.size() || full[text.size()] == '.'));
+void sort_services(Instance& instance) {
+    std::ranges::sort(instance.services,
+                      [](const auto& a, const auto& b) { return natural_less(a.meta.name, b.meta.name); });
+}
+
+void narrow_to(Instance& instance, const std::set<std::string>& selected) {
+    const auto is_selected = [&](const std::string& pod) { return selected.contains(instance.ns + "/" + pod); };
+    std::set<std::string> server_pods, workloads;  // workloads: of the selected servers
+    for (const Node& node : instance.nodes) server_pods.insert(node.pod);
+    for (const kube::Pod* pod : instance.pods)
+        if (server_pods.contains(pod->meta.name) && is_selected(pod->meta.name)) workloads.insert(workload(*pod));
+    std::vector<const kube::Pod*> dropped;
+    std::erase_if(instance.pods, [&](const kube::Pod* pod) {
+        const bool has_our_sentinel =
+            std::ranges::count(instance.sentinels, pod->meta.name, &Node::pod) > 0 &&
+            (server_pods.contains(pod->meta.name) ? workloads.contains(workload(*pod)) : !workloads.empty());
+        if (is_selected(pod->meta.name) || has_our_sentinel) return false;
+        dropped.push_back(pod);
+        return true;
+    });
+    std::erase_if(instance.nodes, [&](const Node& node) { return !is_selected(node.pod); });
+    std::erase_if(instance.sentinels, [&](const Node& node) { return kube::pod_named(dropped, node.pod) != nullptr; });
+    std::erase_if(instance.services, [&](const kube::Service& service) {
+        return selects_any(service.selector, dropped) && !would_select(service.selector, instance.pods);
+    });
 }
 
 }  // namespace
@@ -161,9 +177,12 @@ bool is_name_of(const Node& node, std::string_view host) {
 Inventory make_inventory(Listed listed) {
     Inventory inventory;
     inventory.pods = std::move(listed.pods);
-    std::erase_if(inventory.pods, [](const kube::Pod& pod) {
-        return (!counts(pod) && !pod.meta.terminating) || processes(pod).empty();
-    });
+    std::erase_if(inventory.pods, [](const kube::Pod& pod) { return !counts(pod) && !pod.meta.terminating; });
+    const auto others =
+        std::ranges::stable_partition(inventory.pods, [](const kube::Pod& pod) { return !processes(pod).empty(); });
+    std::copy_if(std::make_move_iterator(others.begin()), std::make_move_iterator(others.end()),
+                 std::back_inserter(inventory.other_pods), may_be_helper);
+    inventory.pods.erase(others.begin(), others.end());
 
     std::vector<Member> members;
     for (const auto& pod : inventory.pods)
@@ -181,32 +200,35 @@ Inventory make_inventory(Listed listed) {
         sort_nodes(instance.sentinels);
     }
     add_services(inventory.instances, listed);
+    add_helpers(inventory.instances, inventory.other_pods, listed);
+    for (Instance& instance : inventory.instances) sort_services(instance);
     for (const auto& pod : inventory.pods)
         if (!counts(pod)) add_leaving(inventory.instances, {&pod, processes(pod)});
     return inventory;
 }
 
-bool join_by_sentinel(Inventory& inventory, size_t sentinels, const std::vector<net::HostPort>& watched) {
-    auto& alone = inventory.instances[sentinels];
-    if (!alone.nodes.empty()) return false;
-    std::set<size_t> fitting;
-    for (size_t i = 0; i < inventory.instances.size(); i++)
-        for (const auto& node : inventory.instances[i].nodes)
-            for (const auto& address : watched)
-                if (inventory.instances[i].ns == alone.ns && !address.host.empty() &&
-                    address.port == node.address.port &&
-                    (address.host == node.address.host || is_name_of(node, address.host)))
-                    fitting.insert(i);
-    if (fitting.size() != 1) return false;
+void join_sentinels(Inventory& inventory, const std::string& group, const std::string& instance) {
+    const auto from = std::ranges::find(inventory.instances, group, &Instance::full_name);
+    const auto to = std::ranges::find(inventory.instances, instance, &Instance::full_name);
+    if (from == inventory.instances.end() || to == inventory.instances.end() || !from->nodes.empty()) return;
+    std::ranges::move(from->sentinels, std::back_inserter(to->sentinels));
+    std::ranges::copy(from->pods, std::back_inserter(to->pods));
+    // A Service can select pods of both.
+    std::set<std::string> known;
+    for (const kube::Service& service : to->services) known.insert(service.meta.name);
+    std::ranges::copy_if(from->services, std::back_inserter(to->services),
+                         [&](const kube::Service& service) { return !known.contains(service.meta.name); });
+    std::ranges::copy_if(from->slices, std::back_inserter(to->slices),
+                         [&](const kube::EndpointSlice& slice) { return !known.contains(slice.service); });
+    to->leaving_sentinels += from->leaving_sentinels;
+    sort_nodes(to->sentinels);
+    sort_services(*to);
+    inventory.instances.erase(from);
+}
 
-    auto& target = inventory.instances[*fitting.begin()];
-    for (auto& node : alone.sentinels) target.sentinels.push_back(std::move(node));
-    for (auto& service : alone.services) target.services.push_back(std::move(service));
-    for (auto& slice : alone.slices) target.slices.push_back(std::move(slice));
-    target.pods.insert(target.pods.end(), alone.pods.begin(), alone.pods.end());
-    sort_nodes(target.sentinels);
-    inventory.instances.erase(inventory.instances.begin() + static_cast<std::ptrdiff_t>(sentinels));
-    return true;
+void keep_selected(Inventory& inventory, const std::set<std::string>& selected) {
+    for (Instance& instance : inventory.instances) narrow_to(instance, selected);
+    std::erase_if(inventory.instances, [](const Instance& instance) { return instance.pods.empty(); });
 }
 
 }  // namespace redisctl::fleet

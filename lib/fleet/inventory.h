@@ -6,6 +6,7 @@
 #include "fleet/node.h"
 #include "kube/objects.h"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@ struct Inventory {
     // Owns what Instance::pods points to: moving is fine, copying would leave them behind. Those that are being deleted
     // are here too, and belong to no instance.
     std::vector<kube::Pod> pods;
+    std::vector<kube::Pod> other_pods;  // those without Redis, for Instance::helpers
     std::vector<Instance> instances;   // natural order by namespace and name
     std::vector<Instance> unselected;  // found beside them, and left out by --instance: never asked, only known
 };
@@ -34,12 +36,15 @@ struct Listed {
 // A pod belongs when a container runs Redis or Sentinel (process.h) and the pod counts: finished, Helm test and
 // terminating ones do not. Instances are the groups of grouping.h. Their Services: those that select one of their pods,
 // and those that would but for a role (a master's Service while nobody is labelled master), unless they select pods of
-// another instance. A group of Sentinels alone stays an instance without nodes until join_by_sentinel.
+// another instance. A group of Sentinels alone stays an instance without nodes until join_sentinels.
 Inventory make_inventory(Listed listed);
 
-// After asking: Sentinels that stand alone (instance `sentinels`) and watch one of these addresses are moved to the one
-// instance that has it as a pod's IP or DNS name; true when there is one. The emptied instance is removed, so that
-// indices behind it move.
-bool join_by_sentinel(Inventory& inventory, size_t sentinels, const std::vector<net::HostPort>& watched);
+// Moves a group of lone Sentinels into an instance and removes the group. Both are given by their full names; nothing
+// happens if either is absent.
+void join_sentinels(Inventory& inventory, const std::string& group, const std::string& instance);
+
+// Keeps the instances with a pod among `selected` ("namespace/name"), and in them only the selected servers. The
+// Sentinels of those servers stay, selected or not.
+void keep_selected(Inventory& inventory, const std::set<std::string>& selected);
 
 }  // namespace redisctl::fleet

@@ -64,6 +64,14 @@ struct Stranger {
     std::vector<std::string> followers;  // of ours
 };
 
+// A container that forwards the Redis port of a Service to the servers: in a pod of its own, or as a sidecar.
+struct Proxy {
+    std::string service;
+    uint16_t port = 0;  // of the Service
+    Node node;          // its address, with the servers' credentials
+    bool can_be_probed = false;
+};
+
 struct Instance {
     std::string name, ns;                 // ns is empty without Kubernetes
     std::vector<Node> nodes;              // Redis, natural order
@@ -73,6 +81,9 @@ struct Instance {
     std::vector<const kube::Pod*> pods;  // of the inventory that made this; they live as long as it
     std::vector<Node> leaving;   // Redis in pods of the namespace that are being deleted: no nodes, yet whom others
                                  // follow and who may still serve
+    size_t leaving_sentinels = 0;           // in pods of its workloads that are being deleted
+    std::vector<const kube::Pod*> helpers;  // its pods without Redis or Sentinel (helpers.h); they live as `pods` do
+    std::vector<Proxy> proxies;
     std::vector<Stranger> strangers;  // plain hosts; nobody changes them
     std::string other_system;         // the name of the one whose nodes joined these; empty: none (other_system.h)
     // Of joined systems in one namespace: the old one's Services that lead to the master, or that a switch has moved.

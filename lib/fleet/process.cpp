@@ -57,7 +57,7 @@ bool is_bystander(const kube::Container& container) {
     for (auto proxy : {"haproxy", "envoy", "twemproxy", "nutcracker", "predixy", "proxy", "stunnel", "nginx", "istio",
                        "kubectl", "insight", "commander", "operator"})
         if (contains(image, proxy)) return true;
-    return false;
+    return container.name == "haproxy" || (!container.command.empty() && base_name(container.command[0]) == "haproxy");
 }
 
 bool is_sentinel_port(const kube::ContainerPort& port) {

@@ -68,7 +68,8 @@ std::vector<kube::Service> movable_services(const fleet::Instance& old, const to
             *std::ranges::find(old.services, seen.name, [](const kube::Service& one) { return one.meta.name; });
         const bool to_master = seen.type == "master" || (seen.type == "all" && old.nodes.size() == 1);
         // A headless Service gives the pods their DNS names, so it must stay.
-        if (to_master && service.cluster_ip != "None" && !topology::sentinel_port(service)) movable.push_back(service);
+        if (to_master && service.cluster_ip != "None" && !topology::sentinel_port(service, old))
+            movable.push_back(service);
     }
     for (const kube::Service& service : other.services)
         if (service.meta.annotations.contains(migrated_annotation)) movable.push_back(service);
@@ -86,6 +87,8 @@ void append_instance(fleet::Instance& instance, fleet::Instance other, bool in_o
     instance.services.clear();
     instance.slices.clear();
     instance.pods.clear();
+    instance.helpers.clear();
+    instance.proxies.clear();
     // The operator's label is needed to find the password.
     for (fleet::Node& node : instance.nodes)
         std::erase_if(node.labels, [](const auto& label) { return label.first != kube::failover_label; });

@@ -78,7 +78,7 @@ Json pod_list_item() {
 
 Json services_item() {
     Json endpoint = object({{"name", text("name of a node; or a pod or an address that is not a node")},
-                            {"kind", one_of({"redis", "sentinel", "other"})},
+                            {"kind", one_of({"redis", "sentinel", "proxy", "other"})},
                             {"ready", boolean("whether clients are routed there")},
                             {"role", role()},
                             {"linkStatus", link_status()}});

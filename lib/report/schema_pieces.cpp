@@ -82,7 +82,7 @@ Json role() {
     return one_of({"master", "replica", "unknown"});
 }
 Json service_type() {
-    return one_of({"master", "replicas", "all", "headless", "sentinel", "other"});
+    return one_of({"master", "replicas", "all", "headless", "sentinel", "proxy", "other"});
 }
 Json service_routes_to() {
     return one_of({"master", "replica", "all", "nothing", "unknown"});

@@ -4,6 +4,7 @@
 #include "base/shell_words.h"
 #include "output/output.h"
 #include "session/choice.h"
+#include "session/membership.h"
 
 #include <fmt/core.h>
 
@@ -85,6 +86,15 @@ struct Context::Wiring {
     std::optional<fleet::Keyring> keyring;
     std::optional<fleet::Dialer> dialer;
     std::optional<fleet::Fleet> fleet;
+    Membership membership;
+
+    // Passwords from flags are not offered yet, because these Sentinels may belong to another instance. A silent
+    // Sentinel must leave time for the servers.
+    void settle(fleet::Inventory& inventory, bool other_system, const Globals& globals) {
+        if (!other_system) keyring->trust_nodes(false);
+        membership.settle(inventory, *fleet, other_system,
+                          Deadline::after(globals.timeout.value_or(looking_timeout) / 2));
+    }
 };
 
 Context::Context(std::string_view command, Globals globals, output::Output& output, const Environment& environment)
@@ -180,6 +190,7 @@ Result<fleet::Found> Context::find(Services services) {
         selection.instance = globals_.instance;
         selection.part_of_name = globals_.part_of_name;
         selection.choose = [this](const std::vector<std::string>& names) { return choose_at_terminal(output_, names); };
+        selection.settle_membership = [this](fleet::Inventory& all) { wiring_->settle(all, false, globals_); };
         selection.services = services == Services::listed;
         selection.port_forwards = !again && !wiring_->dialer->direct();
         // Each page of a list has its own time; the servers' begins when they are known.
@@ -207,6 +218,7 @@ Result<void> Context::find_other(fleet::Found& found) {
     selection.ns = other_.ns.empty() ? client.config().ns : other_.ns;
     selection.instance = other_.instance;
     selection.choose = [this](const std::vector<std::string>& names) { return choose_at_terminal(output_, names); };
+    selection.settle_membership = [this](fleet::Inventory& all) { wiring_->settle(all, true, globals_); };
     selection.port_forwards = false;
     Result<fleet::Found> other = fleet::find_in_kubernetes(client, selection, Deadline::after(looking_timeout));
     if (!other) {
@@ -220,6 +232,7 @@ Result<void> Context::find_other(fleet::Found& found) {
     for (fleet::Instance& instance : other->inventory.instances) {
         mark_as_other(instance, place);
         instance.pods.clear();  // they end here
+        instance.helpers.clear();
         instances.push_back(std::move(instance));
     }
     return {};

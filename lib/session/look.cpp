@@ -1,6 +1,5 @@
 #include "session/look.h"
 
-#include "redis/node_view.h"
 #include "redis/sentinel_view.h"
 #include "session/choice.h"
 #include "session/operators.h"
@@ -13,58 +12,7 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-#include <map>
-
 namespace redisctl {
-
-namespace {
-
-std::string key_of(const fleet::Instance& instance, const fleet::Node& node) {
-    return instance.ns + "/" + node.name;
-}
-
-// Kubernetes: Sentinels that stand alone belong to the instance whose master they watch; only they know. Their answers
-// move with them.
-void adopt_sentinels(fleet::Inventory& inventory, std::vector<Views>& views) {
-    std::map<std::string, Result<redis::NodeView>> nodes;
-    std::map<std::string, Result<redis::SentinelView>> sentinels;
-    const auto watched_by = [&](const fleet::Instance& instance) {
-        std::vector<net::HostPort> addresses;
-        for (const fleet::Node& node : instance.sentinels) {
-            const Result<redis::SentinelView>& view = sentinels.at(key_of(instance, node));
-            if (!view) continue;
-            for (const redis::SentinelMaster& master : view->masters)
-                if (master.port) addresses.push_back({master.host, static_cast<uint16_t>(*master.port)});
-        }
-        return addresses;
-    };
-    const auto alone = [](const fleet::Instance& instance) { return instance.nodes.empty(); };
-    if (std::none_of(inventory.instances.begin(), inventory.instances.end(), alone)) return;
-
-    for (size_t i = 0; i < inventory.instances.size(); i++) {
-        const fleet::Instance& instance = inventory.instances[i];
-        for (size_t n = 0; n < instance.nodes.size(); n++)
-            nodes.emplace(key_of(instance, instance.nodes[n]), std::move(views[i].nodes[n]));
-        for (size_t n = 0; n < instance.sentinels.size(); n++)
-            sentinels.emplace(key_of(instance, instance.sentinels[n]), std::move(views[i].sentinels[n]));
-    }
-    for (size_t i = 0; i < inventory.instances.size();) {
-        if (alone(inventory.instances[i]) && fleet::join_by_sentinel(inventory, i, watched_by(inventory.instances[i])))
-            continue;
-        i++;
-    }
-    views.assign(inventory.instances.size(), {});
-    for (size_t i = 0; i < inventory.instances.size(); i++) {
-        const fleet::Instance& instance = inventory.instances[i];
-        for (const fleet::Node& node : instance.nodes)
-            views[i].nodes.push_back(std::move(nodes.at(key_of(instance, node))));
-        for (const fleet::Node& node : instance.sentinels)
-            views[i].sentinels.push_back(std::move(sentinels.at(key_of(instance, node))));
-    }
-}
-
-}  // namespace
 
 topology::Picture picture_of(const Context& context, const fleet::Instance& instance, const Views& views) {
     return topology::join(instance, views, context.globals().system, context.globals().ignored);
@@ -77,11 +25,10 @@ Result<Look> look(Context& context, LookFor what) {
     std::vector<Views> views(instances.size());
     FailoverSpecs specs(context, instances);
     ask_views(context, instances, views);
-    if (context.in_kubernetes() || context.other_system().in_kubernetes())
-        adopt_sentinels(result.found.inventory, views);
     if (context.other_system().given()) TRY(context.join_systems(context, instances, views));
     if (!context.in_kubernetes()) TRY(ask_reported_nodes(context, instances, views));
     ask_for_refused_writes(context, instances, views, what == LookFor::everything);
+    if (what != LookFor::state) ask_proxies(context, instances, views);
     for (size_t i = 0; i < instances.size(); i++)
         result.pictures.push_back(picture_of(context, instances[i], views[i]));
     if (context.globals().system.empty()) TRY(specs.add_to(result.pictures, instances));

@@ -18,8 +18,8 @@ struct Look {
     std::vector<topology::Picture> pictures;  // one an instance, in the order of found.inventory.instances
 };
 
-// everything: also what takes one more question.
-enum class LookFor { state, everything };
+// routes: also which server each proxy leads to. everything: also what takes one more question to the servers.
+enum class LookFor { state, routes, everything };
 
 // One instance by what its nodes answered; without the findings that the user ignores.
 topology::Picture picture_of(const Context& context, const fleet::Instance& instance, const Views& views);

@@ -73,6 +73,24 @@ Result<redis::SentinelView> first_sentinel_view(const std::vector<redis::Value>&
     return redis::parse_sentinel_view({replies.begin(), replies.begin() + std::ssize(redis::sentinel_view_requests())});
 }
 
+// A switch closes its clients' connections, and ours with them: who was cut off asks once more.
+std::vector<fleet::Outcome> ask_patiently(Context& context, const std::vector<fleet::Call>& calls) {
+    std::vector<fleet::Outcome> outcomes = context.ask(calls);
+    std::vector<size_t> cut_off;
+    std::vector<fleet::Call> again;
+    for (size_t i = 0; i < calls.size(); i++) {
+        if (outcomes[i].replies || outcomes[i].replies.error().reason != reasons::closed) continue;
+        cut_off.push_back(i);
+        again.push_back(calls[i]);
+    }
+    if (again.empty()) return outcomes;
+    std::vector<fleet::Outcome> later = context.ask(again);
+    for (size_t i = 0; i < cut_off.size(); i++) outcomes[cut_off[i]] = std::move(later[i]);
+    return outcomes;
+}
+
+}  // namespace
+
 // Asking for the expected name at once saves most instances a second round trip.
 fleet::Call sentinel_call(const fleet::Node& sentinel, const std::string& expected) {
     fleet::Call call{&sentinel, redis::sentinel_view_requests()};
@@ -103,23 +121,27 @@ Result<redis::SentinelView> sentinel_view(const fleet::Outcome& outcome, const s
     return view;
 }
 
-// A switch closes its clients' connections, and ours with them: who was cut off asks once more.
-std::vector<fleet::Outcome> ask_patiently(Context& context, const std::vector<fleet::Call>& calls) {
-    std::vector<fleet::Outcome> outcomes = context.ask(calls);
-    std::vector<size_t> cut_off;
-    std::vector<fleet::Call> again;
-    for (size_t i = 0; i < calls.size(); i++) {
-        if (outcomes[i].replies || outcomes[i].replies.error().reason != reasons::closed) continue;
-        cut_off.push_back(i);
-        again.push_back(calls[i]);
+void ask_proxies(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
+    std::vector<fleet::Call> calls;
+    std::vector<topology::ProxyAnswer*> answers;
+    for (size_t i = 0; i < instances.size(); i++) {
+        views[i].proxies.resize(instances[i].proxies.size());
+        for (size_t n = 0; n < instances[i].proxies.size(); n++) {
+            if (!instances[i].proxies[n].can_be_probed) continue;
+            calls.push_back({&instances[i].proxies[n].node, {{"INFO", "server"}}});
+            answers.push_back(&views[i].proxies[n]);
+        }
     }
-    if (again.empty()) return outcomes;
-    std::vector<fleet::Outcome> later = context.ask(again);
-    for (size_t i = 0; i < cut_off.size(); i++) outcomes[cut_off[i]] = std::move(later[i]);
-    return outcomes;
+    if (calls.empty()) return;
+    const std::vector<fleet::Outcome> outcomes = ask_patiently(context, calls);
+    for (size_t i = 0; i < outcomes.size(); i++) {
+        const auto& replies = outcomes[i].replies;
+        if (!replies)
+            answers[i]->closes = replies.error().reason == reasons::closed || fleet::is_refused(replies.error());
+        else if (const auto info = redis::read_info(replies->front(), "server"))
+            answers[i]->run_id = redis::text_of(*info, "run_id");
+    }
 }
-
-}  // namespace
 
 void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views) {
     const std::string expected = context.globals().master_name.empty() ? "mymaster" : context.globals().master_name;

@@ -15,4 +15,11 @@ using Views = topology::Answers;
 // instances[i].
 void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::vector<Views>& views);
 
+// Fills in Views::proxies by sending INFO through each proxy that can be probed.
+void ask_proxies(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views);
+
+// The questions to one Sentinel, and its view from the replies. `expected`: the master name that it most likely has.
+fleet::Call sentinel_call(const fleet::Node& sentinel, const std::string& expected);
+Result<redis::SentinelView> sentinel_view(const fleet::Outcome& outcome, const std::string& expected);
+
 }  // namespace redisctl

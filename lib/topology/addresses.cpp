@@ -1,7 +1,9 @@
 #include "topology/addresses.h"
 
 #include "base/text.h"
+#include "topology/services.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
@@ -12,9 +14,6 @@ bool is_loopback(std::string_view host) {
     return host.substr(0, 4) == "127." || host == "::1" || host == "localhost";
 }
 
-namespace {
-
-// One spelling for each host: lower case, no final dot, no cluster domain, IPv4 out of IPv6, one loopback.
 std::string plain_host(std::string_view host) {
     auto text = lower(host);
     if (!text.empty() && text.back() == '.') text.pop_back();
@@ -23,6 +22,8 @@ std::string plain_host(std::string_view host) {
     if (text.compare(0, 7, "::ffff:") == 0 && text.find('.') != std::string::npos) text.erase(0, 7);
     return is_loopback(text) ? "127.0.0.1" : text;
 }
+
+namespace {
 
 std::string key(std::string_view host, int64_t port) {
     return plain_host(host) + " " + std::to_string(port);
@@ -42,6 +43,14 @@ std::vector<std::string> names_of(const fleet::Node& node) {
     names.push_back(within(node.ns, full.substr(0, full.size() - node.ns.size() - 1)));
     names.push_back(full);
     return names;
+}
+
+// The cluster IP and the DNS names of a Service.
+std::vector<std::string> hosts_of(const kube::Service& service) {
+    std::vector<std::string> hosts{plain_host(service.meta.name),
+                                   plain_host(service.meta.name + "." + service.meta.ns)};
+    if (!service.cluster_ip.empty() && service.cluster_ip != "None") hosts.push_back(plain_host(service.cluster_ip));
+    return hosts;
 }
 
 Answers answers_of(const Picture& picture) {
@@ -95,12 +104,12 @@ void AddressBook::add_services(const fleet::Instance& instance) {
         for (const auto& endpoint : slice.endpoints)
             if (auto node = of_pod(endpoint.pod); node && endpoint.ready) behind[slice.service].insert(first_[*node]);
     for (const auto& service : instance.services) {
-        const auto& nodes = behind[service.meta.name];
-        if (nodes.size() != 1) continue;
-        if (!service.cluster_ip.empty() && service.cluster_ip != "None")
-            add(by_service_, plain_host(service.cluster_ip), *nodes.begin());
-        add(by_service_, plain_host(service.meta.name), *nodes.begin());
-        add(by_service_, plain_host(service.meta.name + "." + service.meta.ns), *nodes.begin());
+        auto& nodes = behind[service.meta.name];
+        // A Service for one pod names that pod also while it is not ready.
+        if (const auto node = of_pod(pinned_pod(service))) nodes.insert(first_[*node]);
+        if (nodes.size() != 1 || std::ranges::count(instance.proxies, service.meta.name, &fleet::Proxy::service) > 0)
+            continue;
+        for (std::string& host : hosts_of(service)) add(by_service_, std::move(host), *nodes.begin());
     }
 }
 
@@ -122,6 +131,9 @@ void AddressBook::add_leaving(const fleet::Instance& instance) {
         const auto& node = instance.leaving[i];
         leaving_.try_emplace(key(node.address.host, node.address.port), i);
         for (const auto& name : names_of(node)) leaving_.try_emplace(key(name, node.address.port), i);
+        for (const kube::Service& service : instance.services)
+            if (pinned_pod(service) == node.pod)
+                for (const std::string& host : hosts_of(service)) leaving_.try_emplace(key(host, node.address.port), i);
     }
 }
 
@@ -134,6 +146,32 @@ std::optional<size_t> AddressBook::find_leaving(std::string_view host, int64_t p
 std::optional<size_t> AddressBook::of_pod(std::string_view pod) const {
     auto it = by_pod_.find(pod);
     return it == by_pod_.end() ? std::nullopt : it->second;
+}
+
+const fleet::Instance* monitored_instance(const std::vector<fleet::Instance>& instances, const fleet::Node& sentinel,
+                                          const std::vector<redis::SentinelMaster>& masters) {
+    std::map<std::string, std::map<const fleet::Instance*, int>> votes;  // by the master's name
+    for (const fleet::Instance& instance : instances) {
+        if (instance.ns != sentinel.ns) continue;
+        Answers unasked;
+        unasked.nodes.resize(instance.nodes.size());
+        const AddressBook book(instance, unasked);
+        for (const redis::SentinelMaster& master : masters) {
+            int& count = votes[master.name][&instance];
+            count += book.find(master.host, master.port.value_or(0), sentinel) ? 1 : 0;
+            if (!master.memory) continue;
+            for (const redis::Remembered& replica : master.memory->replicas)
+                count += book.find(replica.host, replica.port.value_or(0), sentinel) ? 1 : 0;
+        }
+    }
+    std::set<const fleet::Instance*> winners;
+    for (const auto& [name, counts] : votes) {
+        int most = 1;
+        for (const auto& [instance, count] : counts) most = std::max(most, count);
+        for (const auto& [instance, count] : counts)
+            if (count == most) winners.insert(instance);
+    }
+    return winners.size() == 1 ? *winners.begin() : nullptr;
 }
 
 }  // namespace redisctl::topology

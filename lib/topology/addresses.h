@@ -18,6 +18,14 @@ namespace redisctl::topology {
 // 127.x, ::1, localhost
 bool is_loopback(std::string_view host);
 
+// One spelling for each host: lower case, no final dot, no cluster domain, IPv4 out of IPv6, one loopback.
+std::string plain_host(std::string_view host);
+
+// The instance in the Sentinel's namespace that has most of the addresses it monitors. Replicas count too, so a master
+// that is gone, or whose IP another pod has taken, changes nothing. nullptr: none, or more than one.
+const fleet::Instance* monitored_instance(const std::vector<fleet::Instance>& instances, const fleet::Node& sentinel,
+                                          const std::vector<redis::SentinelMaster>& masters);
+
 class AddressBook {
   public:
     AddressBook(const fleet::Instance& instance, const Answers& answers);

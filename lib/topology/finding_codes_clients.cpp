@@ -116,6 +116,8 @@ std::vector<FindingCode> client_finding_codes() {
         {"CLIENTS_MUST_RETRY", clients, info, "",
          "a client sees a switch as READONLY or as a closed connection, and has to retry",
          "use settings that retry: `--for redis-py`, `--for go-redis`"},
+        {"CLIENTS_PROXY", clients, info, "", "the instance has a proxy, so clients can do without the Sentinels",
+         "`redisctl uri` prints its address"},
         {"CLIENTS_INSIDE_ONLY", clients, info, "", "the addresses work only inside the cluster",
          "use `redisctl uri --outside`"},
         {"CLIENTS_CANNOT_REACH", clients, critical, "",

@@ -12,7 +12,7 @@ bool has_master_component(const kube::Labels& labels) {
 }
 
 std::string home_pod(const fleet::Instance& instance, std::string_view system) {
-    const Home home = traits_of(system).home;
+    const Home home = instance.sentinels.empty() ? traits_of(system).home : Home::none;
     if (home == Home::first_pod && !instance.nodes.empty()) {
         const std::string& pod = instance.nodes.front().pod;
         return pod.substr(0, pod.rfind('-')) + "-0";

@@ -8,8 +8,8 @@
 
 namespace redisctl::topology {
 
-// sb-replica: the one with ordinal 0. bitnami-replication: the one that is labelled as the master's component. Empty for
-// other systems, and while a pod of that label does not exist.
+// The pod with ordinal 0, or the one that is labelled as the master's component. Empty where the system has no home,
+// where Sentinels run, and while no pod has that label.
 std::string home_pod(const fleet::Instance& instance, std::string_view system);
 
 // app.kubernetes.io/component says master (or primary, as newer charts do). It is a name that never moves.

@@ -91,7 +91,7 @@ Picture join(const fleet::Instance& instance, const Answers& answers, const std:
     for (size_t i = 0; i < picture.nodes.size(); i++)
         if (graph.master[i]) picture.nodes[i].master_node = picture.nodes[*graph.master[i]].name;
     measure_lag(picture, instance, answers, book, graph);
-    picture.services = see_services(instance, book, picture);
+    picture.services = see_services(instance, book, picture, answers.proxies);
 
     auto system = system_override.empty() ? recognise(instance, picture, graph)
                                           : System{system_override, {"--system " + system_override}};

@@ -12,10 +12,17 @@
 
 namespace redisctl::topology {
 
+// What came of a connection through a proxy. Neither is set if it was not probed, or was silent.
+struct ProxyAnswer {
+    std::string run_id;   // of the server that answered
+    bool closes = false;  // it refused or closed the connection, as HAProxy does without a healthy backend
+};
+
 // What the nodes answered, in the order of instance.nodes and instance.sentinels, one for each.
 struct Answers {
     std::vector<Result<redis::NodeView>> nodes;
     std::vector<Result<redis::SentinelView>> sentinels;
+    std::vector<ProxyAnswer> proxies = {};  // in the order of instance.proxies; empty if they were not asked
 };
 
 // Recognises the system, resolves addresses to nodes (pod IP, <pod>.<service>… names, announced names, Service cluster

@@ -127,7 +127,8 @@ void about_home(Findings& out, const fleet::Instance& instance, const Picture& p
                 const std::vector<size_t>& masters) {
     if (masters.size() != 1) return;
     const auto& node = instance.nodes[masters.front()];
-    if (picture.traits().home == Home::none || node.pod.empty() || node.pod == home_pod(instance, picture.system))
+    if (picture.traits().home == Home::none || !instance.sentinels.empty() || node.pod.empty() ||
+        node.pod == home_pod(instance, picture.system))
         return;
     out.add(Severity::critical, "HOME_DRIFT", node.name,
             fmt::format("{} is the master, but it is not the chart's default pod: the restart of any pod can undo the "

@@ -22,10 +22,24 @@ bool leads_to_the_master(const ServicePicture& service, const Picture& picture) 
            });
 }
 
+std::optional<ServiceFault> proxy_fault(const ServicePicture& service, const Picture& picture) {
+    if (service.ready.empty())
+        return ServiceFault{
+            Severity::critical, "PROXY_DOWN",
+            fmt::format("no proxy behind Service {} is ready, so every connection through it fails", service.name)};
+    // Without a master a proxy has nowhere to route to, which other findings explain.
+    if (service.closing.empty() || picture.master.empty()) return std::nullopt;
+    return ServiceFault{
+        service.routes_to == "nothing" ? Severity::critical : Severity::warning, "PROXY_DOWN",
+        fmt::format("the proxy in {} behind Service {} closes every connection, although {} is the master",
+                    fmt::join(service.closing, ", "), service.name, picture.master)};
+}
+
 }  // namespace
 
 std::optional<ServiceFault> fault_of(const ServicePicture& service, const Picture& picture) {
     if (picture.traits().is_cluster()) return std::nullopt;
+    if (service.type == "proxy") return proxy_fault(service, picture);
     const bool master = service.type == "master";
     const Severity severity = master ? Severity::critical : Severity::warning;
     if (service.routes_to == "nothing" && service.type != "other" && service.type != "headless") {
@@ -36,10 +50,8 @@ std::optional<ServiceFault> fault_of(const ServicePicture& service, const Pictur
                 service.not_ready.empty() ? "" : fmt::format(" ({} not Ready)", fmt::join(service.not_ready, ", ")),
                 master ? ", so every write through it fails" : "")};
     }
-    // Called after the master, with labels that never move: Sentinel's clients go another way, the others are led
-    // astray.
-    const bool only_called_so = service.type == "other" && !picture.sentinels.empty() && service.name.size() > 7 &&
-                                service.name.ends_with("-master");
+    // The name decides nothing, but it makes people write there.
+    const bool only_called_so = (service.type == "other" || service.type == "all") && service.name.ends_with("-master");
     if (!master && !only_called_so) return std::nullopt;
     if (service.routes_to != "replica" && service.routes_to != "all") return std::nullopt;
     std::string replicas;
@@ -54,7 +66,8 @@ std::optional<ServiceFault> fault_of(const ServicePicture& service, const Pictur
 ServiceVerdict verdict_of(const ServicePicture& service, const Picture& picture) {
     if (const auto fault = fault_of(service, picture)) return {severity_name(fault->severity), fault->code};
     if (picture.traits().is_cluster() || service.type == "other" || service.type == "headless") return {};
-    if (service.routes_to == "unknown") return {"unknown", {}};
+    if (service.routes_to == "unknown" || service.routes_to == "nothing") return {"unknown", {}};
+    if (service.type == "proxy") return {"ok", {}};
     if (service.routes_to != "master" || leads_to_the_master(service, picture)) return {"ok", {}};
     const auto doubt = std::find_if(picture.findings.begin(), picture.findings.end(), [](const Finding& finding) {
         return std::find(master_in_doubt.begin(), master_in_doubt.end(), finding.code) != master_in_doubt.end();

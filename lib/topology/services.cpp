@@ -1,10 +1,10 @@
 #include "topology/services.h"
 
 #include "base/text.h"
+#include "fleet/grouping.h"
 #include "topology/role_labels.h"
 
 #include <algorithm>
-#include <array>
 #include <set>
 #include <string_view>
 #include <unordered_map>
@@ -15,45 +15,50 @@ namespace {
 
 using redis::Role;
 
-constexpr std::array fixed_keys = {"component", "app.kubernetes.io/component"};
-
 template <class List>
 bool is_in(const List& list, std::string_view text) {
     return std::find(list.begin(), list.end(), text) != list.end();
 }
 
-bool contains(std::string_view text, std::string_view part) {
-    return text.find(part) != std::string_view::npos;
+bool selects_role(const kube::Service& service, std::initializer_list<std::string_view> values) {
+    return std::ranges::any_of(service.selector, [&](const auto& pair) {
+        return is_in(role_label_keys, pair.first) && is_in(values, pair.second);
+    });
 }
 
-template <class Keys>
-bool selects_by(const kube::Service& service, const Keys& keys, std::initializer_list<std::string_view> values) {
-    return std::any_of(service.selector.begin(), service.selector.end(),
-                       [&](const auto& pair) { return is_in(keys, pair.first) && is_in(values, pair.second); });
+// A fixed label names a role by its last word: component=master, app=redis-replicas. One that all nodes of a
+// replicated instance carry says nothing.
+bool selects_workload(const kube::Service& service, const fleet::Instance& instance,
+                      std::initializer_list<std::string_view> roles) {
+    return std::ranges::any_of(service.selector, [&](const auto& pair) {
+        const auto has_label = [&](const fleet::Node& node) { return fleet::selects({pair}, node.labels); };
+        return is_in(roles, std::string_view(pair.second).substr(pair.second.rfind('-') + 1)) &&
+               (instance.nodes.size() < 2 || !std::ranges::all_of(instance.nodes, has_label));
+    });
 }
 
-bool is_sentinel_port(const kube::ServicePort& port) {
-    return port.port == 26379 || port.target_port == "26379" || contains(port.name, "sentinel");
+// Which process a Service port leads to. A named targetPort is looked up in the pods that the Service selects, or in
+// any pod while it selects none.
+fleet::NodeKind process_behind(const kube::Service& service, const kube::ServicePort& port,
+                               const fleet::Instance& instance) {
+    uint16_t target = 0;
+    for (const kube::Pod* pod : instance.pods) {
+        const uint16_t found = fleet::target_port(port, *pod);
+        if (found == 0) continue;
+        target = found;
+        if (fleet::selects(service.selector, pod->meta.labels)) break;
+    }
+    if (target == 0) target = parse_port(port.target_port).value_or(port.port);
+    const auto listens = [&](const fleet::Node& node) { return node.address.port == target; };
+    if (target == 26379 || std::ranges::any_of(instance.sentinels, listens)) return fleet::NodeKind::sentinel;
+    if (target == 6379 || std::ranges::any_of(instance.nodes, listens)) return fleet::NodeKind::redis;
+    return fleet::NodeKind::unknown;
 }
 
-std::set<uint16_t> redis_ports(const fleet::Instance& instance) {
-    std::set<uint16_t> ports{6379};
-    for (const auto& node : instance.nodes) ports.insert(node.address.port);
-    return ports;
-}
-
-bool is_redis_port(const kube::ServicePort& port, const std::set<uint16_t>& ports) {
-    if (is_sentinel_port(port) || contains(port.name, "metrics") || contains(port.name, "exporter")) return false;
-    auto target = parse_port(port.target_port);
-    return contains(port.name, "redis") || contains(port.name, "valkey") || contains(port.target_port, "redis") ||
-           ports.count(port.port) != 0 || (target && ports.count(*target) != 0);
-}
-
-// "redis-1", "redis-1-svc", "redis-node-1" for pod 1: one door for each pod, not the way to the master.
-bool is_door_of_one_pod(std::string_view service, std::string_view pod) {
-    auto ordinal = pod.substr(std::min(pod.rfind('-'), pod.size()));
-    return service == pod || contains(service, std::string(pod) + "-") || service.ends_with(ordinal) ||
-           service.ends_with(std::string(ordinal) + "-svc");
+std::optional<uint16_t> port_to(fleet::NodeKind kind, const kube::Service& service, const fleet::Instance& instance) {
+    for (const kube::ServicePort& port : service.ports)
+        if (process_behind(service, port, instance) == kind) return port.port;
+    return std::nullopt;
 }
 
 struct Behind {
@@ -73,8 +78,9 @@ bool readiness_chooses_master(const Behind& behind, const Picture& picture) {
 
 class Viewer {
   public:
-    Viewer(const fleet::Instance& instance, const AddressBook& book, const Picture& picture)
-        : instance_(instance), picture_(picture), ports_(redis_ports(instance)) {
+    Viewer(const fleet::Instance& instance, const AddressBook& book, const Picture& picture,
+           const std::vector<ProxyAnswer>& proxies)
+        : instance_(instance), picture_(picture), proxies_(proxies) {
         for (const auto& node : instance.sentinels) sentinel_pods_[node.pod] = node.name;
         for (const auto& slice : instance.slices)
             for (const auto& endpoint : slice.endpoints) add(slice.service, endpoint, book);
@@ -90,6 +96,7 @@ class Viewer {
         for (auto& name : sorted(behind.not_ready_names))
             if (!is_in(out.ready, name)) out.not_ready.push_back(name);
         out.routes_to = out.type == "sentinel" ? (out.ready.empty() ? "nothing" : "all") : target_of(behind);
+        if (out.type == "proxy") follow_proxies(out);
         return out;
     }
 
@@ -120,35 +127,48 @@ class Viewer {
             list->erase(std::unique(list->begin(), list->end()), list->end());
         }
         behind.ready_names = sorted(std::move(behind.ready_names));
-        const auto& name = service.meta.name;
+        if (std::ranges::count(instance_.proxies, service.meta.name, &fleet::Proxy::service) > 0) return "proxy";
         const auto& ports = service.ports;
-        if (!ports.empty() && std::all_of(ports.begin(), ports.end(), is_sentinel_port)) return "sentinel";
-        if (!ports.empty() &&
-            std::none_of(ports.begin(), ports.end(), [&](const auto& port) { return is_redis_port(port, ports_); }))
-            return "other";
-        if (auto pin = service.selector.find(kube::pod_name_label); pin != service.selector.end())
-            return is_door_of_one_pod(name, pin->second) ? "other" : "master";
-        if (selects_by(service, role_label_keys, {"true", "master", "primary"})) return "master";
-        if (selects_by(service, role_label_keys, {"false", "slave", "replica", "secondary"})) return "replicas";
-        bool headless = service.cluster_ip == "None";
-        bool fixed_master = selects_by(service, fixed_keys, {"master", "primary"}) || name.ends_with("-master") ||
-                            name.ends_with("-primary") || name.starts_with("rfrm-");
-        // Where Sentinel moves the master, a Service with fixed labels only has the name of its first one.
-        if (fixed_master && !headless) return instance_.sentinels.empty() ? "master" : "other";
-        bool fixed_replicas = selects_by(service, fixed_keys, {"slave", "replica", "secondary"});
-        for (auto word : {"replica", "slave", "follower", "secondary", "-read", "-ro"})
-            fixed_replicas = fixed_replicas || contains(name, word);
-        if (headless) return "headless";
-        if (fixed_replicas) return "replicas";
+        const auto leads_to_sentinel = [&](const kube::ServicePort& port) {
+            return process_behind(service, port, instance_) == fleet::NodeKind::sentinel;
+        };
+        if (!ports.empty() && std::ranges::all_of(ports, leads_to_sentinel)) return "sentinel";
+        if (!ports.empty() && !redis_port(service, instance_)) return "other";
+        if (!pinned_pod(service).empty()) return is_per_pod(service, instance_) ? "other" : "master";
+        if (selects_role(service, {"true", "master", "primary"})) return "master";
+        if (selects_role(service, {"false", "slave", "replica", "secondary"})) return "replicas";
+        if (service.cluster_ip == "None") return "headless";
+        // Where Sentinels move the master, a fixed label only names the first one.
+        if (selects_workload(service, instance_, {"master", "primary"}))
+            return instance_.sentinels.empty() ? "master" : "other";
+        if (selects_workload(service, instance_, {"slave", "slaves", "replica", "replicas", "follower", "secondary"}))
+            return "replicas";
         if (readiness_chooses_master(behind, picture_)) return "master";
-        // Nobody means a Service for Redis to select no pod.
-        const kube::LabelSelector selector{true, service.selector, {}};
-        if (!service.selector.empty() && std::ranges::none_of(instance_.pods, [&](const kube::Pod* pod) {
-                return selector.selects(pod->meta.labels);
-            }))
-            return "all";
+        // A Service for Redis that selects no pod is broken, or its proxy is scaled to zero.
+        const auto is_selected = [&](const kube::Pod* pod) {
+            return fleet::selects(service.selector, pod->meta.labels);
+        };
+        const auto wants_proxy = [](const auto& pair) { return pair.second.ends_with("proxy"); };
+        if (!service.selector.empty() && std::ranges::none_of(instance_.pods, is_selected))
+            return std::ranges::any_of(service.selector, wants_proxy) ? "proxy" : "all";
         bool all = !instance_.nodes.empty() && behind.ready.size() + behind.not_ready.size() >= instance_.nodes.size();
         return all ? "all" : "other";
+    }
+
+    // Replaces the proxies by the servers that answered through them.
+    void follow_proxies(ServicePicture& service) const {
+        Behind servers;
+        for (size_t i = 0; i < proxies_.size(); i++) {
+            const fleet::Proxy& proxy = instance_.proxies[i];
+            if (proxy.service != service.name || !is_in(service.ready, proxy.node.pod)) continue;
+            if (proxies_[i].closes) service.closing.push_back(proxy.node.pod);
+            for (size_t n = 0; n < picture_.nodes.size(); n++)
+                if (const auto& view = picture_.nodes[n].view; view && view->run_id == proxies_[i].run_id)
+                    servers.ready.push_back(n);
+        }
+        for (const std::string& name : service.ready)
+            if (!is_in(service.closing, name)) servers.ready_names.push_back(name);
+        service.routes_to = target_of(servers);
     }
 
     std::string target_of(const Behind& behind) const {
@@ -165,7 +185,7 @@ class Viewer {
 
     const fleet::Instance& instance_;
     const Picture& picture_;
-    std::set<uint16_t> ports_;
+    const std::vector<ProxyAnswer>& proxies_;
     std::unordered_map<std::string, std::string> sentinel_pods_;
     std::unordered_map<std::string, Behind> behind_;
 };
@@ -173,22 +193,41 @@ class Viewer {
 }  // namespace
 
 std::optional<uint16_t> redis_port(const kube::Service& service, const fleet::Instance& instance) {
-    const std::set<uint16_t> ports = redis_ports(instance);
-    for (const auto& port : service.ports)
-        if (is_redis_port(port, ports)) return port.port;
-    return std::nullopt;
+    const auto proxy = std::ranges::find(instance.proxies, service.meta.name, &fleet::Proxy::service);
+    return proxy != instance.proxies.end() ? proxy->port : port_to(fleet::NodeKind::redis, service, instance);
 }
 
-std::optional<uint16_t> sentinel_port(const kube::Service& service) {
-    const auto port = std::ranges::find_if(service.ports, is_sentinel_port);
-    return port == service.ports.end() ? std::nullopt : std::optional(port->port);
+std::optional<uint16_t> sentinel_port(const kube::Service& service, const fleet::Instance& instance) {
+    return port_to(fleet::NodeKind::sentinel, service, instance);
+}
+
+std::string_view pinned_pod(const kube::Service& service) {
+    const auto pin = service.selector.find(kube::pod_name_label);
+    return pin == service.selector.end() ? std::string_view() : pin->second;
+}
+
+bool is_per_pod(const kube::Service& service, const fleet::Instance& instance) {
+    const std::string_view pod = pinned_pod(service);
+    if (pod.empty()) return false;
+    std::multiset<std::string_view> pins;  // of the Services with the same ports
+    for (const kube::Service& other : instance.services)
+        if (!pinned_pod(other).empty() &&
+            std::ranges::equal(other.ports, service.ports, {}, &kube::ServicePort::target_port,
+                               &kube::ServicePort::target_port))
+            pins.insert(pinned_pod(other));
+    // Two master Services can point to two pods in the middle of a switch, but they carry no Sentinel port.
+    const size_t needed = sentinel_port(service, instance) ? 2 : 3;
+    if (pins.count(pod) == 1 && std::set(pins.begin(), pins.end()).size() >= needed) return true;
+    // The selectors cannot tell. A Service that is moved with the master would not carry one pod's ordinal.
+    const std::string ordinal(pod.substr(std::min(pod.rfind('-'), pod.size())));
+    return !ordinal.empty() && (service.meta.name + "-").find(ordinal + "-") != std::string::npos;
 }
 
 std::vector<ServicePicture> see_services(const fleet::Instance& instance, const AddressBook& book,
-                                         const Picture& picture) {
+                                         const Picture& picture, const std::vector<ProxyAnswer>& proxies) {
     std::vector<ServicePicture> out;
     if (!instance.services_known) return out;
-    Viewer viewer(instance, book, picture);
+    Viewer viewer(instance, book, picture, proxies);
     for (const auto& service : instance.services) out.push_back(viewer.see(service));
     return out;
 }

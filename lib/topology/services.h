@@ -1,4 +1,4 @@
-// What each Service is for, by its selector and name, and where it really leads, by its endpoints.
+// What each Service is for, by its selector and targetPort, and where it really leads, by its endpoints.
 #pragma once
 
 #include "fleet/node.h"
@@ -8,27 +8,34 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace redisctl::topology {
 
-// The port of a Service behind which Redis answers; nullopt when it has none.
+// The port of a Service behind which Redis answers, directly or through a proxy; nullopt when it has none.
 std::optional<uint16_t> redis_port(const kube::Service& service, const fleet::Instance& instance);
 // The same for Sentinel, be it the Service's only port or not.
-std::optional<uint16_t> sentinel_port(const kube::Service& service);
+std::optional<uint16_t> sentinel_port(const kube::Service& service, const fleet::Instance& instance);
 
-// Type, first hit:
-//  sentinel  all of its ports are Sentinel's
-//  other     no port of Redis (metrics), or pinned to one pod that its own name names (a way in from outside for each
-//  pod) master    its selector follows a role label that says master; or it is pinned to a pod; or, where no Sentinel
-//  moves the master without it, it selects
-//            component=master or is called …-master, …-primary, rfrm-…; or it selects several nodes of which readiness
-//            lets the master alone through
-//  replicas  the same for replicas
+// The pod that the Service selects by name; empty if it selects otherwise.
+std::string_view pinned_pod(const kube::Service& service);
+// Whether it is one of a set of Services with one for each pod, rather than a Service that is moved with the master.
+bool is_per_pod(const kube::Service& service, const fleet::Instance& instance);
+
+// The type is the first that fits:
+//  proxy     its Redis port leads to a proxy
+//  sentinel  all of its ports lead to Sentinel
+//  other     no port leads to Redis (metrics), or it is a per-pod Service
+//  master    it selects one pod by name, or a role label that says master
+//  replicas  it selects a role label that says replica
 //  headless  no cluster IP
-//  all       selects every node
+//  master    without Sentinels: it selects the master's workload by a fixed label
+//  replicas  it selects the replicas' workload by a fixed label
+//  master    readiness lets only the master through
+//  all       it selects every node
 //  other     anything else
 std::vector<ServicePicture> see_services(const fleet::Instance& instance, const AddressBook& book,
-                                         const Picture& picture);
+                                         const Picture& picture, const std::vector<ProxyAnswer>& proxies);
 
 }  // namespace redisctl::topology

@@ -3,6 +3,7 @@
 #include "topology/role_labels.h"
 #include "topology/sentinel_links.h"
 #include "topology/service_verdict.h"
+#include "topology/services.h"
 
 #include <fmt/core.h>
 
@@ -14,7 +15,7 @@ namespace redisctl::topology {
 
 namespace {
 
-void about_sentinels(Findings& out, const Picture& picture) {
+void about_sentinels(Findings& out, const fleet::Instance& instance, const Picture& picture) {
     const auto hint = out.command("sentinel check");
     std::set<std::string> named;
     int64_t answered = 0, known = 0;
@@ -70,7 +71,7 @@ void about_sentinels(Findings& out, const Picture& picture) {
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
                 "no replica can take over when the master fails: none answers", out.command("sentinel check"));
     // Of plain hosts only those that answer are found.
-    if (!picture.ns.empty() && known > static_cast<int64_t>(picture.sentinels.size()))
+    if (!picture.ns.empty() && known > static_cast<int64_t>(picture.sentinels.size() + instance.leaving_sentinels))
         out.add(Severity::warning, "SENTINEL_GHOSTS", "",
                 fmt::format("the Sentinels still list {} Sentinels, but there are only {}: those that are gone still "
                             "count for the majority",
@@ -78,12 +79,41 @@ void about_sentinels(Findings& out, const Picture& picture) {
                 out.command("sentinel reset"));
 }
 
+void about_helpers(Findings& out, const fleet::Instance& instance, const Picture& picture) {
+    // Sentinels cannot move a Service that selects the master by name, so a helper has to.
+    const bool moves_service =
+        !instance.sentinels.empty() && std::ranges::any_of(instance.services, [&](const auto& one) {
+            return !pinned_pod(one).empty() && !is_per_pod(one, instance);
+        });
+    for (const kube::Pod* pod : instance.helpers) {
+        if (pod->ready) continue;
+        const bool is_proxy = std::ranges::any_of(
+            instance.proxies, [&](const fleet::Proxy& one) { return one.node.pod == pod->meta.name; });
+        out.add(is_proxy || moves_service ? Severity::warning : Severity::info, "HELPER_NOT_READY", "",
+                fmt::format("pod {}, a {} of {}, is not ready", pod->meta.name, is_proxy ? "proxy" : "helper",
+                            picture.name),
+                out.kubectl("describe pod", pod->meta.name));
+    }
+}
+
+std::string service_hint(const Findings& out, const ServicePicture& service) {
+    if (!service.closing.empty()) return out.kubectl("logs", service.closing.front(), "--all-containers", "--tail=20");
+    if (service.ready.empty() && !service.not_ready.empty())
+        return out.kubectl("describe pod", service.not_ready.front());
+    if (service.type == "proxy") return out.kubectl("get deployments");
+    return out.kubectl("get endpointslices", "-l", "kubernetes.io/service-name=" + service.name, "-o", "wide");
+}
+
 // Services that find the one master again as soon as its pods are labelled right.
 std::set<std::string> led_by_wrong_labels(const fleet::Instance& instance, const Picture& picture) {
     std::set<std::string> names;
-    if (std::ranges::count_if(picture.nodes, [](const NodePicture& node) {
-            return node.view && node.view->role == redis::Role::master;
-        }) != 1)
+    const auto is_master = [](const NodePicture& node) { return node.view && node.view->role == redis::Role::master; };
+    if (std::ranges::count_if(picture.nodes, is_master) != 1) return names;
+    // A restarted pod that replicas or Sentinels do not follow is about to be demoted; clients must not be led to it.
+    const std::string& master = std::ranges::find_if(picture.nodes, is_master)->name;
+    if (std::ranges::any_of(picture.witnesses, [&](const Witness& witness) {
+            return (witness.source == "role" || witness.source == "sentinel") && witness.says != master;
+        }))
         return names;
     for (const WrongLabel& label : wrong_labels(instance, picture))
         for (std::string& name : services_led_by(instance, label.key)) names.insert(std::move(name));
@@ -93,17 +123,15 @@ std::set<std::string> led_by_wrong_labels(const fleet::Instance& instance, const
 }  // namespace
 
 void find_about_surroundings(Findings& out, const fleet::Instance& instance, const Picture& picture) {
-    about_sentinels(out, picture);
+    about_sentinels(out, instance, picture);
+    about_helpers(out, instance, picture);
     find_about_sentinel_links(out, instance, picture);
     const std::set<std::string> led_astray = led_by_wrong_labels(instance, picture);
     for (const auto& service : picture.services) {
         auto fault = fault_of(service, picture);
         if (!fault) continue;
-        const bool unready = service.ready.empty() && !service.not_ready.empty();
-        std::string hint = led_astray.contains(service.name) ? out.command("label sync").text()
-                           : unready                         ? out.kubectl("describe pod", service.not_ready.front())
-                                                             : out.kubectl("get endpointslices", "-l",
-                                                                           "kubernetes.io/service-name=" + service.name, "-o", "wide");
+        std::string hint =
+            led_astray.contains(service.name) ? out.command("label sync").text() : service_hint(out, service);
         out.add(fault->severity, std::move(fault->code), "", std::move(fault->message), std::move(hint));
     }
 }

@@ -1,8 +1,11 @@
 #include "topology/system.h"
 
+#include "fleet/grouping.h"
+#include "topology/services.h"
 #include "topology/system_traits.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>
@@ -81,6 +84,7 @@ std::optional<System> bitnami(const fleet::Instance& instance) {
         }
         return system;
     }
+    if (!instance.sentinels.empty()) return std::nullopt;
     const auto *master = component("master", "primary"), *replica = component("replica", "slave");
     if (master == nullptr && replica == nullptr) return std::nullopt;
     System system{"bitnami-standalone", {}};
@@ -112,23 +116,42 @@ std::optional<System> valkey_chart(const fleet::Instance& instance) {
     return System{"valkey-replica", {fmt::format("pod {} runs valkey-server {}", pod->meta.name, written)}};
 }
 
-std::optional<System> sb(const fleet::Instance& instance, const Picture& picture) {
-    System system{"sb-replica", {}};
+// Whether a script or an argument of the pod makes servers follow the first pod of its StatefulSet.
+bool starts_as_replica_of_first(const kube::Pod& pod) {
+    const std::string first = fleet::workload(pod) + "-0";
+    for (const auto* containers : {&pod.init_containers, &pod.containers})
+        for (const kube::Container& one : *containers) {
+            const std::string text = fmt::format("{} {} ", fmt::join(one.command, " "), fmt::join(one.args, " "));
+            const auto has = [&](const std::string& part) { return text.find(part) != std::string::npos; };
+            if ((has("replicaof") || has("slaveof")) && (has(first + ".") || has(first + " "))) return true;
+        }
+    return false;
+}
+
+// Pod 0 becomes the master at every start. The chart's name is added only on its own mark, because it brings the names
+// of Helm values.
+std::optional<System> fixed_master(const fleet::Instance& instance, const Picture& picture) {
+    System system{"fixed-master", {}};
     if (const auto* pod = first_pod(instance, [](const auto& candidate) {
             return container(candidate.init_containers, "setup-replication") != nullptr;
         }))
-        system.evidence.push_back(fmt::format("pod {} has the init container setup-replication", pod->meta.name));
-    for (const auto& service : instance.services) {
-        auto pin = service.selector.find(kube::pod_name_label);
-        auto seen = std::find_if(picture.services.begin(), picture.services.end(),
-                                 [&](const auto& candidate) { return candidate.name == service.meta.name; });
-        // Charts with Sentinels pin a Service to the master too.
-        if (pin != service.selector.end() && seen != picture.services.end() && seen->type == "master" &&
-            instance.sentinels.empty())
-            system.evidence.push_back(fmt::format("Service {} is pinned to pod {}", service.meta.name, pin->second));
+        system = {"sb-replica", {fmt::format("pod {} has the init container setup-replication", pod->meta.name)}};
+    else if (const auto* scripted = first_pod(instance, starts_as_replica_of_first);
+             scripted && instance.nodes.size() > 1)
+        system.evidence.push_back(
+            fmt::format("the start command of pod {} makes pod 0 the master", scripted->meta.name));
+    for (const kube::Service& service : instance.services) {
+        const auto seen = std::ranges::find(picture.services, service.meta.name, &ServicePicture::name);
+        // Where an operator owns the Service, it moves the selector with the master.
+        if (!pinned_pod(service).empty() && seen != picture.services.end() && seen->type == "master" &&
+            std::ranges::none_of(service.meta.owners, &kube::OwnerReference::controller))
+            system.evidence.push_back(
+                fmt::format("Service {} is pinned to pod {}", service.meta.name, pinned_pod(service)));
     }
-    if (!system.evidence.empty()) return system;
+    return system.evidence.empty() ? std::nullopt : std::optional(system);
+}
 
+std::optional<System> sb_standalone(const fleet::Instance& instance) {
     const auto* pod = first_pod(instance, [](const auto& candidate) {
         bool only_config =
             candidate.init_containers.empty() || container(candidate.init_containers, "config-init") != nullptr;
@@ -177,10 +200,12 @@ System by_fingerprint(const fleet::Instance& instance, const Picture& picture) {
             return {"cluster-mode", {fmt::format("{} reports redis_mode:cluster", node.name)}};
     if (auto system = spotahome(instance)) return *system;
     if (auto system = bitnami(instance)) return *system;
-    if (auto system = valkey_chart(instance)) return *system;
-    if (auto system = sb(instance, picture)) return *system;
+    // Where Sentinels run they choose the master, whichever chart the rest resembles.
     if (!instance.sentinels.empty())
         return {"sentinel", {fmt::format("{} runs Sentinel", instance.sentinels.front().name)}};
+    if (auto system = valkey_chart(instance)) return *system;
+    if (auto system = fixed_master(instance, picture)) return *system;
+    if (auto system = sb_standalone(instance)) return *system;
     if (instance.nodes.size() != 1)
         return {
             "generic",
@@ -203,6 +228,12 @@ std::vector<size_t> masters_of(const Picture& picture, const Graph& graph) {
 
 System recognise(const fleet::Instance& instance, const Picture& picture, const Graph& graph) {
     auto system = by_fingerprint(instance, picture);
+    for (const kube::Service& service : instance.services) {
+        const auto owner = std::ranges::find(service.meta.owners, true, &kube::OwnerReference::controller);
+        if (owner == service.meta.owners.end() || traits_of(system.name).has_operator()) continue;
+        const std::string text = fmt::format("{} {} owns its Services", owner->kind, owner->name);
+        if (std::ranges::count(system.evidence, text) == 0) system.evidence.push_back(text);
+    }
     // A chart that sets up replication has split when it has two masters; only what never replicates can be unrelated.
     if (system.name == "generic" || system.name == "sb-standalone" || system.name == "bitnami-standalone")
         if (auto why = why_unrelated(instance, picture, graph)) {

@@ -17,6 +17,7 @@ const std::vector<SystemTraits>& known_systems() {
         {.name = "standalone"},
         {.name = "generic"},
         {.name = "sentinel", .roles_by = RolesBy::sentinels},
+        {.name = "fixed-master", .home = Home::first_pod, .config_stays = false, .follows_names = true},
         {.name = "bitnami-standalone", .password_values = bitnami_password, .password_value = "auth.password"},
         // Its start scripts give out the roles by the pod's component, whatever the file says.
         {.name = "bitnami-replication",

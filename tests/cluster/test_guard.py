@@ -136,7 +136,7 @@ class Guard(Chart):
         self.assertEqual(answer.code, 6, answer)
         self.assertIn("--yes", answer.err)
         plain = systems.need(systems.VERSIONS)
-        answer = redisctl("guard", "-n", plain.namespace, "--instance", "redis-8-0", "--yes", "--json")
+        answer = redisctl("guard", "-n", plain.namespace, "--instance", "single", "--yes", "--json")
         refused = change_of(answer)
         self.assertEqual((refused.code, [error["code"] for error in refused.result["errors"]]), (6, ["NO_HOME"]), answer)
 

@@ -29,7 +29,7 @@ class Healthy(Switching):
         eventually("the Service leads to it", lambda: db.leads_to("db-write") == ["db-0"])
         with db.writer_direct("db-0", rate=200) as writer:
             looking.check_healthy(self, looking.Healthy(
-                db.namespace, "db", "generic", "db-0", ["db-1", "db-2"], services={"db": "headless", "db-write": "master"},
+                db.namespace, "db", "fixed-master", "db-0", ["db-1", "db-2"], services={"db": "headless", "db-write": "master"},
                 doctor=[("MASTER_NOT_PERSISTENT", "db-0")]))
             self.assertEqual(writer.stop(f"{db.ip('db-0')}:6379").lost, 0)
 

@@ -340,10 +340,9 @@ TEST_CASE("Sentinels alone wait until they have said whom they watch") {
     make_slices(listed);
     auto inventory = fleet::make_inventory(std::move(listed));
     REQUIRE(full_names(inventory) == Names{"default/redis", "default/watch"});
-    CHECK_FALSE(fleet::join_by_sentinel(inventory, 1, {{"10.9.9.9", 6379}, {"", 6379}}));
-    CHECK_FALSE(fleet::join_by_sentinel(inventory, 1, {{"10.0.1.0", 6380}}));
-    CHECK_FALSE(fleet::join_by_sentinel(inventory, 0, {{"10.0.1.0", 6379}}));
-    REQUIRE(fleet::join_by_sentinel(inventory, 1, {{"redis-0.redis-headless.default.svc.cluster.local", 6379}}));
+    fleet::join_sentinels(inventory, "default/redis", "default/watch");
+    REQUIRE(inventory.instances.size() == 2);
+    fleet::join_sentinels(inventory, "default/watch", "default/redis");
     REQUIRE(full_names(inventory) == Names{"default/redis"});
     CHECK(names(inventory.instances[0].sentinels) == Names{"watch-5c-a"});
     CHECK(inventory.instances[0].pods.size() == 4);

@@ -85,10 +85,13 @@ TEST_CASE("--system replaces what was recognised and says so") {
     CHECK(picture.evidence == Texts{"--system generic"});
 }
 
-TEST_CASE("The shape of the sb chart without its init container is told by the pinned Service") {
+TEST_CASE("A pinned Service shows a fixed master, but names no chart") {
     auto listed = sb_replica();
     for (auto& one : listed.pods) one.init_containers.clear();
-    CHECK(World(std::move(listed)).look().evidence ==
+    const auto picture = World(std::move(listed)).look();
+    CHECK(picture.system == "fixed-master");
+    CHECK(picture.traits().password_value.empty());
+    CHECK(picture.evidence ==
           Texts{"Service redis is pinned to pod redis-0", "Service redis-master is pinned to pod redis-0"});
 }
 

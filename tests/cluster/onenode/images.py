@@ -35,6 +35,19 @@ ln -sf gawk "$1/usr/bin/awk"
 ln -sf bash "$1/bin/sh"
 """
 
+# The same for the charts of test_foreign, which name several images. Opstree's entry scripts come from the folder of the charts.
+FOREIGN_CHARTS = f"{CHARTS},valkey-server,valkey-sentinel,valkey-tools,haproxy"
+FOREIGN_IMAGES = {
+    "redis:charts": "redis-server", "valkey:charts": "valkey-server", "kubectl:charts": "kubectl",
+    "haproxy:charts": "haproxy -W -db -f /usr/local/etc/haproxy/haproxy.cfg",
+    "redis:opstree": "bash /opstree/entrypoint.sh", "redis-sentinel:opstree": "bash /opstree/entrypoint-sentinel.sh"}
+GIVE_OPSTREE_SCRIPTS = """
+mkdir -p "$1/opstree" "$1/etc/redis" "$1/node-conf" "$1/run"
+cp {folder}/entrypoint*.sh "$1/opstree/"
+cp {folder}/redis.conf {folder}/sentinel.conf "$1/etc/redis/"
+chmod -R a+rwX "$1/etc/redis" "$1/node-conf" "$1/run"
+"""
+
 # Unpacked packages have no shell of their own (nothing was configured); the pods' scripts need one and its small tools.
 GIVE_A_SHELL = """
 mkdir -p "$1/data" "$1/tmp"
@@ -49,7 +62,10 @@ def build() -> list:
     """The archives to import, made where they are missing."""
     with ThreadPoolExecutor() as pool:
         made = [pool.submit(suite_archive, suite, f"busybox-static,{packages}", names, GIVE_A_SHELL) for suite, (packages, names) in SUITES.items()]
-        if os.environ.get("REDISCTL_TEST_CHARTS"):
+        if charts := os.environ.get("REDISCTL_TEST_CHARTS"):
+            opstree = Path(charts).absolute() / "opstree" / "images"
+            hook = GIVE_BITNAMI_SCRIPTS + (GIVE_OPSTREE_SCRIPTS.format(folder=opstree) if opstree.is_dir() else "")
+            made.append(pool.submit(suite_archive, "trixie", FOREIGN_CHARTS, FOREIGN_IMAGES, hook))
             made.append(pool.submit(suite_archive, "bookworm", CHARTS, {"chart-redis:7.0": "redis-server"}, GIVE_BITNAMI_SCRIPTS))
         made.append(pool.submit(pause_archive))
         return [m.result() / "image.tar" for m in made]
@@ -64,10 +80,10 @@ def suite_archive(suite: str, packages: str, names: dict[str, str], hook: str) -
         done = subprocess.run(command, capture_output=True, text=True)
         if done.returncode != 0:
             raise Broken(f"mmdebstrap {suite} failed:\n{done.stderr.strip()[-2000:]}")
-        pack(folder / "image.tar", layer, {f"docker.io/local/{name}": [program] for name, program in names.items()})
+        pack(folder / "image.tar", layer, {f"docker.io/local/{name}": program.split() for name, program in names.items()})
         layer.unlink()
 
-    return kept("images", suite, [Path(__file__), suite, packages, *sorted(BITNAMI_SCRIPTS.iterdir())], make)
+    return kept("images", suite, [Path(__file__), suite, packages, hook, *sorted(BITNAMI_SCRIPTS.iterdir())], make)
 
 
 def pause_archive() -> Path:

@@ -1,0 +1,104 @@
+"""Sentinels that share no label with their servers, and a HAProxy of the release: a played API, real servers and a real HAProxy."""
+import json
+import tempfile
+
+from asking import PASSWORD, schema_of
+from cluster import LABELS, NAME, Cluster
+from council import Council
+from haproxy import Haproxy, require_haproxy
+from looking import Looking
+from program import redisctl
+from servers import Server, eventually, free_port
+from world.schema import problems
+
+DIRECT = ("--via", "direct")
+
+
+def other_pod(name: str, owner: dict, labels: dict, container: dict) -> dict:
+    return {"metadata": {"name": name, "uid": f"uid-of-{name}", "labels": labels, "ownerReferences": [{**owner, "controller": True}]},
+            "spec": {"nodeName": "machine-0", "containers": [container]},
+            "status": {"phase": "Running", "podIP": "127.0.0.1", "conditions": [{"type": "Ready", "status": "True"}]}}
+
+
+class LoneSentinels(Looking):
+    @classmethod
+    def setUpClass(cls):
+        cls.council = cls.enterClassContext(Council())
+
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster([self.council.master, *self.council.replicas]))
+        for name in self.cluster.names:
+            self.cluster.change("pods", name, lambda pod: pod["spec"]["containers"][0].pop("env"))
+        for i, sentinel in enumerate(self.council.sentinels):
+            container = {"name": "watch", "image": "redis:7", "command": ["redis-sentinel"], "ports": [{"name": "sentinel", "containerPort": sentinel.port}]}
+            self.cluster.store("pods", other_pod(f"watch-{i}", {"kind": "StatefulSet", "name": "watch"}, {"app": "watch"}, container))
+
+    def instances(self, *arguments, code: int = 0) -> list:
+        items = self.look(self.cluster, *DIRECT, "--json", *arguments, command="status", code=code).document["items"]
+        return [(item["name"], item["system"], len(item["nodes"]), len(item["sentinels"])) for item in items]
+
+    def test_no_filter_drops_them(self):
+        for arguments in ((), ("--instance", NAME), ("-l", f"app.kubernetes.io/instance={NAME}")):
+            with self.subTest(arguments):
+                self.assertEqual(self.instances(*arguments), [(NAME, "sentinel", 3, 3)])
+        self.assertIn("watch-2", self.look(self.cluster, *DIRECT, "--instance", NAME, command="pods").out)
+
+    def test_they_stay_while_the_master_is_gone(self):
+        del self.cluster.objects["pods", self.cluster.names[0]]
+        self.cluster.reconcile()
+        self.assertEqual(self.instances(code=1), [(NAME, "sentinel", 2, 3)])
+
+
+class Proxy(Looking):
+    @classmethod
+    def setUpClass(cls):
+        require_haproxy()
+        cls.master = cls.enterClassContext(Server(password=PASSWORD))
+        cls.replica = cls.enterClassContext(Server(f"masterauth {PASSWORD}", password=PASSWORD, replica_of=cls.master)).wait_linked()
+
+    def start(self, password: str) -> None:
+        """`password`: the one that its health check uses."""
+        port = free_port()
+        self.enterContext(Haproxy(f"""
+defaults
+  mode tcp
+  timeout connect 1s
+  timeout client 1m
+  timeout server 1m
+listen master
+  bind 127.0.0.1:{port}
+  option tcp-check
+  tcp-check send "AUTH {password}\\r\\n"
+  tcp-check expect string +OK
+  server master {self.master.address} check inter 100ms fall 1
+""", port))
+        self.cluster = self.enterContext(Cluster([self.master, self.replica]))
+        labels = {"app.kubernetes.io/instance": NAME, "app.kubernetes.io/name": "haproxy", "pod-template-hash": "5c"}
+        container = {"name": "haproxy", "image": "haproxy:3", "ports": [{"name": "redis", "containerPort": port}]}
+        self.cluster.store("pods", other_pod("front-5c-a", {"kind": "ReplicaSet", "name": "front-5c"}, labels, container))
+        self.cluster.store("deployments", {"apiVersion": "apps/v1", "metadata": {"name": "front", "labels": dict(LABELS)}, "spec": {}})
+        self.cluster.store("services", Cluster.service_of("front", {"app.kubernetes.io/name": "haproxy"}))
+        self.cluster.reconcile()
+
+    def test_commands_know_it(self):
+        self.start(PASSWORD)
+        document = self.look(self.cluster, *DIRECT, "--json", command="services").document
+        self.assertEqual(problems(document, schema_of("Services")), [])
+        front = next(one for one in document["items"][0]["services"] if one["name"] == "front")
+        self.assertEqual((front["type"], front["routesTo"], front["verdict"], front["endpoints"][0]["kind"]), ("proxy", "master", "ok", "proxy"))
+        self.assertIn("@front.default.svc:6379", self.look(self.cluster, *DIRECT, command="uri").out)
+        with tempfile.TemporaryDirectory() as folder:
+            saved = self.look(self.cluster, "k8s", *DIRECT, "--json", "--dir", folder, command="backup").document["items"][0]["id"]
+            shown = self.look(self.cluster, "show", saved, "deployments", "--dir", folder, command="backup").out
+        self.assertEqual([one["metadata"]["name"] for one in json.loads(shown)["items"]], ["front"])
+
+    def test_it_checks_with_an_old_password(self):
+        self.start("the-old-one")
+
+        def found():
+            answer = redisctl("status", "--json", "--kubeconfig", self.cluster.kubeconfig())
+            return answer if answer.code == 1 else None
+
+        finding, = eventually("HAProxy has given up the master", found).document["findings"]
+        self.assertEqual((finding["code"], finding["severity"]), ("PROXY_DOWN", "critical"))
+        self.assertIn("front-5c-a behind Service front closes every connection", finding["message"])
