@@ -164,9 +164,9 @@ class Proofs:
         eventually("the namespace is gone", lambda: not kubectl("get", "namespace", self.namespace, "--ignore-not-found"), 180, 2)
         kubectl("create", "namespace", self.namespace)
         refused = redisctl(*restore, XDG_STATE_HOME=self.state)
-        lines = re.search(r"hint: +(redisctl backup show .+)", refused.said)
+        lines = re.findall(r"redisctl backup show [^;\n]+", refused.said)
         self.assertTrue(lines, refused)
-        for line in lines[1].split("; "):
+        for line in lines:
             done = subprocess.run(["bash", "-o", "pipefail", "-c", line], env=environment() | {"PATH": f"{REDISCTL.parent}:{os.environ['PATH']}"},
                                   capture_output=True, text=True, timeout=120)
             self.assertEqual(done.returncode, 0, f"$ {line}\n{done.stdout}{done.stderr}")

@@ -172,7 +172,7 @@ class OnTheChart(Upgrading):
 
 
 class Stopped(Upgrading):
-    """Hand-written pods: pod 0 starts as the master, and no chart is known to say so."""
+    """Hand-written pods: only their start command says that pod 0 starts as the master."""
 
     def setUp(self):
         self.of(PLAIN, "plain", "plain")
