@@ -7,12 +7,18 @@
 #include <array>
 #include <set>
 #include <string>
+#include <string_view>
 
 namespace redisctl::fleet {
 
 namespace {
 
 constexpr uint16_t default_redis_port = 6379;
+
+bool names_proxy(std::string_view text) {
+    constexpr std::array<std::string_view, 4> programs{"proxy", "envoy", "nutcracker", "predixy"};
+    return std::ranges::any_of(programs, [&](auto program) { return text.find(program) != std::string_view::npos; });
+}
 
 bool runs_program(const kube::Container& container, bool (*is_program)(std::string_view)) {
     return is_program(container.image) || is_program(container.name) ||
@@ -114,11 +120,6 @@ void drop_idle_endpoints(Instance& instance, const kube::Service& service) {
 }
 
 }  // namespace
-
-bool names_proxy(std::string_view text) {
-    constexpr std::array<std::string_view, 4> programs{"proxy", "envoy", "nutcracker", "predixy"};
-    return std::ranges::any_of(programs, [&](auto program) { return text.find(program) != std::string_view::npos; });
-}
 
 bool may_be_helper(const kube::Pod& pod) {
     const std::string application = kube::label(pod.meta, "app.kubernetes.io/name") + kube::label(pod.meta, "app");

@@ -3,13 +3,9 @@
 
 #include "fleet/inventory.h"
 
-#include <string_view>
 #include <vector>
 
 namespace redisctl::fleet {
-
-// Whether an image, a program or a label value names a proxy for Redis.
-bool names_proxy(std::string_view text);
 
 // A cheap test for the pod list, so that the unrelated pods of a cluster are not kept in memory.
 bool may_be_helper(const kube::Pod& pod);

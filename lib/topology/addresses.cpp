@@ -107,8 +107,7 @@ void AddressBook::add_services(const fleet::Instance& instance) {
         auto& nodes = behind[service.meta.name];
         // A Service for one pod names that pod also while it is not ready.
         if (const auto node = of_pod(pinned_pod(service))) nodes.insert(first_[*node]);
-        if (nodes.size() != 1 || std::ranges::count(instance.proxies, service.meta.name, &fleet::Proxy::service) > 0)
-            continue;
+        if (nodes.size() != 1) continue;
         for (std::string& host : hosts_of(service)) add(by_service_, std::move(host), *nodes.begin());
     }
 }

@@ -127,7 +127,10 @@ class Viewer {
             list->erase(std::unique(list->begin(), list->end()), list->end());
         }
         behind.ready_names = sorted(std::move(behind.ready_names));
-        if (std::ranges::count(instance_.proxies, service.meta.name, &fleet::Proxy::service) > 0) return "proxy";
+        const bool via_proxy = std::ranges::count(instance_.proxies, service.meta.name, &fleet::Proxy::service) > 0;
+        const bool selects_servers = std::ranges::any_of(
+            instance_.pods, [&](const kube::Pod* pod) { return fleet::selects(service.selector, pod->meta.labels); });
+        if (via_proxy && !selects_servers) return "proxy";
         const auto& ports = service.ports;
         const auto leads_to_sentinel = [&](const kube::ServicePort& port) {
             return process_behind(service, port, instance_) == fleet::NodeKind::sentinel;
@@ -143,13 +146,12 @@ class Viewer {
             return instance_.sentinels.empty() ? "master" : "other";
         if (selects_workload(service, instance_, {"slave", "slaves", "replica", "replicas", "follower", "secondary"}))
             return "replicas";
+        // After the selectors: a sidecar that only unwraps TLS leaves it to them to find the master.
+        if (via_proxy) return "proxy";
         if (readiness_chooses_master(behind, picture_)) return "master";
         // A Service for Redis that selects no pod is broken, or its proxy is scaled to zero.
-        const auto is_selected = [&](const kube::Pod* pod) {
-            return fleet::selects(service.selector, pod->meta.labels);
-        };
         const auto wants_proxy = [](const auto& pair) { return pair.second.ends_with("proxy"); };
-        if (!service.selector.empty() && std::ranges::none_of(instance_.pods, is_selected))
+        if (!service.selector.empty() && !selects_servers)
             return std::ranges::any_of(service.selector, wants_proxy) ? "proxy" : "all";
         bool all = !instance_.nodes.empty() && behind.ready.size() + behind.not_ready.size() >= instance_.nodes.size();
         return all ? "all" : "other";
