@@ -89,7 +89,7 @@ listen master
         self.assertIn("@front.default.svc:6379", self.look(self.cluster, *DIRECT, command="uri").out)
         with tempfile.TemporaryDirectory() as folder:
             saved = self.look(self.cluster, "k8s", *DIRECT, "--json", "--dir", folder, command="backup").document["items"][0]["id"]
-            shown = self.look(self.cluster, "show", saved, "deployments", "--dir", folder, command="backup").out
+            shown = redisctl("backup", "show", saved, "deployments", "--dir", folder).out
         self.assertEqual([one["metadata"]["name"] for one in json.loads(shown)["items"]], ["front"])
 
     def test_it_checks_with_an_old_password(self):
