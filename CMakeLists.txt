@@ -14,7 +14,7 @@ redisctl_unit(core     OPTIMIZE -Os FOLDERS base output kube fleet topology rest
 redisctl_unit(changes  OPTIMIZE -Og FOLDERS changes session health failover heal guard sentinels password)
 redisctl_unit(commands OPTIMIZE -Og FOLDERS commands cli)
 redisctl_unit(rollouts OPTIMIZE -Og FOLDERS upgrade migrate config drill client_config)
-redisctl_unit(streams  OPTIMIZE -O2 FOLDERS net redis backup data_diff)
+redisctl_unit(streams  OPTIMIZE -O2 FOLDERS net redis storage backup data_diff)
 # Of a template that several units instantiate, the linker keeps the first copy: that should be an optimized one.
 set(REDISCTL_MAIN cli/main.cpp $<TARGET_OBJECTS:redisctl_streams> $<TARGET_OBJECTS:redisctl_core>)
 

@@ -10,6 +10,9 @@ find_package(wslay REQUIRED)
 # Debian 12's hiredis has a CMake config that names headers it does not ship; its .pc is right.
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis>=0.14)
 pkg_check_modules(libsodium REQUIRED IMPORTED_TARGET libsodium>=1.0.18)
+pkg_check_modules(libzstd REQUIRED IMPORTED_TARGET libzstd>=1.5)
+pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib>=1.2.13)
+pkg_check_modules(pugixml REQUIRED IMPORTED_TARGET pugixml>=1.13)
 find_path(EXPECTED_INCLUDE_DIR tl/expected.hpp REQUIRED)
 
 # Debian 12 calls the target yaml-cpp, Debian 13 yaml-cpp::yaml-cpp.
@@ -24,4 +27,5 @@ get_target_property(wslay_file wslay IMPORTED_LOCATION_NONE)
 string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+$" wslay_VERSION "${wslay_file}")
 
 message(STATUS "redisctl ${PROJECT_VERSION} with CLI11 ${CLI11_VERSION}, fmt ${fmt_VERSION}, nlohmann-json ${nlohmann_json_VERSION}, "
-               "libcurl ${CURL_VERSION_STRING}, OpenSSL ${OPENSSL_VERSION}, yaml-cpp ${yaml-cpp_VERSION}, wslay ${wslay_VERSION}, hiredis ${hiredis_VERSION}, libsodium ${libsodium_VERSION}")
+               "libcurl ${CURL_VERSION_STRING}, OpenSSL ${OPENSSL_VERSION}, yaml-cpp ${yaml-cpp_VERSION}, wslay ${wslay_VERSION}, hiredis ${hiredis_VERSION}, libsodium ${libsodium_VERSION}, "
+               "zstd ${libzstd_VERSION}, zlib ${zlib_VERSION}, pugixml ${pugixml_VERSION}")

@@ -37,7 +37,7 @@ Positional nodes_to_show(std::vector<std::string>& names) {
 }
 
 Option backup_folder_option(std::string& dir) {
-    return {"--dir", "FOLDER", "Folder for the backup, created if missing (default: the current folder)",
+    return {"--dir", "FOLDER", "Folder with the backups, or s3://BUCKET/PREFIX (default: the current folder)",
             &dir,    {},       "file"};
 }
 

@@ -54,7 +54,7 @@ Result<void> read_deadline(const std::string& text, End& end) {
 // "NODE…", for commands that show all of them when none is named. The names outlive parsing.
 Positional nodes_to_show(std::vector<std::string>& names);
 
-// --dir, of whatever makes backups.
+// --dir, of whatever reads backups.
 Option backup_folder_option(std::string& dir);
 Option backup_source_option(std::string& role);            // --from
 Option decrypt_option(std::string& passphrase_file);       // --passphrase-file

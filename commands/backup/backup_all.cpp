@@ -3,18 +3,15 @@
 #include "backup/backup_settings.h"
 #include "backup/backup_source.h"
 #include "backup/backup_writer.h"
-#include "backup/encryption.h"
-#include "base/input_text.h"
 #include "base/text.h"
+#include "commands/backup/save_flags.h"
 #include "commands/flags.h"
 #include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
-#include <optional>
 
 namespace redisctl {
 
@@ -28,62 +25,34 @@ struct Contents {
     bool all() const { return rdb; }
 };
 
-struct BackupPartsOptions {
-    std::string dir, retain, passphrase_file, from;
-    bool with_secrets = false;
-};
-
 class BackupParts {
   public:
-    BackupParts(Context& context, const BackupPartsOptions& options, Contents contents)
+    BackupParts(Context& context, const SaveFlags& options, Contents contents)
         : context_(context), options_(options), contents_(contents) {}
 
     Result<ExitCode> run() {
-        TRY(read_options());
+        if (contents_.objects && !contents_.all() && context_.globals().without_kubernetes())
+            return fail(ErrorCode::not_found, "plain hosts have no Kubernetes objects",
+                        "--host and --sentinel do not use Kubernetes", Hint("backup k8s", "-n", "NAMESPACE"));
+        TRY_ASSIGN(settings_, save_settings(context_, options_));
         TRY_ASSIGN(const Look seen, look_at_one(context_, "this backup works on one at a time"));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         const fleet::Instance& instance = seen.found.inventory.instances.front();
-        TRY_ASSIGN(backup::BackupWriter backup,
-                   backup::BackupWriter::begin(options_.dir.empty() ? "." : options_.dir,
-                                               begin_manifest(context_, instance, backup::new_id()), std::move(seal_)));
+        TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context_, instance, settings_));
         TRY(add_parts(seen, wanted, backup));
-        const bool whole = backup.manifest().missing.empty();
-        // What is not whole takes the place of nothing.
-        TRY_ASSIGN(Saved done, finish_backup(backup, whole ? static_cast<size_t>(retain_) : 0));
+        TRY_ASSIGN(Saved done, finish_backup(backup, settings_.retention));
         done.why = why_;
         return print(done, instance);
     }
 
   private:
-    Result<void> read_options() {
-        TRY_ASSIGN(retain_, number_flag("--retain", options_.retain, 1, 0));
-        if (contents_.objects && !contents_.all() && context_.globals().without_kubernetes())
-            return fail(ErrorCode::not_found, "plain hosts have no Kubernetes objects",
-                        "--host and --sentinel do not use Kubernetes", Hint("backup k8s", "-n", "NAMESPACE"));
-        from_ = backup_from(options_.from);
-        if (!options_.with_secrets) {
-            if (options_.passphrase_file.empty()) return {};
-            return fail(ErrorCode::usage, "--passphrase-file works only with --with-secrets",
-                        "without it passwords are left out and nothing is encrypted", Hint::again("--with-secrets"));
-        }
-        if (options_.passphrase_file.empty())
-            return fail(ErrorCode::usage, "--with-secrets needs a passphrase", "passwords are only written encrypted",
-                        Hint::again("--passphrase-file", "FILE"));
-        passwords_ = Passwords::kept;
-        TRY_ASSIGN(std::string text, text_of_file(options_.passphrase_file));
-        TRY_ASSIGN(seal_, backup::Encryptor::with(Secret(without_line_end(std::move(text)))));
-        return {};
-    }
-
     // With an RDB, what else fails is missing: the data are worth more than all the rest.
     Result<void> add_parts(const Look& seen, const NodeNames& wanted, backup::BackupWriter& backup) {
         if (contents_.rdb) {
             TRY_ASSIGN(const BackupSource source,
                        choose_source(seen.found.inventory.instances.front(), seen.pictures.front(), wanted,
-                                     !context_.globals().nodes.empty(), from_));
-            fleet::Waiting waiting = SaveSettings{}.waiting;
-            if (context_.globals().timeout) waiting.end = Deadline::after(*context_.globals().timeout);
-            TRY(add_rdb(context_, seen.found.inventory.instances.front(), source, waiting, backup));
+                                     !context_.globals().nodes.empty(), backup_from(options_.from)));
+            TRY(add_rdb(context_, seen.found.inventory.instances.front(), source, settings_.waiting, backup));
             why_ = source.why;
         }
         if (contents_.settings) TRY(or_missing(add_settings(context_, seen, wanted, passwords_, backup)));
@@ -102,58 +71,43 @@ class BackupParts {
     Result<ExitCode> print(const Saved& done, const fleet::Instance& instance) {
         const Manifest& manifest = done.manifest;
         output::Document document("Backup", context_.kube_context());
-        document.add_item(item_of(done));
+        add_saved(document, done);
         output::Table table{instance.full_name(), {{"PART"}, {"OF"}, {"SIZE"}, {"ENCRYPTED"}, {"FILE"}}, {}};
-        const std::string folder = options_.dir.empty() ? "./" : options_.dir + "/";
-        if (manifest.has_rdb()) {
-            table.rows.push_back({"rdb", manifest.node, human_bytes(manifest.bytes), "no", done.path});
-            document.add_name(done.path);
-        }
-        for (const backup::Part& part : manifest.parts) {
-            table.rows.push_back(
-                {part.kind, part.name, human_bytes(part.bytes), part.encrypted ? "yes" : "no", folder + part.file});
-            document.add_name(folder + part.file);
+        for (const backup::Part& part : manifest.files()) {
+            const std::string path = storage::join(settings_.dir, part.file);
+            table.rows.push_back({part.kind, part.kind == "rdb" ? manifest.node : part.name, human_bytes(part.bytes),
+                                  part.encrypted ? "yes" : "no", path});
+            document.add_name(path);
         }
         document.add_table(std::move(table));
+        add_path_table(document, "DELETED", done.deleted);
         for (const backup::Missing& missing : manifest.missing)
-            document.add_error({instance.full_name(), "",
-                                {ErrorCode::not_found, fmt::format("{} {} is not in the backup", missing.kind, missing.name),
-                                 missing.why, {}, "PART_MISSING"}});
-        if (done.not_deleted) document.add_error({instance.full_name(), "", *done.not_deleted});
+            document.add_error({instance.full_name(),
+                                "",
+                                {ErrorCode::not_found,
+                                 fmt::format("{} {} is not in the backup", missing.kind, missing.name),
+                                 missing.why,
+                                 {},
+                                 "PART_MISSING"}});
         TRY(context_.output().print(document));
         return manifest.missing.empty() && !done.not_deleted ? ExitCode::ok : ExitCode::partial;
     }
 
     Context& context_;
-    const BackupPartsOptions& options_;
+    const SaveFlags& options_;
     const Contents contents_;
-    BackupFrom from_ = BackupFrom::best;
-    int64_t retain_ = 0;
+    const Passwords passwords_ = options_.with_secrets ? Passwords::kept : Passwords::left_out;
+    SaveSettings settings_;
     std::string why_;  // the RDB is from that node
-    Passwords passwords_ = Passwords::left_out;
-    std::optional<backup::Encryptor> seal_;
 };
 
 void bind_backup_parts(Spec& spec, Contents contents) {
-    auto options = std::make_shared<BackupPartsOptions>();
-    spec.options = {
-        backup_folder_option(options->dir),
-        {"--with-secrets", "", "Include passwords, and encrypt all parts except the RDB; needs --passphrase-file",
-         &options->with_secrets},
-        {"--passphrase-file",
-         "FILE",
-         "File with the passphrase to encrypt with; it is needed again to decrypt",
-         &options->passphrase_file,
-         {},
-         "file"},
-        {"--retain", "N", "Then keep the newest N of this kind and instance in the folder, and delete older ones",
-         &options->retain}};
-    if (contents.rdb)
-        spec.options.push_back({"--from",
-                                "ROLE",
-                                "Source of the RDB: a replica or the master (default: the freshest replica)",
-                                &options->from,
-                                {"replica", "master"}});
+    auto options = std::make_shared<SaveFlags>();
+    spec.options = save_options(*options);
+    spec.options.push_back({"--with-secrets", "",
+                            "Include passwords, and encrypt the parts that hold them; needs --passphrase-file",
+                            &options->with_secrets});
+    if (contents.rdb) spec.options.push_back(backup_source_option(options->from));
     spec.run = [options, contents](Context& context) { return BackupParts(context, *options, contents).run(); };
 }
 
@@ -174,6 +128,7 @@ void bind_all(Spec& spec) {
     bind_backup_parts(spec, {true, true, true});
     spec.examples = {"redisctl backup all --dir /var/backups/redis --retain 7",
                      "redisctl backup all --instance redis --with-secrets --passphrase-file passphrase",
+                     "redisctl backup all --dir s3://backups/redis --compress --encrypt --passphrase-file passphrase",
                      "redisctl backup all --host db1:6379"};
 }
 

@@ -3,12 +3,12 @@
 #include "backup/backup_source.h"
 #include "backup/backup_writer.h"
 #include "base/text.h"
+#include "commands/backup/save_flags.h"
 #include "commands/flags.h"
 #include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 #include <optional>
@@ -18,36 +18,31 @@ namespace redisctl {
 namespace {
 
 struct BackupAofOptions {
-    std::string dir, from, retain, idle, lasting;
+    SaveFlags save;
+    std::string lasting;
 };
 
 Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
-    TRY_ASSIGN(const int64_t retain, number_flag("--retain", options.retain, 1, 0));
-    fleet::Waiting waiting = SaveSettings{}.waiting;
     std::optional<Millis> duration;
-    TRY(read_duration(options.idle, waiting.idle));
     TRY(read_duration(options.lasting, duration));
-    if (context.globals().timeout) waiting.end = Deadline::after(*context.globals().timeout);
-    const std::string dir = options.dir.empty() ? "." : options.dir;
-
+    TRY_ASSIGN(const SaveSettings settings, save_settings(context, options.save));
     TRY_ASSIGN(const Look seen, look_at_one(context, "backup aof works on one at a time"));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     const fleet::Instance& instance = seen.found.inventory.instances.front();
     const topology::Picture& picture = seen.pictures.front();
-    TRY_ASSIGN(const BackupSource source,
-               choose_source(instance, picture, wanted, !context.globals().nodes.empty(), backup_from(options.from)));
-    TRY_ASSIGN(backup::BackupWriter writer,
-               backup::BackupWriter::begin(dir, begin_manifest(context, instance, backup::new_id())));
+    TRY_ASSIGN(const BackupSource source, choose_source(instance, picture, wanted, !context.globals().nodes.empty(),
+                                                        backup_from(options.save.from)));
+    TRY_ASSIGN(backup::BackupWriter writer, begin_backup(context, instance, settings));
     TRY_ASSIGN(const std::optional<Error> broke,
-               add_aof(context, instance, picture, source, waiting, duration, writer));
+               add_aof(context, instance, picture, source, settings.waiting, duration, writer));
     // A backup that ended early must not replace an older one.
-    TRY_ASSIGN(Saved done, finish_backup(writer, broke ? 0 : static_cast<size_t>(retain)));
+    TRY_ASSIGN(Saved done, finish_backup(writer, broke ? backup::Retention{} : settings.retention));
     done.why = source.why;
 
     const backup::Manifest& manifest = done.manifest;
     output::Document document("Backup", context.kube_context());
-    document.add_item(item_of(done));
-    const std::string folder = dir + "/" + backup::aof_folder_name(manifest);
+    add_saved(document, done);
+    const std::string folder = storage::join(settings.dir, backup::aof_folder_name(manifest));
     document.add_name(folder);
     output::Table table{
         "", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"COMMANDS"}, {"UP TO"}, {"SIZE"}, {"ENDED"}, {"FOLDER"}}, {}};
@@ -55,23 +50,21 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
                           fmt::format("{}, {}", manifest.aof->offset, manifest.aof->time),
                           human_bytes(manifest.total_bytes()), manifest.aof->ended, folder});
     document.add_table(std::move(table));
+    add_path_table(document, "DELETED", done.deleted);
     if (broke) document.add_error({instance.full_name(), manifest.node, *broke});
-    if (done.not_deleted) document.add_error({instance.full_name(), "", *done.not_deleted});
     TRY(context.output().print(document));
     return broke || done.not_deleted ? ExitCode::partial : ExitCode::ok;
 }
 
 void bind_backup_aof(Spec& spec) {
     auto options = std::make_shared<BackupAofOptions>();
-    spec.options = {
-        backup_folder_option(options->dir),
+    spec.options = save_options(options->save);
+    spec.options.push_back(
         {"--for", "DURATION",
          "Record writes with their times for this long, or until Ctrl-C (default: until caught up with the master)",
-         &options->lasting},
-        backup_source_option(options->from),
-        {"--retain", "N", "Then keep the newest N AOFs of the instance in the folder, and delete older ones",
-         &options->retain},
-        {"--idle-timeout", "DURATION", "Give up if no data arrives for this long (default: 60s)", &options->idle}};
+         &options->lasting});
+    spec.options.push_back(backup_source_option(options->save.from));
+    spec.options.push_back(idle_timeout_option(options->save));
     spec.examples = {"redisctl backup aof --dir /var/backups/redis --retain 7",
                      "redisctl backup aof --instance redis --for 1h --dir /var/backups/redis",
                      "redisctl backup aof --host db1:6379"};

@@ -1,6 +1,7 @@
 #include "backup/catalog.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/flags.h"
 #include "session/command.h"
 #include "session/context.h"
 
@@ -20,12 +21,11 @@ struct BackupListOptions {
 };
 
 Result<ExitCode> run(Context& context, const BackupListOptions& options) {
-    const std::string dir = options.dir.empty() ? "." : options.dir;
-    TRY_ASSIGN(const backup::Catalog shelf, backup::read_shelf(dir));
+    TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, options.dir));
     output::Document document("BackupList", "");
     output::Table table{"", {{"INSTANCE"}, {"TIME"}, {"HOLDS"}, {"NODE"}, {"KEYS"}, {"SIZE"}, {"STATE"}, {"ID"}}, {}};
     bool bad = false;
-    for (const backup::CatalogEntry& backup : shelf.backups) {
+    for (const backup::CatalogEntry& backup : catalog.backups) {
         const backup::Manifest& manifest = backup.manifest;
         if (!options.instance.empty() && manifest.instance != options.instance) continue;
         const std::string_view state = backup.state;
@@ -38,7 +38,7 @@ Result<ExitCode> run(Context& context, const BackupListOptions& options) {
         document.add_name(backup.path);
         table.rows.push_back({manifest.full_name(),
                               manifest.time,
-                              manifest.contents(),
+                              manifest.contents() + (manifest.safety ? " (safety)" : ""),
                               manifest.node,
                               manifest.keys ? std::to_string(manifest.total_keys()) : std::string(),
                               human_bytes(manifest.total_bytes()),
@@ -46,21 +46,22 @@ Result<ExitCode> run(Context& context, const BackupListOptions& options) {
                               manifest.id});
     }
     document.add_table(std::move(table));
-    for (const Error& error : shelf.unreadable) document.add_error({"", "", error});
-    for (const std::string& name : shelf.unfinished)
-        document.add_finding({"BACKUP_UNFINISHED", Severity::info, "", "",
-                              fmt::format("{} belongs to a backup that is still running or was killed", name),
-                              "if no backup is running, it can be deleted"});
-    document.set_if_empty(fmt::format("{} has no backup{}", printable(dir),
+    for (const auto& [name, error] : catalog.unreadable) document.add_error({"", "", error});
+    for (const auto& [name, file] : catalog.files)
+        if (storage::is_unfinished(name))
+            document.add_finding({"BACKUP_UNFINISHED", Severity::info, "", "",
+                                  fmt::format("{} belongs to a backup that is still running or was killed", name),
+                                  "if no backup is running, it can be deleted"});
+    document.set_if_empty(fmt::format("{} has no backup{}", printable(catalog.directory),
                                       options.instance.empty() ? "" : " of " + printable(options.instance)));
     TRY(context.output().print(document));
     if (bad) return ExitCode::bad_answer;
-    return shelf.unreadable.empty() ? ExitCode::ok : ExitCode::partial;
+    return catalog.unreadable.empty() ? ExitCode::ok : ExitCode::partial;
 }
 
 void bind_backup_list(Spec& spec) {
     auto options = std::make_shared<BackupListOptions>();
-    spec.options = {{"--dir", "FOLDER", "Folder with the backups (default: current folder)", &options->dir, {}, "file"},
+    spec.options = {backup_folder_option(options->dir),
                     {"--instance", "NAME", "Show only backups of this instance", &options->instance, {}, "instance"}};
     spec.examples = {"redisctl backup list --dir /var/backups/redis", "redisctl backup list --instance redis --json"};
     spec.run = [options](Context& context) { return run(context, *options); };

@@ -1,13 +1,15 @@
+#include "backup/backup_receive.h"
 #include "backup/backup_save.h"
 #include "backup/backup_source.h"
-#include "backup/catalog.h"
 #include "backup/manifest.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/backup/save_flags.h"
 #include "commands/flags.h"
 #include "report/answer.h"
 #include "session/command.h"
 #include "session/look.h"
+#include "storage/file.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -24,8 +26,8 @@ using Json = nlohmann::ordered_json;
 using backup::Manifest;
 
 struct BackupRdbOptions {
-    std::string dir, from, retain, idle;
-    bool dry_run = false;
+    SaveFlags save;
+    bool dry_run = false, to_stdout = false;
 };
 
 class BackupRdb {
@@ -33,27 +35,40 @@ class BackupRdb {
     BackupRdb(Context& context, const BackupRdbOptions& options) : context_(context), options_(options) {}
 
     Result<ExitCode> run() {
-        TRY(read_options());
+        if (options_.to_stdout) return stream();
+        TRY_ASSIGN(settings_, save_settings(context_, options_.save));
         TRY_ASSIGN(const Look seen, look(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         return options_.dry_run ? show_plan(seen, wanted) : back_up_all(seen, wanted);
     }
 
   private:
-    Result<void> read_options() {
-        from_ = backup_from(options_.from);
-        if (!options_.retain.empty()) {
-            const auto number = parse_int(options_.retain);
-            if (!number || *number < 1)
-                return fail(ErrorCode::usage,
-                            fmt::format("--retain: '{}' is not a valid number of backups", printable(options_.retain)),
-                            "it must be 1 or more", Hint::again("--retain", "7"));
-            settings_.retain = static_cast<size_t>(*number);
-        }
-        TRY(read_duration(options_.idle, settings_.waiting.idle));
-        if (context_.globals().timeout) settings_.waiting.end = Deadline::after(*context_.globals().timeout);
-        if (!options_.dir.empty()) settings_.dir = options_.dir;
-        return {};
+    // The data is all that goes to stdout, so there is no manifest and no document.
+    Result<ExitCode> stream() {
+        const SaveFlags& flags = options_.save;
+        const output::Settings& output = context_.output().settings();
+        if (!flags.dir.empty() || !flags.retain.empty() || !flags.retain_for.empty() || options_.dry_run ||
+            output.format != output::Format::table)
+            return fail(ErrorCode::usage,
+                        "--stdout cannot be used with --dir, --retain, --retain-for, --dry-run or an output format");
+        if (output.out.tty)
+            return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary",
+                        "redirect it to a file or a pipe");
+        TRY_ASSIGN(settings_, save_settings(context_, flags));
+        TRY_ASSIGN(const Look seen, look_at_one(context_, "--stdout takes the data of one"));
+        TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
+        TRY_ASSIGN(const BackupSource source, source_of(seen, 0, wanted));
+        note_of_source(context_, seen.found.inventory.instances.front(), source);
+        storage::FileWriter file(storage::standard_output(), settings_.encodings.data);
+        fleet::Snapshot snapshot = context_.fleet().snapshot(*source.node, settings_.waiting);
+        Manifest manifest;
+        TRY(receive_rdb(context_, source, snapshot, fleet::SnapshotOf::rdb, file, manifest));
+        context_.output().note(fmt::format("wrote {} from {} to stdout, sha256 {}", human_bytes(manifest.bytes),
+                                           printable(manifest.node), manifest.sha256));
+        if (manifest.not_restorable.empty()) return ExitCode::ok;
+        context_.output().error(
+            {ErrorCode::conflict, "the backup cannot be relied on", manifest.not_restorable, {}, {}});
+        return ExitCode::partial;
     }
 
     bool asked(const fleet::Instance& instance, const NodeNames& wanted) const {
@@ -63,13 +78,14 @@ class BackupRdb {
 
     Result<BackupSource> source_of(const Look& seen, size_t i, const NodeNames& wanted) const {
         return choose_source(seen.found.inventory.instances[i], seen.pictures[i], wanted,
-                             !context_.globals().nodes.empty(), from_);
+                             !context_.globals().nodes.empty(), backup_from(options_.save.from));
     }
 
     Result<ExitCode> show_plan(const Look& seen, const NodeNames& wanted) {
         output::Document document("BackupPlan", context_.kube_context());
         output::Table table{"", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"WHY"}, {"FILE"}, {"DELETES"}}, {}};
         Answered answered;
+        std::vector<std::string> deletes;
         std::optional<Error> first;
         for (size_t i = 0; i < seen.pictures.size(); i++) {
             const fleet::Instance& instance = seen.found.inventory.instances[i];
@@ -81,26 +97,24 @@ class BackupRdb {
                 document.add_error({instance.full_name(), "", source.error()});
                 continue;
             }
-            const Manifest manifest = begin_manifest(context_, instance, settings_.id);
-            const std::string path = fmt::format("{}/{}.rdb", settings_.dir, backup::file_stem(manifest));
-            std::vector<std::string> deletes;
-            if (settings_.retain > 0)
-                if (const auto shelf = backup::read_shelf(settings_.dir))
-                    for (const backup::CatalogEntry& old : backup::surplus(*shelf, manifest, settings_.retain - 1))
-                        deletes.push_back(old.path);
+            TRY_ASSIGN(const Saved plan, plan_rdb(context_, instance, *source, settings_));
+            deletes.insert(deletes.end(), plan.deleted.begin(), plan.deleted.end());
+            for (const Finding& finding : plan.findings) document.add_finding(finding);
             const std::string_view role = redis::role_name(source->picture->view->role);
             Json item{{"instance", instance.name}, {"namespace", text_or_null(instance.ns)}};
             item["node"] = source->node->name;
             item["role"] = role;
             item["why"] = source->why;
             item["serverVersion"] = text_or_null(source->picture->view->version);
-            item["path"] = path;
-            item["deletes"] = deletes;
+            item["path"] = plan.path;
+            item["deletes"] = plan.deleted;
             document.add_item(std::move(item));
             document.add_name(source->node->name);
-            table.rows.push_back({instance.full_name(), source->node->name, role, source->why, path, deletes.size()});
+            table.rows.push_back(
+                {instance.full_name(), source->node->name, role, source->why, plan.path, plan.deleted.size()});
         }
         document.add_table(std::move(table));
+        add_path_table(document, "WOULD DELETE", deletes);
         TRY(context_.output().print(document));
         return answered.yes == 0 && first ? exit_of(*first) : shown(answered);
     }
@@ -109,6 +123,7 @@ class BackupRdb {
         output::Document document("Backup", context_.kube_context());
         output::Table table{"", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"KEYS"}, {"SIZE"}, {"TOOK"}, {"FILE"}}, {}};
         size_t done = 0;
+        std::vector<std::string> deleted;
         std::optional<Error> first;
         for (size_t i = 0; i < seen.pictures.size(); i++) {
             const fleet::Instance& instance = seen.found.inventory.instances[i];
@@ -125,13 +140,12 @@ class BackupRdb {
                 continue;
             }
             done++;
-            if (made->not_deleted) {
-                if (!first) first = made->not_deleted;
-                document.add_error({instance.full_name(), "", *made->not_deleted});
-            }
+            if (!first) first = made->not_deleted;
+            deleted.insert(deleted.end(), made->deleted.begin(), made->deleted.end());
             add(*made, document, table);
         }
         if (done > 0) document.add_table(std::move(table));
+        add_path_table(document, "DELETED", deleted);
         TRY(context_.output().print(document));
         if (!first) return ExitCode::ok;
         return done > 0 ? ExitCode::partial : exit_of(*first);
@@ -156,7 +170,7 @@ class BackupRdb {
 
     static void add(const Saved& done, output::Document& document, output::Table& table) {
         const Manifest& manifest = done.manifest;
-        document.add_item(item_of(done));
+        add_saved(document, done);
         document.add_name(done.path);
         if (!manifest.not_counted.empty())
             document.add_finding({"BACKUP_NOT_COUNTED", Severity::info, manifest.full_name(), manifest.node,
@@ -174,23 +188,22 @@ class BackupRdb {
 
     Context& context_;
     const BackupRdbOptions& options_;
-    BackupFrom from_ = BackupFrom::best;
-    SaveSettings settings_{.id = backup::new_id()};
+    SaveSettings settings_;
 };
 
 void bind_backup_rdb(Spec& spec) {
     auto options = std::make_shared<BackupRdbOptions>();
-    spec.options = {
-        backup_folder_option(options->dir),
-        backup_source_option(options->from),
-        {"--retain", "N", "Then keep the newest N backups of the instance in the folder, and delete older ones",
-         &options->retain},
-        {"--idle-timeout", "DURATION", "Give up if no data arrives for this long (default: 60s)", &options->idle},
-        {"--dry-run", "", "Show the source node, the file and what would be deleted; change nothing",
-         &options->dry_run}};
+    spec.options = save_options(options->save);
+    spec.options.push_back({"--stdout", "", "Write the RDB to stdout instead of a folder", &options->to_stdout});
+    spec.options.push_back(backup_source_option(options->save.from));
+    spec.options.push_back(idle_timeout_option(options->save));
+    spec.options.push_back({"--dry-run", "", "Show the source node, the file and what would be deleted; change nothing",
+                            &options->dry_run});
     spec.examples = {"redisctl backup rdb --dir /var/backups/redis --retain 7",
                      "redisctl backup rdb --instance redis --from master",
-                     "redisctl backup rdb -A --dir /var/backups/redis --json", "redisctl backup rdb --host db1:6379"};
+                     "redisctl backup rdb -A --dir /var/backups/redis --json",
+                     "redisctl backup rdb --dir s3://backups/redis --compress --retain 7 --retain-for 30d",
+                     "redisctl backup rdb --host db1:6379 --stdout"};
     spec.run = [options](Context& context) { return BackupRdb(context, *options).run(); };
 }
 

@@ -6,12 +6,12 @@
 #include "commands/flags.h"
 #include "session/command.h"
 #include "session/context.h"
+#include "storage/file.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <memory>
-#include <optional>
 
 namespace redisctl {
 
@@ -26,29 +26,40 @@ struct BackupShowOptions {
 };
 
 struct FoundPart {
-    std::string folder, ns;
+    Named backup;
     Part part;
 };
 
-// By its name, where several instances of one run have none of the same.
-Result<FoundPart> find_part(const BackupShowOptions& options) {
+Result<FoundPart> find_part(const std::vector<Named>& named, const BackupShowOptions& options) {
     const std::string& wanted = options.part.front();
-    TRY_ASSIGN(const std::vector<Named> named,
-               backup::find_backups(options.backup.front(), options.dir.empty() ? "." : options.dir));
-    std::optional<FoundPart> found;
+    std::vector<FoundPart> found;
     std::string names;
     for (const Named& one : named) {
-        if (!one.manifest) continue;
-        for (const Part& part : one.manifest->parts) {
-            if (part.kind == backup::aof_kind) continue;  // nothing to print, and of any length
+        if (!one.manifest_error.empty())
+            return fail(Error{ErrorCode::io, "the backup is damaged", one.manifest_error, {}, reasons::damaged});
+        for (const Part& part : one.manifest ? one.manifest->files() : std::vector<Part>{{"rdb", "rdb", {}, 0, {}}}) {
             names += (names.empty() ? "" : ", ") + part.name;
-            if (part.name == wanted || part.file == wanted) found = FoundPart{one.folder(), one.manifest->ns, part};
+            if (part.name == wanted || part.file == wanted) found.push_back({one, part});
         }
     }
-    if (found) return std::move(*found);
+    if (found.size() == 1) return std::move(found.front());
+    if (!found.empty())
+        return fail(ErrorCode::not_found, fmt::format("{} backups have a part '{}'", found.size(), printable(wanted)),
+                    "they are of different instances", "name the manifest of one: " + Hint("backup list", "--json"));
     return fail(ErrorCode::not_found,
                 fmt::format("backup {} has no part '{}'", printable(options.backup.front()), printable(wanted)),
-                names.empty() ? "it has no parts" : "its parts: " + names);
+                "its parts: " + names);
+}
+
+// Data of any size is streamed, so only the exit code tells whether it was undamaged.
+Result<void> stream_part(Context& context, const FoundPart& found) {
+    if (found.part.kind == "rdb" && context.output().settings().out.tty)
+        return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary", "redirect it to a file or a pipe");
+    const storage::Consumer print = [&](std::string_view bytes) { return context.output().write(bytes); };
+    if (found.backup.manifest) return backup::read_part(found.backup, found.part, print);
+    TRY_ASSIGN(const storage::FileRead file,
+               storage::read_file(*found.backup.store, found.backup.path, *found.backup.passphrase, print));
+    return file.undecoded ? fail(*file.undecoded) : Result<void>{};
 }
 
 Result<std::string> moved(const std::string& text, const FoundPart& found, const std::string& into) {
@@ -56,44 +67,54 @@ Result<std::string> moved(const std::string& text, const FoundPart& found, const
     if (!list.is_object() || !list.contains("items"))
         return fail(ErrorCode::usage,
                     fmt::format("--into works only for Kubernetes objects, not for {}", found.part.name));
-    for (nlohmann::json& object : list["items"]) kube::move_to_namespace(object, found.ns, into);
+    for (nlohmann::json& object : list["items"]) kube::move_to_namespace(object, found.backup.manifest->ns, into);
     return list.dump(2, ' ', true, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
-Result<ExitCode> run(Context& context, const BackupShowOptions& options) {
-    TRY_ASSIGN(const FoundPart found, find_part(options));
-    Result<std::string> text = text_of_part(found.folder, found.part, options.passphrase_file);
-    // As backup verify answers.
-    if (!text && text.error().reason == reasons::damaged) {
-        context.output().error(text.error());
-        return ExitCode::bad_answer;
-    }
-    TRY(text);
+Result<void> show_part(Context& context, const BackupShowOptions& options) {
+    const std::string_view contents = options.part.front() == "rdb" ? "rdb" : "";
+    TRY_ASSIGN(const std::vector<Named> named,
+               backup::find_backups(context, options.backup.front(), {options.dir, options.passphrase_file, contents}));
+    TRY_ASSIGN(const FoundPart found, find_part(named, options));
+    if (found.part.kind == "rdb" || found.part.kind == backup::aof_kind)
+        return options.into.empty() ? stream_part(context, found)
+                                    : fail(ErrorCode::usage, "--into works only for Kubernetes objects");
+    TRY_ASSIGN(std::string text, backup::text_of_part(found.backup, found.part));
     if (!options.into.empty()) {
-        TRY_ASSIGN(*text, moved(*text, found, options.into));
+        TRY_ASSIGN(text, moved(text, found, options.into));
     }
-    TRY(context.output().write(*text));
-    return ExitCode::ok;
+    return context.output().write(text);
+}
+
+Result<ExitCode> run(Context& context, const BackupShowOptions& options) {
+    const Result<void> shown = show_part(context, options);
+    if (shown) return ExitCode::ok;
+    if (shown.error().reason != reasons::damaged) return fail(shown.error());
+    // As backup verify answers.
+    context.output().error(shown.error());
+    return ExitCode::bad_answer;
 }
 
 void bind_backup_show(Spec& spec) {
     auto options = std::make_shared<BackupShowOptions>();
-    spec.options = {{"--dir", "FOLDER", "Folder with the backup (default: current folder)", &options->dir, {}, "file"},
+    spec.options = {backup_folder_option(options->dir),
                     decrypt_option(options->passphrase_file),
                     {"--into", "NAMESPACE", "Change the objects to another namespace, including host names in them",
                      &options->into}};
-    spec.positionals = {{"BACKUP", "ID or manifest of a backup", &options->backup, true, false, "file"},
-                        {"PART", "Node or kind of objects: redis-0, secrets", &options->part, true, false}};
-    spec.examples = {
-        "redisctl backup show 20261122T033000Z-1a2b3c4d redis-0 --dir /var/backups/redis",
-        "redisctl backup show 20261122T033000Z-1a2b3c4d secrets --passphrase-file passphrase"};
+    spec.positionals = {
+        {"BACKUP", "ID or manifest of a backup, latest, an RDB file, or - for stdin", &options->backup, true, false,
+         "file"},
+        {"PART", "Node, kind of objects, or the data: redis-0, secrets, rdb, incr", &options->part, true, false}};
+    spec.examples = {"redisctl backup show 20261122T033000Z-1a2b3c4d redis-0 --dir /var/backups/redis",
+                     "redisctl backup show 20261122T033000Z-1a2b3c4d secrets --passphrase-file passphrase",
+                     "redisctl backup show latest rdb --dir s3://backups/redis --passphrase-file passphrase"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
 
 }  // namespace
 
 extern const Command backup_show_command{
-    "backup show", Group::look, "Print one part of a backup as it was saved, decrypted if needed",
+    "backup show", Group::look, "Print one part of a backup as it was saved, decrypted and decompressed",
     Uses::nothing, {},          bind_backup_show};
 
 }  // namespace redisctl

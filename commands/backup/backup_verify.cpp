@@ -1,8 +1,11 @@
+#include "backup/catalog.h"
 #include "backup/check.h"
 #include "backup/find.h"
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "commands/backup/restore_flags.h"
+#include "commands/flags.h"
+#include "restore/backup_file.h"
 #include "session/command.h"
 #include "session/context.h"
 
@@ -19,14 +22,27 @@ using backup::Named;
 
 struct BackupVerifyOptions {
     std::vector<std::string> what;
-    std::string dir, server;
+    std::string dir, passphrase_file, server;
 };
 
-Result<std::vector<Named>> targets_of(const BackupVerifyOptions& options) {
-    const std::string dir = options.dir.empty() ? "." : options.dir;
+bool is_backup_directory(Context& context, const std::string& what) {
+    const std::string name = storage::name_of(what.ends_with('/') ? storage::directory_of(what) : what);
+    if (name.ends_with(".aof") || what == "latest") return false;
+    // In a bucket, a prefix without objects is an empty listing.
+    const auto store = backup::open_storage(context, what);
+    const auto entries = store ? (*store)->list(what) : fail(store.error());
+    if (!storage::is_url(what)) return entries.has_value();
+    return !entries || !entries->empty() || what.ends_with('/') || storage::directory_of(what) == "s3:/";
+}
+
+Result<std::vector<Named>> targets_of(Context& context, const BackupVerifyOptions& options) {
+    if (options.what.empty()) return backup::all_backups(context, {options.dir, options.passphrase_file});
     std::vector<Named> targets;
     for (const std::string& what : options.what) {
-        TRY_ASSIGN(std::vector<Named> found, backup::find_backups(what, dir));
+        TRY_ASSIGN(const std::vector<Named> found,
+                   is_backup_directory(context, what)
+                       ? backup::all_backups(context, {what, options.passphrase_file})
+                       : backup::find_backups(context, what, {options.dir, options.passphrase_file}));
         targets.insert(targets.end(), found.begin(), found.end());
     }
     return targets;
@@ -35,11 +51,11 @@ Result<std::vector<Named>> targets_of(const BackupVerifyOptions& options) {
 Result<backup::Checked> check(Context& context, const Named& target, const std::string& server) {
     backup::Checked checked;
     if (!target.manifest || target.manifest->has_rdb()) {
-        TRY_ASSIGN(checked, backup::check_rdb(target.path, target.manifest));
+        TRY_ASSIGN(checked, backup::check_rdb(target));
         TRY(check_by_server(context, target, server, checked));
     }
     if (!target.manifest) return checked;
-    TRY_ASSIGN(const std::vector<backup::Check> parts, backup::check_parts(target.folder(), *target.manifest));
+    TRY_ASSIGN(const std::vector<backup::Check> parts, backup::check_parts(target));
     checked.checks.insert(checked.checks.end(), parts.begin(), parts.end());
     return checked;
 }
@@ -74,11 +90,20 @@ output::Table table_of(const Named& target, const std::vector<backup::Check>& ch
 Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
     // It may read for a long time, and then Ctrl-C is an answer of ours.
     interrupt::install();
-    TRY_ASSIGN(const std::vector<Named> targets, targets_of(options));
+    TRY_ASSIGN(const std::vector<Named> targets, targets_of(context, options));
     output::Document document("BackupCheck", "");
     bool all_whole = true;
     for (const Named& target : targets) {
-        TRY_ASSIGN(const backup::Checked checked, check(context, target, options.server));
+        Result<backup::Checked> result = check(context, target, options.server);
+        // One backup that cannot be read must not hide the state of the others.
+        const bool is_named = targets.size() == 1 && !options.what.empty();
+        if (!result &&
+            (is_named || (result.error().code != ErrorCode::not_found && result.error().code != ErrorCode::io)))
+            return fail(result.error());
+        backup::Checked checked = result.value_or(backup::Checked{});
+        if (!result)
+            checked.checks = {
+                {"rdb", changes::Verdict::block, "", result.error().message + ": " + result.error().cause}};
         all_whole = all_whole && checked.whole();
         document.add_item(item_of(target, checked.checks, checked.whole()));
         document.add_name(target.path);
@@ -90,10 +115,11 @@ Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
 
 void bind_backup_verify(Spec& spec) {
     auto options = std::make_shared<BackupVerifyOptions>();
-    spec.options = {{"--dir", "FOLDER", "Folder with the backup (default: current folder)", &options->dir, {}, "file"}};
-    spec.options.push_back(server_option(options->server));
-    spec.positionals = {{"BACKUP", "RDB file, manifest, or ID of a backup", &options->what, true, true, "file"}};
-    spec.examples = {"redisctl backup verify dump.rdb",
+    spec.options = {backup_folder_option(options->dir), decrypt_option(options->passphrase_file),
+                    server_option(options->server)};
+    spec.positionals = {{"BACKUP", "ID, latest, RDB file, manifest, folder, or - for stdin (default: all in --dir)",
+                         &options->what, false, true, "file"}};
+    spec.examples = {"redisctl backup verify dump.rdb", "redisctl backup verify --dir s3://backups/redis",
                      "redisctl backup verify 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --json"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
@@ -101,7 +127,7 @@ void bind_backup_verify(Spec& spec) {
 }  // namespace
 
 extern const Command backup_verify_command{
-    "backup verify",    Group::look,  "Check a backup offline against its checksums and manifest", Uses::answer, {},
+    "backup verify",    Group::look,  "Check backups against their checksums and manifests", Uses::answer, {},
     bind_backup_verify, "BackupCheck"};
 
 }  // namespace redisctl

@@ -24,7 +24,6 @@ using backup::Part;
 struct RestoreAllOptions {
     RestoreOptions restore;
     std::vector<std::string> what;
-    std::string passphrase_file;
     bool rewrite = false;
 };
 
@@ -50,7 +49,8 @@ class RestoreAll {
     // Both are planned and checked before anything is changed.
     Result<ExitCode> run() {
         TRY(check_restore_options(restore_));
-        TRY_ASSIGN(named_, backup::find_backups(options_.what.front(), folder()));
+        TRY_ASSIGN(named_, backup::find_backups(context_, options_.what.front(),
+                                                {restore_.dir, restore_.passphrase_file, "rdb"}));
         context_.begin_operation("restore-all");
         TRY(find_instance());
         TRY(see_that_it_is_whole());
@@ -64,7 +64,6 @@ class RestoreAll {
 
   private:
     bool json() const { return output::is_document(context_.output().settings().format); }
-    std::string folder() const { return restore_.dir.empty() ? "." : restore_.dir; }
     const backup::Manifest& manifest() const { return *chosen_.manifest; }
 
     // Where there is none its objects come first, and those are for the user to apply.
@@ -84,7 +83,8 @@ class RestoreAll {
         }
         instance_ = seen->pictures.front().name;
         full_name_ = seen->pictures.front().full_name();
-        TRY_ASSIGN(chosen_, backup_of(seen->pictures.front(), named_));
+        TRY_ASSIGN(chosen_, backup_of(context_, seen->found.inventory.instances.front(), named_));
+        if (!chosen_.manifest_error.empty()) return fail(not_whole(chosen_.manifest_error));
         if (chosen_.manifest && chosen_.manifest->has_rdb()) return {};
         return fail(ErrorCode::not_found, fmt::format("{} has no data", printable(options_.what.front())),
                     chosen_.manifest ? "it contains " + chosen_.manifest->contents() : "it was not made by backup all",
@@ -93,12 +93,15 @@ class RestoreAll {
 
     // The RDB is read to its end by its own restore.
     Result<void> see_that_it_is_whole() {
-        TRY_ASSIGN(const std::vector<backup::Check> checks, backup::check_parts(chosen_.folder(), manifest()));
+        TRY_ASSIGN(const std::vector<backup::Check> checks, backup::check_parts(chosen_));
         for (const backup::Check& check : checks)
-            if (check.has_failed() && check.name != backup::complete_check)
-                return fail(Error{ErrorCode::refused, "the backup does not match its manifest", check.value,
-                                  Hint("backup verify", options_.what.front()), "NOT_WHOLE"});
+            if (check.has_failed() && check.name != backup::complete_check) return fail(not_whole(check.value));
         return {};
+    }
+
+    Error not_whole(const std::string& cause) const {
+        return {ErrorCode::refused, "the backup does not match its manifest", cause,
+                Hint("backup verify", options_.what.front()), "NOT_WHOLE"};
     }
 
     std::vector<std::string> lines_to_apply(const Named& named) const {
@@ -112,7 +115,7 @@ class RestoreAll {
             if (ns != named.manifest->ns) show = show.with("--into", ns);
             if (part->encrypted)
                 show = show.with("--passphrase-file",
-                                 options_.passphrase_file.empty() ? "FILE" : options_.passphrase_file);
+                                 restore_.passphrase_file.empty() ? "FILE" : restore_.passphrase_file);
             lines.push_back(show + " | " + Hint::kubectl("apply", "-f", "-"));
         }
         return lines;
@@ -140,8 +143,7 @@ class RestoreAll {
         if (no_settings_) return SettingsRestored{};
         RestoreConfigOptions config;
         config.backup = options_.what;
-        config.dir = restore_.dir;
-        config.passphrase_file = options_.passphrase_file;
+        config.chosen = chosen_;
         config.rewrite = options_.rewrite;
         config.flags = flags_for(dry);
         config.shown = !dry;
@@ -190,15 +192,14 @@ class RestoreAll {
 void bind_restore_all(Spec& spec) {
     auto options = std::make_shared<RestoreAllOptions>();
     options->restore.command = "restore all";
-    spec.options = restore_options(
-        options->restore,
-        "Folder with the backup, and for the safety backup (default: current folder, and the backup's folder)");
+    spec.options = restore_options(options->restore,
+                                   "Folder or s3:// URL with the backup, and for the safety backup (default: current "
+                                   "folder, and the backup's folder)");
     spec.options.push_back(resume_option(options->restore));
-    spec.options.push_back(decrypt_option(options->passphrase_file));
     spec.options.push_back({"--rewrite", "",
                             "Also write the settings to the servers' configuration files (CONFIG REWRITE)",
                             &options->rewrite});
-    spec.positionals = {{"BACKUP", "ID or manifest of a `backup all`", &options->what, true, false, "file"}};
+    spec.positionals = {{"BACKUP", "ID or manifest of a `backup all`, or latest", &options->what, true, false, "file"}};
     spec.examples = {"redisctl restore all 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore all 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --replace-all",
                      "redisctl restore all 20261122T033000Z-1a2b3c4d --instance redis --confirm redis --json"};

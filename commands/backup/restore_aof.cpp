@@ -42,8 +42,8 @@ class RestoreAof {
         TRY(read_duration(options_.load_wait, loading_.load_wait));
         if (!options_.until.empty()) TRY(read_until());
         // Long before it is known where to: what is named must be there.
-        const std::string folder = restore_.dir.empty() ? "." : restore_.dir;
-        TRY_ASSIGN(named_, backup::find_backups(options_.what.front(), folder));
+        TRY_ASSIGN(named_, backup::find_backups(context_, options_.what.front(),
+                                                {restore_.dir, restore_.passphrase_file, "aof"}));
         TRY_ASSIGN(AofSet first, backup::aof_set(named_.front()));
         if (restore_.dir.empty()) restore_.dir = first.above();
         restore_.words = words_again();
@@ -71,10 +71,11 @@ class RestoreAof {
     }
 
     std::vector<std::string> words_again() const {
-        const std::string& what = options_.what.front();
+        // "latest" may be another backup by then.
+        const bool is_latest = options_.what.front() == "latest" && named_.size() == 1 && named_.front().manifest;
+        const std::string& what = is_latest ? named_.front().manifest->id : options_.what.front();
         std::error_code failed;
-        const bool is_path = std::filesystem::exists(what, failed);
-        std::vector<std::string> words{is_path ? std::filesystem::absolute(what).string() : what};
+        std::vector<std::string> words{std::filesystem::exists(what, failed) ? storage::absolute(what) : what};
         const auto add = [&](const char* flag, const std::string& value) {
             if (!value.empty()) words.insert(words.end(), {flag, value});
         };
@@ -87,7 +88,7 @@ class RestoreAof {
 
     Result<backup::Named> fetch(const RestorePlace& place) {
         TRY(might_be_done(place));
-        TRY_ASSIGN(const backup::Named named, backup_of(place.picture, named_));
+        TRY_ASSIGN(const backup::Named named, backup_of(context_, place.instance, named_));
         TRY_ASSIGN(AofSet set, backup::aof_set(named));
         const bool of_valkey = set.manifest && set.manifest->server == "valkey";
         TRY_ASSIGN(loading_.program,
@@ -144,9 +145,7 @@ class RestoreAof {
 
     // Twice its size: its copy, and the RDB of it, which is smaller than what made it or not much larger.
     Result<void> make_room(const AofSet& set) {
-        std::string above = options_.work_dir;
-        if (above.empty()) above = context_.environment()("TMPDIR").value_or("");
-        if (above.empty()) above = "/tmp";
+        const std::string above = backup::work_directory(context_.environment(), options_.work_dir);
         const uint64_t needed = 2 * set.bytes;
         TRY_ASSIGN(const uint64_t free, backup::free_bytes(above));
         if (free < needed)
@@ -184,9 +183,9 @@ class RestoreAof {
 void bind_restore_aof(Spec& spec) {
     auto options = std::make_shared<RestoreAofOptions>();
     options->restore.command = "restore aof";
-    spec.options = restore_options(
-        options->restore,
-        "Folder with the backup, and for the safety backup (default: current folder, and the AOF's folder)");
+    spec.options = restore_options(options->restore,
+                                   "Folder or s3:// URL with the backup, and for the safety backup (default: current "
+                                   "folder, and the AOF's folder)");
     const std::vector<Option> own = {
         {"--until", "TIME", "Leave out the writes after this second (RFC 3339, or Unix seconds)", &options->until},
         {"--work-dir",
@@ -201,7 +200,7 @@ void bind_restore_aof(Spec& spec) {
         {"--replay", "", "Send the file's commands to the master as they are: for writes that heal has saved",
          &options->replay}};
     spec.options.insert(spec.options.end(), own.begin(), own.end());
-    spec.positionals = {{"BACKUP", "ID of a `backup aof`, its folder, a server's appendonlydir, or an appendonly.aof",
+    spec.positionals = {{"BACKUP", "ID of a `backup aof`, latest, a folder or file of an AOF, or - for stdin",
                          &options->what, true, false, "file"}};
     spec.examples = {"redisctl restore aof 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore aof /srv/redis/appendonlydir --until 2026-11-22T09:14:59Z --replace-all",

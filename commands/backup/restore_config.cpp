@@ -12,6 +12,7 @@
 #include "redis/sensitive.h"
 #include "report/console.h"
 #include "report/plan_view.h"
+#include "restore/restore.h"
 #include "session/command.h"
 #include "session/info_fields.h"
 #include "session/look.h"
@@ -108,19 +109,24 @@ class RestoreConfig {
     bool json() const { return output::is_document(context_.output().settings().format); }
     const topology::Picture& picture() const { return seen_.pictures.front(); }
 
-    // The settings of this instance's nodes; of a run of several instances the others are passed over.
-    Result<void> read_backup() {
+    Result<backup::Named> find_backup() {
+        if (options_.chosen) return *options_.chosen;
         TRY_ASSIGN(const std::vector<backup::Named> named,
-                   backup::find_backups(options_.backup.front(), options_.dir.empty() ? "." : options_.dir));
-        for (const backup::Named& one : named) {
-            if (!one.manifest || (named.size() > 1 && one.manifest->full_name() != picture().full_name())) continue;
-            for (const backup::Part& part : one.manifest->parts) {
-                of_sentinels_ = of_sentinels_ || part.kind == "sentinel";
-                if (part.kind != "config") continue;
-                TRY_ASSIGN(const std::string text, text_of_part(one.folder(), part, options_.passphrase_file));
-                saved_[part.name] = redis::directives_of_file(text);
-                time_ = one.manifest->time;
-            }
+                   backup::find_backups(context_, options_.backup.front(),
+                                        {options_.dir, options_.passphrase_file, "config"}));
+        return backup_of(context_, seen_.found.inventory.instances.front(), named);
+    }
+
+    Result<void> read_backup() {
+        TRY_ASSIGN(const backup::Named named, find_backup());
+        if (!named.manifest_error.empty())
+            return fail(Error{ErrorCode::refused, "the backup is damaged", named.manifest_error, {}, "NOT_WHOLE"});
+        for (const backup::Part& part : named.manifest ? named.manifest->parts : std::vector<backup::Part>{}) {
+            of_sentinels_ = of_sentinels_ || part.kind == "sentinel";
+            if (part.kind != "config") continue;
+            TRY_ASSIGN(const std::string text, backup::text_of_part(named, part));
+            saved_[part.name] = redis::directives_of_file(text);
+            time_ = named.manifest->time;
         }
         if (!saved_.empty()) return {};
         return fail(ErrorCode::not_found,
@@ -256,11 +262,11 @@ class RestoreConfig {
 void bind_restore_config(Spec& spec) {
     auto options = std::make_shared<RestoreConfigOptions>();
     spec.options = {
-        {"--dir", "FOLDER", "Folder with the backup (default: current folder)", &options->dir, {}, "file"},
+        backup_folder_option(options->dir),
         decrypt_option(options->passphrase_file),
         {"--rewrite", "", "Also write them to the servers' configuration files (CONFIG REWRITE)", &options->rewrite}};
     spec.positionals = {
-        {"BACKUP", "ID or manifest of a backup", &options->backup, true, false, "file"},
+        {"BACKUP", "ID or manifest of a backup, or latest", &options->backup, true, false, "file"},
         {"PARAMETER", "Parameters to restore (default: all that differ)", &options->parameters, false, true}};
     spec.examples = {"redisctl restore config 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore config 20261122T033000Z-1a2b3c4d maxmemory maxmemory-policy --node redis-0",

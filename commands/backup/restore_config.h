@@ -1,10 +1,12 @@
 // Settings of a backup, set back on every node of an instance or on none.
 #pragma once
 
+#include "backup/find.h"
 #include "base/exit_code.h"
 #include "base/result.h"
 #include "session/context.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +15,7 @@ namespace redisctl {
 struct RestoreConfigOptions {
     std::vector<std::string> backup, parameters;  // parameters: empty: all that differ
     std::string dir, passphrase_file;
+    std::optional<backup::Named> chosen;  // by the caller; then `backup` is only for messages
     bool rewrite = false;
     ChangeFlags flags;
     bool shown = false;  // who is to agree has seen the plan: it is not shown once more

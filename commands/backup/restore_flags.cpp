@@ -1,5 +1,7 @@
 #include "commands/backup/restore_flags.h"
 
+#include "commands/flags.h"
+
 #include <utility>
 
 namespace redisctl {
@@ -10,6 +12,7 @@ std::vector<Option> restore_options(RestoreOptions& options, std::string dir_hel
             {"--dir", "FOLDER", std::move(dir_help), &options.dir, {}, "file"},
             {"--no-safety-backup", "", "Do not back up the current data first", &options.no_safety_backup},
             {"--override", "CHECK", "Ignore this failed check (only memory)", &options.overrides},
+            decrypt_option(options.passphrase_file),
             server_option(options.server),
             {"--wait", "DURATION", "Longest time for replicas to catch up at the end (default 60s)", &options.wait}};
 }

@@ -13,24 +13,25 @@ struct RestoreRdbOptions {
 
 Result<ExitCode> run(Context& context, const RestoreRdbOptions& options) {
     TRY(check_restore_options(options.restore));
-    const std::string& folder = options.restore.dir;
     TRY_ASSIGN(const std::vector<backup::Named> named,
-               backup::find_backups(options.what.front(), folder.empty() ? "." : folder));
+               backup::find_backups(context, options.what.front(),
+                                    {options.restore.dir, options.restore.passphrase_file, "rdb"}));
     return restore_and_show(context, options.restore,
-                          [&](const RestorePlace& place) { return backup_of(place.picture, named); });
+                            [&](const RestorePlace& place) { return backup_of(context, place.instance, named); });
 }
 
 void bind_restore_rdb(Spec& spec) {
     auto options = std::make_shared<RestoreRdbOptions>();
     options->restore.command = "restore rdb";
-    spec.options = restore_options(
-        options->restore,
-        "Folder with the backup, and for the safety backup (default: current folder, and the file's folder)");
+    spec.options = restore_options(options->restore,
+                                   "Folder or s3:// URL with the backup, and for the safety backup (default: current "
+                                   "folder, and the file's folder)");
     spec.options.push_back(resume_option(options->restore));
-    spec.positionals = {
-        {"BACKUP", "RDB file, its manifest, or ID of a `backup rdb`", &options->what, true, false, "file"}};
+    spec.positionals = {{"BACKUP", "ID of a backup, latest, an RDB file or its manifest, or - for stdin",
+                         &options->what, true, false, "file"}};
     spec.examples = {"redisctl restore rdb dump.rdb --dry-run",
                      "redisctl restore rdb 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --replace-all",
+                     "redisctl restore rdb latest --dir s3://backups/redis --passphrase-file passphrase",
                      "redisctl restore rdb dump.rdb --instance redis --merge --confirm redis --json",
                      "redisctl restore rdb dump.rdb --instance redis --resume"};
     spec.run = [options](Context& context) { return run(context, *options); };

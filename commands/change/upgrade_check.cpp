@@ -1,4 +1,5 @@
 #include "backup/catalog.h"
+#include "backup/identity.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "commands/flags.h"
@@ -81,29 +82,20 @@ Result<ExitCode> judge(
     return shown(count_answers(seen));
 }
 
-// Only backups of this instance, in this context, count.
-const backup::CatalogEntry* newest_of(const backup::Catalog& shelf, const Context& context,
-                                      const topology::Picture& picture) {
-    const backup::CatalogEntry* newest = nullptr;
-    for (const backup::CatalogEntry& backup : shelf.backups)
-        if (backup.manifest.has_rdb() && backup.manifest.instance == picture.name && backup.manifest.ns == picture.ns &&
-            backup.manifest.context == context.kube_context())
-            newest = &backup;
-    return newest;
-}
-
 Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
     Millis max_age = kMaxAge;
     TRY(read_duration(options.max_age, max_age));
-    backup::Catalog shelf;
+    backup::Catalog catalog;
     if (!options.dir.empty()) {
-        TRY_ASSIGN(shelf, backup::read_shelf(options.dir));
+        TRY_ASSIGN(catalog, backup::read_catalog(context, options.dir));
     }
     if (options.dir.empty()) context.output().note("backups were not checked; to check them: --dir FOLDER");
     return judge(context, options, "UpgradeCheck", [&](const Look& seen, size_t i, const UpgradeState&) {
         if (options.dir.empty()) return std::vector<changes::Check>{};
         const topology::Picture& picture = seen.pictures[i];
-        return std::vector<changes::Check>{backup_gate(picture, options.dir, newest_of(shelf, context, picture),
+        const backup::Manifest instance = backup::manifest_for(context, seen.found.inventory.instances[i]);
+        return std::vector<changes::Check>{backup_gate(picture, options.dir,
+                                                       backup::newest_with_data(catalog, instance),
                                                        static_cast<int64_t>(std::time(nullptr)), max_age)};
     });
 }

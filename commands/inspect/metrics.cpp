@@ -1,9 +1,10 @@
-#include "commands/flags.h"
 #include "redis/metrics.h"
 
 #include "backup/catalog.h"
+#include "backup/identity.h"
 #include "base/interrupt.h"
 #include "base/text.h"
+#include "commands/flags.h"
 #include "net/http_server.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
@@ -81,8 +82,10 @@ Result<void> add_instances(Context& context, const MetricsOptions& options, Coll
     const bool everything = options.nodes.empty() && context.globals().nodes.empty();
     std::map<std::string, int64_t> backups;
     if (!options.backups.empty()) {
-        TRY_ASSIGN(const backup::Catalog shelf, backup::read_shelf(options.backups));
-        backups = backup::newest_of_data(shelf);
+        TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, options.backups));
+        for (const fleet::Instance& one : collected.asked.found.inventory.instances)
+            backups[one.full_name()] =
+                backup::time_of_last_good(catalog, backup::manifest_for(context, one)).value_or(0);
     }
     for (const topology::Picture& picture : collected.pictures) {
         InstanceMetrics& instance = collected.instances.emplace_back();

@@ -1,4 +1,5 @@
 #include "backup/catalog.h"
+#include "backup/identity.h"
 #include "base/json_values.h"
 #include "base/text.h"
 #include "health/deletion.h"
@@ -29,11 +30,14 @@ struct DeleteOptions {
     std::string dir;
 };
 
-const backup::CatalogEntry* newest_of(const backup::Catalog& shelf, const std::string& system) {
-    const backup::CatalogEntry* newest = nullptr;
-    for (const backup::CatalogEntry& one : shelf.backups)
-        if (one.manifest.has_rdb() && one.manifest.full_name() == system) newest = &one;
-    return newest;
+// The CRD's other instances were not looked at, and are known only by name.
+backup::Manifest identity_of_system(const Context& context, const Look& seen, const topology::Picture& named) {
+    fleet::Instance instance;
+    instance.ns = named.ns;
+    instance.name = named.name;
+    const auto& known = seen.found.inventory.instances;
+    const auto found = std::ranges::find(known, instance.full_name(), &fleet::Instance::full_name);
+    return backup::manifest_for(context, found == known.end() ? instance : *found);
 }
 
 void add_findings(output::Document& document, const Deletion& deletion, const std::vector<changes::Check>& backups,
@@ -97,7 +101,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
                     "--host and --sentinel name plain hosts",
                     Hint("delete-check", "-n", "NAMESPACE", "--instance", "NAME"));
     const std::string dir = options.dir.empty() ? "." : options.dir;
-    TRY_ASSIGN(const backup::Catalog shelf, backup::read_shelf(dir));
+    TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, dir));
     context.begin_operation("delete-check");
     TRY_ASSIGN(const Look seen, what == "instance" ? look_at_one(context, "delete-check is about one") : look(context));
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
@@ -121,8 +125,10 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
         topology::Picture named;
         named.ns = system.substr(0, system.find('/'));
         named.name = system.substr(system.find('/') + 1);
-        backups.push_back(backup_gate(named, dir, newest_of(shelf, system), static_cast<int64_t>(std::time(nullptr)),
-                                      newest_backup_within));
+        const backup::CatalogEntry* newest =
+            backup::newest_with_data(catalog, identity_of_system(context, seen, named));
+        backups.push_back(
+            backup_gate(named, dir, newest, static_cast<int64_t>(std::time(nullptr)), newest_backup_within));
     }
     const int64_t clients = count_applications(context, seen);
     Json item{{"what", what}, {"command", deletion.command}, {"systems", deletion.systems}, {"clients", clients}};

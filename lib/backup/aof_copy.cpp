@@ -1,14 +1,15 @@
 #include "backup/aof_copy.h"
 
-#include "backup/atomic_file.h"
-#include "backup/chunk_reader.h"
+#include "base/reasons.h"
 #include "base/text.h"
 #include "redis/command_stream.h"
 #include "redis/rdb_walk.h"
+#include "storage/file.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 namespace redisctl::backup {
@@ -17,33 +18,35 @@ namespace {
 
 class AofCopy final : private redis::CommandVisitor {
   public:
-    AofCopy(const AofSet& set, AtomicFile file, std::optional<int64_t> until)
-        : set_(set), file_(std::move(file)), until_(until) {}
+    AofCopy(const AofSet& set, storage::Upload& file, std::optional<int64_t> until)
+        : set_(set), file_(file), until_(until) {}
 
     Result<std::optional<int64_t>> run() {
         for (const std::string& path : set_.paths()) {
             if (!stream_.between_commands() || in_transaction_)
                 return fail(damaged_aof(set_, "the file before " + printable(path) + " is cut off"));
             const Result<void> copied = copy(path);
-            if (!copied && copied.error().code == ErrorCode::refused) break;  // by annotation()
+            if (stopped_at_ && copied) break;
             if (!copied && copied.error().code == ErrorCode::protocol)
                 return fail(damaged_aof(set_, copied.error().message + ": " + copied.error().cause));
             TRY(copied);
         }
+        if (written_ == 0) return fail(damaged_aof(set_, "it is empty"));
         if (until_) TRY(check_time());
         // The server decides what to do with a last command that is cut off.
-        TRY(stopped_at_ ? file_.cut(complete_) : file_.write(stream_.held()));
-        TRY(file_.keep());
+        if (!stopped_at_) TRY(file_.write(stream_.held()));
+        TRY(file_.commit());
         return stopped_at_;
     }
+
+    uint64_t complete_bytes() const { return complete_; }
 
   private:
     // A file is an RDB, commands, or both. An RDB with unknown contents is copied to the end of its file.
     Result<void> copy(const std::string& path) {
-        TRY_ASSIGN(ChunkReader chunks, ChunkReader::open(path));
         std::optional<redis::rdb::Walk> rdb;
         uint64_t offset = 0;
-        return chunks.for_each([&](std::string_view chunk) -> Result<void> {
+        const auto parse = [&](std::string_view chunk) -> Result<void> {
             if (offset == 0 && (chunk.starts_with("REDIS") || chunk.starts_with("VALKEY"))) rdb.emplace(base_, nullptr);
             if (rdb && rdb->going()) TRY(rdb->feed(chunk));
             // A checksum follows the end mark.
@@ -56,7 +59,21 @@ class AofCopy final : private redis::CommandVisitor {
             TRY(file_.write(buffer_));
             written_ += buffer_.size();
             return parsed;
-        });
+        };
+        // The file is read to its end in any case, to compare the very bytes that were copied with the manifest.
+        Result<void> parsed;
+        TRY_ASSIGN(const storage::FileRead file,
+                   storage::read_file(*set_.source.store, path, *set_.source.passphrase, [&](std::string_view chunk) {
+                       if (parsed) parsed = parse(chunk);
+                       return Result<void>{};
+                   }));
+        for (const Part& part : set_.manifest ? set_.manifest->files() : std::vector<Part>{})
+            if (path.ends_with(part.file) && file.stored != storage::Digest{part.bytes, part.sha256})
+                return fail(damaged_aof(set_, fmt::format("{} differs from its manifest", printable(part.file))));
+        if (file.undecoded && file.undecoded->reason == reasons::damaged)
+            return fail(damaged_aof(set_, file.undecoded->message + ": " + file.undecoded->cause));
+        if (file.undecoded) return fail(*file.undecoded);
+        return !parsed && parsed.error().code == ErrorCode::refused ? Result<void>{} : parsed;  // by annotation()
     }
 
     Result<void> check_time() const {
@@ -98,7 +115,7 @@ class AofCopy final : private redis::CommandVisitor {
     }
 
     const AofSet& set_;
-    AtomicFile file_;
+    storage::Upload& file_;
     const std::optional<int64_t> until_;
     redis::CommandStream stream_{*this};
     redis::RdbFacts base_;
@@ -112,8 +129,14 @@ class AofCopy final : private redis::CommandVisitor {
 
 Result<std::optional<int64_t>> copy_for_server(const AofSet& set, const std::string& folder,
                                                std::optional<int64_t> until) {
-    TRY_ASSIGN(AtomicFile file, AtomicFile::create(folder, "appendonly.aof"));
-    return AofCopy(set, std::move(file), until).run();
+    constexpr const char* name = "appendonly.aof";
+    TRY_ASSIGN(const auto file, storage::local_storage()->create(folder, name));
+    AofCopy copy(set, *file, until);
+    TRY_ASSIGN(const std::optional<int64_t> stopped_at, copy.run());
+    std::error_code error;
+    if (stopped_at) std::filesystem::resize_file(storage::join(folder, name), copy.complete_bytes(), error);
+    if (error) return fail(ErrorCode::io, "the copy of the AOF could not be shortened", error.message());
+    return stopped_at;
 }
 
 }  // namespace redisctl::backup

@@ -1,10 +1,10 @@
 #include "backup/aof_save.h"
 
-#include "backup/atomic_folder.h"
 #include "backup/backup_receive.h"
 #include "backup/incr_file.h"
+#include "backup/private_folder.h"
 #include "backup/transfer_progress.h"
-#include "base/sha256.h"
+#include "base/interrupt.h"
 #include "base/text.h"
 #include "redis/info_fields.h"
 
@@ -17,7 +17,6 @@ namespace redisctl {
 
 namespace {
 
-using backup::AtomicFile;
 using backup::IncrFile;
 using backup::Manifest;
 
@@ -37,26 +36,33 @@ std::optional<int64_t> hung_up_on(Context& context, const fleet::Node& node) {
 class AofSaving {
   public:
     AofSaving(Context& context, const fleet::Instance& instance, const topology::Picture& picture,
-              const BackupSource& source, std::optional<Millis> lasting, Manifest& manifest)
+              const BackupSource& source, std::optional<Millis> lasting, backup::BackupWriter& into)
         : context_(context),
           instance_(instance),
           picture_(picture),
           source_(source),
           lasting_(lasting),
-          manifest_(manifest),
+          into_(into),
+          manifest_(into.manifest()),
           hung_up_before_(hung_up_on(context, *source.node)) {}
 
-    Result<void> run(const fleet::Waiting& waiting, const backup::AtomicFolder& folder) {
+    Result<void> run(const fleet::Waiting& waiting) {
+        const storage::Encoding& encoding = into_.data_encoding();
+        const std::string incr_file = in_own_folder(incr_name) + encoding.ending();
+        TRY_ASSIGN(storage::FileWriter * rdb, into_.create_rdb(in_own_folder(base_name)));
+        measure_data(context_, source_, manifest_);
         fleet::Snapshot snapshot = context_.fleet().snapshot(*source_.node, waiting);
-        TRY_ASSIGN(const redis::RdbFacts base, save_base(snapshot, folder));
-        TRY_ASSIGN(AtomicFile file, AtomicFile::create(folder.unfinished(), incr_name));
+        TRY_ASSIGN(const redis::RdbFacts base, save_base(snapshot, *rdb));
+        TRY_ASSIGN(storage::FileWriter * file, into_.create(incr_file, encoding));
         const auto number = [&](const char* note) {
             return base.notes.contains(note) ? parse_int(base.notes.at(note)) : std::nullopt;
         };
         const int64_t database = std::max<int64_t>(number("repl-stream-db").value_or(0), 0), now = std::time(nullptr);
         // A server clock that is ahead must not hide the first annotations.
         const int64_t base_time = std::min(number("ctime").value_or(now), now);
-        IncrFile incr(std::move(file), manifest_.offset, static_cast<uint64_t>(database),
+        const std::string& folder = into_.folder();
+        IncrFile incr(*file, storage::is_url(folder) ? backup::work_directory(context_.environment()) : folder,
+                      manifest_.offset, static_cast<uint64_t>(database),
                       lasting_ ? std::optional(base_time) : std::nullopt);
         manifest_.aof.emplace();
         if (Result<void> followed = follow(snapshot, incr); !followed) {
@@ -64,28 +70,25 @@ class AofSaving {
             if (followed.error().code == ErrorCode::io) return followed;
             broke_ = too_early(std::move(followed).error(), incr);
         }
-        TRY(incr.finish());
-        TRY(incr.file().keep());
+        const interrupt::Patience until_second_signal(2);
+        TRY_ASSIGN(const storage::Digest stored, incr.finish());
         manifest_.aof->offset = incr.offset();
         manifest_.aof->commands = incr.commands();
         manifest_.aof->time = rfc3339_now();
-        add_part(backup::aof_incr, incr_name, incr.size(), incr.sha256());
-        return write_list(folder);
+        add_part(backup::aof_incr, incr_file, stored, manifest_.encrypted);
+        return write_list();
     }
 
     std::optional<Error> broke() const { return broke_; }
 
   private:
-    Result<redis::RdbFacts> save_base(fleet::Snapshot& snapshot, const backup::AtomicFolder& folder) {
-        TRY_ASSIGN(AtomicFile base, AtomicFile::create(folder.unfinished(), base_name));
+    Result<redis::RdbFacts> save_base(fleet::Snapshot& snapshot, storage::FileWriter& base) {
         auto facts = receive_rdb(context_, source_, snapshot, fleet::SnapshotOf::rdb_and_commands, base, manifest_);
         if (!facts) {
             Error error = explained(context_, std::move(facts).error(), source_);
             if (was_too_slow(error)) error.cause += "; " + too_slow();
             return fail(std::move(error));
         }
-        TRY(base.keep());
-        manifest_.file = backup::aof_folder_name(manifest_) + "/" + base_name;
         return facts;
     }
 
@@ -108,6 +111,7 @@ class AofSaving {
                 manifest_.aof->ended = "interrupted";
                 return {};
             }
+            const interrupt::Patience until_second_signal(2);  // Ctrl-C must not cut a write to the storage
             TRY(incr.feed(bytes, std::time(nullptr)));
             progress.show(incr.size(), 0);
         }
@@ -160,18 +164,19 @@ class AofSaving {
                "is too small for this connection";
     }
 
-    void add_part(std::string_view name, const char* file, uint64_t bytes, std::string sha256) {
-        manifest_.parts.push_back({std::string(backup::aof_kind), std::string(name),
-                                   backup::aof_folder_name(manifest_) + "/" + file, bytes, std::move(sha256), false});
+    std::string in_own_folder(const char* name) const { return backup::aof_folder_name(manifest_) + "/" + name; }
+
+    void add_part(std::string_view name, const std::string& file, const storage::Digest& stored, bool encrypted) {
+        manifest_.parts.push_back(
+            {std::string(backup::aof_kind), std::string(name), file, stored.bytes, stored.sha256, encrypted});
     }
 
-    Result<void> write_list(const backup::AtomicFolder& folder) {
-        const std::string text =
-            fmt::format("file {} seq 1 type b\nfile {} seq 1 type i\n", base_name, incr_name);
-        TRY_ASSIGN(AtomicFile list, AtomicFile::create(folder.unfinished(), list_name, text));
-        TRY(list.sync());
-        TRY(list.keep());
-        add_part("manifest", list_name, text.size(), sha256_of(text));
+    // Always plain, and with the plain names: a server then refuses an encoded backup instead of starting empty.
+    Result<void> write_list() {
+        TRY_ASSIGN(storage::FileWriter * list, into_.create(in_own_folder(list_name), {}));
+        TRY(list->write(fmt::format("file {} seq 1 type b\nfile {} seq 1 type i\n", base_name, incr_name)));
+        TRY_ASSIGN(const storage::Digest stored, list->finish());
+        add_part("manifest", in_own_folder(list_name), stored, false);
         return {};
     }
 
@@ -180,6 +185,7 @@ class AofSaving {
     const topology::Picture& picture_;
     const BackupSource& source_;
     const std::optional<Millis> lasting_;
+    backup::BackupWriter& into_;
     Manifest& manifest_;
     const std::optional<int64_t> hung_up_before_;
     std::optional<Error> broke_;
@@ -192,11 +198,8 @@ Result<std::optional<Error>> add_aof(Context& context, const fleet::Instance& in
                                      const fleet::Waiting& waiting, std::optional<Millis> lasting,
                                      backup::BackupWriter& into) {
     note_of_source(context, instance, source);
-    TRY_ASSIGN(backup::AtomicFolder folder,
-               backup::AtomicFolder::create(into.folder(), backup::aof_folder_name(into.manifest())));
-    AofSaving saving(context, instance, picture, source, lasting, into.manifest());
-    TRY(saving.run(waiting, folder));
-    into.take(std::move(folder));
+    AofSaving saving(context, instance, picture, source, lasting, into);
+    TRY(saving.run(waiting));
     return saving.broke();
 }
 

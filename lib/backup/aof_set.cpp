@@ -1,13 +1,15 @@
 #include "backup/aof_set.h"
 
 #include "backup/check.h"
-#include "backup/chunk_reader.h"
 #include "base/shell_words.h"
 #include "base/text.h"
+#include "storage/stage.h"
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <fstream>
 
 namespace redisctl::backup {
 
@@ -39,17 +41,6 @@ Error no_set(const std::string& path, std::string cause, std::string hint) {
         ErrorCode::not_found, fmt::format("{} is not an AOF", printable(path)), std::move(cause), std::move(hint), {}};
 }
 
-Result<std::string> text_of_list(const std::string& path) {
-    TRY_ASSIGN(ChunkReader pieces, ChunkReader::open(path));
-    if (pieces.size() > longest_list) return fail(no_set(path, "its manifest is too long", ""));
-    std::string text;
-    while (true) {
-        TRY_ASSIGN(const std::string_view next, pieces.next());
-        if (next.empty()) return text;
-        text += next;
-    }
-}
-
 // "file appendonly.aof.1.base.rdb seq 1 type b": later versions write more behind it. A name with blanks is quoted,
 // and is then none of the default ones; h is history, which no start reads.
 Result<void> read_list(const std::string& text, AofSet& set) {
@@ -70,16 +61,17 @@ Result<void> read_list(const std::string& text, AofSet& set) {
 
 Result<void> measure(AofSet& set) {
     for (const std::string& path : set.paths()) {
-        TRY_ASSIGN(const ChunkReader pieces, ChunkReader::open(path));
-        set.bytes += pieces.size();
+        std::error_code error;
+        set.bytes += fs::file_size(path, error);
+        if (error)
+            return fail(ErrorCode::not_found, fmt::format("{} cannot be read", printable(path)), error.message());
     }
     return {};
 }
 
-Result<AofSet> set_of_folder(std::string folder, std::optional<Manifest> manifest) {
+Result<AofSet> set_of_folder(std::string folder) {
     AofSet set;
     set.path = without_slash(std::move(folder));
-    set.manifest = std::move(manifest);
     TRY_ASSIGN(std::vector<std::string> lists, lists_in(set.path));
     std::error_code error;
     if (lists.empty() && fs::is_directory(set.path + "/" + aof_folder, error)) {
@@ -93,7 +85,7 @@ Result<AofSet> set_of_folder(std::string folder, std::optional<Manifest> manifes
                                          : fmt::format("it has {} manifests", lists.size()),
                            lists.empty() ? "name the folder of the AOF, or the single AOF file of a server before 7.0"
                                          : "copy the files of one AOF into a folder of its own"));
-    TRY_ASSIGN(const std::string text, text_of_list(lists.front()));
+    TRY_ASSIGN(const std::string text, set.source.store->read_text(lists.front(), longest_list));
     TRY(read_list(text, set));
     TRY(measure(set));
     return set;
@@ -106,23 +98,44 @@ Result<AofSet> set_of_file(const std::string& path) {
         return fail(Error{ErrorCode::refused, fmt::format("{} is one of several files of an AOF", printable(path)),
                           fmt::format("{} lists them", printable(fs::path(lists.front()).filename().string())),
                           Hint("restore aof", fs::absolute(path).parent_path().string()), "ONE_OF_SEVERAL"});
-    TRY_ASSIGN(ChunkReader pieces, ChunkReader::open(path));
-    TRY_ASSIGN(const std::string_view begin, pieces.next());
-    if (!begin.starts_with("REDIS") && !begin.starts_with("VALKEY") && !begin.starts_with('*') &&
-        !begin.starts_with('#'))
-        return fail(
-            no_set(path, begin.empty() ? "it is empty" : "it begins neither with an RDB nor with a command", ""));
     AofSet set;
     set.path = path;
     TRY(measure(set));
+    std::string head(storage::sealed_magic.size(), '\0');
+    std::ifstream(path, std::ios::binary).read(head.data(), static_cast<std::streamsize>(head.size()));
+    const std::initializer_list<std::string_view> magics{
+        "REDIS", "VALKEY", "*", "#", storage::zstd_magic, storage::gzip_magic, storage::sealed_magic};
+    if (std::ranges::any_of(magics, [&](std::string_view magic) { return head.starts_with(magic); })) return set;
+    return fail(no_set(path, set.bytes == 0 ? "it is empty" : "it begins neither with an RDB nor with a command", ""));
+}
+
+AofSet set_of_backup(const Named& named) {
+    const Manifest& manifest = *named.manifest;
+    AofSet set;
+    set.path = storage::join(named.folder(), aof_folder_name(manifest));
+    for (const Part& part : manifest.files())
+        if (part.name != "manifest") set.files.push_back(storage::name_of(part.file));
+    set.bytes = manifest.total_bytes();
+    set.manifest = manifest;
+    set.notes[manifest.server + "-ver"] = manifest.server_version;
     return set;
 }
 
-Result<void> all_right(const AofSet& set, const std::vector<Check>& checks) {
-    for (const Check& check : checks)
-        if (check.has_failed() && check.name != restorable_check)
-            return fail(damaged_aof(set, fmt::format("{}: {}", check.name, check.value)));
-    return {};
+Result<AofSet> set_of(const Named& named) {
+    if (named.manifest && named.manifest->aof) return set_of_backup(named);
+    if (named.manifest)
+        return fail(Error{ErrorCode::refused, fmt::format("the backup {} holds no AOF", printable(named.manifest->id)),
+                          fmt::format("it holds {}", named.manifest->contents()), Hint("restore rdb", named.path),
+                          "NO_AOF"});
+    AofSet single;
+    single.path = named.path;
+    if (!named.manifest_error.empty())
+        return fail(damaged_aof(single, named.manifest_error).with_hint(Hint("backup list")));
+    if (!named.is_local_file()) return single;
+    std::error_code error;
+    if (fs::is_directory(named.path, error)) return set_of_folder(named.path);
+    if (named.path.ends_with(list_ending)) return set_of_folder(fs::absolute(named.path).parent_path());
+    return set_of_file(named.path);
 }
 
 }  // namespace
@@ -134,8 +147,7 @@ std::vector<std::string> AofSet::paths() const {
 }
 
 std::string AofSet::above() const {
-    const std::string parent = fs::path(path).parent_path();
-    return parent.empty() ? "." : parent;
+    return Named{path, {}}.folder();
 }
 
 Error damaged_aof(const AofSet& set, const std::string& cause) {
@@ -146,27 +158,19 @@ Error damaged_aof(const AofSet& set, const std::string& cause) {
 }
 
 Result<AofSet> aof_set(const Named& named) {
-    if (named.manifest && named.manifest->aof)
-        return set_of_folder(named.folder() + "/" + aof_folder_name(*named.manifest), named.manifest);
-    if (named.manifest)
-        return fail(Error{ErrorCode::refused, fmt::format("the backup {} holds no AOF", printable(named.manifest->id)),
-                          fmt::format("it holds {}", named.manifest->contents()), Hint("restore rdb", named.path),
-                          "NO_AOF"});
-    std::error_code error;
-    if (fs::is_directory(named.path, error)) return set_of_folder(named.path, {});
-    if (named.path.ends_with(list_ending)) return set_of_folder(fs::absolute(named.path).parent_path(), {});
-    return set_of_file(named.path);
+    TRY_ASSIGN(AofSet set, set_of(named));
+    set.source = named;
+    return set;
 }
 
 Result<void> verify(AofSet& set) {
-    if (!set.manifest && (set.files.empty() || !set.files.front().ends_with(rdb_ending))) return {};
-    const std::string base = set.manifest ? set.above() + "/" + set.manifest->file : set.path + "/" + set.files.front();
-    TRY_ASSIGN(Checked checked, check_rdb(base, set.manifest));
-    TRY(all_right(set, checked.checks));
+    if (set.manifest || set.files.empty() || !set.files.front().ends_with(rdb_ending)) return {};
+    TRY_ASSIGN(Checked checked, check_rdb({set.paths().front(), {}}));
+    for (const Check& check : checked.checks)
+        if (check.has_failed() && check.name != restorable_check)
+            return fail(damaged_aof(set, fmt::format("{}: {}", check.name, check.value)));
     set.notes = std::move(checked.facts->notes);
-    if (!set.manifest) return {};
-    TRY_ASSIGN(const std::vector<Check> parts, check_parts(set.above(), *set.manifest));
-    return all_right(set, parts);
+    return {};
 }
 
 }  // namespace redisctl::backup

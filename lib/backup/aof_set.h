@@ -17,10 +17,12 @@ namespace redisctl::backup {
 struct AofSet {
     std::string path;                  // of its folder, or of the one file
     std::vector<std::string> files;    // by their names in the folder, as they are loaded; empty: it is one file
-    uint64_t bytes = 0;                // of all of them
+    uint64_t bytes = 0;                // of all of them as they are stored; 0 if unknown
     std::optional<Manifest> manifest;  // nullopt: it is none of ours
     // Of its base, where that is an RDB and was read: redis-ver, valkey-ver …
     std::map<std::string, std::string> notes;
+
+    Named source;  // for its storage and passphrase
 
     std::vector<std::string> paths() const;
     std::string above() const;  // the folder that it is in
@@ -30,8 +32,8 @@ struct AofSet {
 // are not; refused: it is a backup without an AOF, or one file of a set; io.
 Result<AofSet> aof_set(const Named& named);
 
-// Is it whole? Of ours as `backup verify` has it; of others the base only, as nothing vouches for the rest. Errors:
-// refused (NOT_WHOLE), with the check that failed; io; interrupted.
+// Checks the base of a server's own AOF; nothing vouches for the rest. copy_for_server() checks our backups while it
+// copies them. Errors: refused (NOT_WHOLE), with the check that failed; io; interrupted.
 Result<void> verify(AofSet& set);
 
 // The refusal (NOT_WHOLE) of a set that is damaged.

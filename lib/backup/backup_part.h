@@ -1,16 +1,18 @@
-// One part of a backup of settings or Kubernetes objects, read whole and compared with its manifest.
+// Reads one file of a backup, and compares it with the manifest.
 #pragma once
 
+#include "backup/find.h"
 #include "backup/manifest.h"
 #include "base/result.h"
+#include "storage/storage.h"
 
 #include <string>
 
-namespace redisctl {
+namespace redisctl::backup {
 
-// As it was saved; where it is encrypted, opened with the passphrase in this file. Errors: usage: no passphrase, or its
-// file cannot be read; refused WRONG_PASSPHRASE; io DAMAGED: it is not what its manifest says; io.
-Result<std::string> text_of_part(const std::string& folder, const backup::Part& part,
-                                 const std::string& passphrase_file);
+// Streams the plain content, which must not be trusted before this has succeeded. Errors: usage, without a passphrase;
+// unauthenticated (WRONG_PASSPHRASE); io (DAMAGED); those of the storage and of `consume`.
+Result<void> read_part(const Named& backup, const Part& part, const storage::Consumer& consume);
+Result<std::string> text_of_part(const Named& backup, const Part& part);
 
-}  // namespace redisctl
+}  // namespace redisctl::backup

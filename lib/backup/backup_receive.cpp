@@ -3,8 +3,8 @@
 #include "backup/check.h"
 #include "backup/transfer_progress.h"
 #include "base/interrupt.h"
-#include "base/sha256.h"
 #include "base/text.h"
+#include "redis/info_fields.h"
 #include "redis/rdb_reader.h"
 
 #include <fmt/core.h>
@@ -27,8 +27,21 @@ void note_of_source(Context& context, const fleet::Instance& instance, const Bac
                                       instance.full_name(), source.node->name, source.why));
 }
 
+void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {
+    const fleet::Call call{source.node, {{"INFO"}}};
+    const auto info = context.ask({&call, 1}).front().replies.and_then([](const std::vector<redis::Value>& replies) {
+        return redis::read_info(replies.front(), "server");
+    });
+    if (!info) return;
+    manifest.dataset_bytes = redis::count_of(*info, "used_memory_dataset");
+    manifest.keys.emplace();
+    for (const auto& [name, count] : redis::keys_by_database(*info))
+        (*manifest.keys)[static_cast<uint64_t>(parse_int(name.substr(2)).value_or(0))].keys =
+            static_cast<uint64_t>(count);
+}
+
 Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source, fleet::Snapshot& snapshot,
-                                    fleet::SnapshotOf what, backup::AtomicFile& file, backup::Manifest& manifest) {
+                                    fleet::SnapshotOf what, storage::FileWriter& file, backup::Manifest& manifest) {
     const topology::NodePicture& picture = *source.picture;
     const TimePoint begin = SteadyClock::now();
     manifest.time = rfc3339_now();
@@ -53,26 +66,25 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
     for (const auto& [database, count] : start.keys) keys += static_cast<uint64_t>(std::max<int64_t>(count, 0));
     TransferProgress progress(context.messages(), source.node->name, start.length, keys);
     redis::RdbReader reader;
-    Sha256 sha256;
     std::string bytes;
     while (true) {
         TRY(snapshot.next(bytes));
         if (bytes.empty()) break;
         TRY(reader.feed(bytes));
-        sha256.add(bytes);
         TRY(file.write(bytes));
         manifest.bytes += bytes.size();
         progress.show(manifest.bytes, reader.keys());
     }
     TRY_ASSIGN(redis::RdbFacts facts, reader.finish());
-    TRY(file.sync());
+    TRY_ASSIGN(const storage::Digest stored, file.finish());
+    manifest.bytes = stored.bytes;
     manifest.rdb_version = facts.version;
-    if (facts.not_counted.empty()) manifest.keys = facts.databases;
+    manifest.keys = facts.not_counted.empty() ? std::optional(facts.databases) : std::nullopt;
     manifest.not_counted = facts.not_counted;
     manifest.not_restorable = backup::why_not_restorable(facts);
     manifest.functions = facts.functions;
     manifest.checksum = redis::checksum_name(facts.checksum);
-    manifest.sha256 = sha256.hex();
+    manifest.sha256 = stored.sha256;
     manifest.took_ms = std::chrono::duration_cast<Millis>(SteadyClock::now() - begin).count();
     return facts;
 }

@@ -1,13 +1,13 @@
 // What a node sends of its data, written down and checked on the way.
 #pragma once
 
-#include "backup/atomic_file.h"
 #include "backup/backup_source.h"
 #include "backup/manifest.h"
 #include "base/result.h"
 #include "fleet/snapshot.h"
 #include "redis/rdb_facts.h"
 #include "session/context.h"
+#include "storage/file.h"
 
 #include <string>
 
@@ -19,10 +19,13 @@ Result<redis::NodeView> ask_node_view(Context& context, const fleet::Node& node)
 // A master pays more than a replica, which is said.
 void note_of_source(Context& context, const fleet::Instance& instance, const BackupSource& source);
 
-// The RDB, to its end and on the disk; the manifest knows all of it but the file's name. Errors: those of
+// Enters the node's key counts and the size of its data into the manifest, if the node reports them.
+void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest);
+
+// Writes the RDB and finishes the file; the manifest knows all of it but the file's name. Errors: those of
 // fleet::Snapshot; conflict (ROLE_CHANGED); protocol: it is broken; io.
 Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source, fleet::Snapshot& snapshot,
-                                    fleet::SnapshotOf what, backup::AtomicFile& file, backup::Manifest& manifest);
+                                    fleet::SnapshotOf what, storage::FileWriter& file, backup::Manifest& manifest);
 
 // A line that broke says nothing about why: the node itself may. Empty where it was not the line, and after Ctrl-C.
 std::string what_became_of(Context& context, const Error& error, const BackupSource& source);

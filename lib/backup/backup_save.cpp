@@ -1,12 +1,11 @@
 #include "backup/backup_save.h"
 
-#include "backup/atomic_file.h"
 #include "backup/backup_receive.h"
 #include "backup/catalog.h"
-#include "base/json_values.h"
-#include "base/text.h"
+#include "backup/identity.h"
+#include "base/interrupt.h"
 
-#include <nlohmann/json.hpp>
+#include <utility>
 
 namespace redisctl {
 
@@ -14,78 +13,83 @@ namespace {
 
 using backup::Manifest;
 
-// Only what has a manifest of ours, of the same instance, and only now that the new one is there.
-void let_go(const std::string& folder, size_t keep, Saved& done) {
-    const Result<backup::Catalog> shelf = backup::read_shelf(folder);
-    if (!shelf) {
-        done.not_deleted = shelf.error();
-        return;
-    }
-    for (const backup::CatalogEntry& old : backup::surplus(*shelf, done.manifest, keep)) {
-        if (const Result<void> removed = backup::remove(old); !removed) {
-            done.not_deleted = removed.error();
-            return;
-        }
+Result<void> prune_older(const backup::BackupWriter& backup, const backup::Retention& retention, Saved& done) {
+    TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(backup.store(), backup.folder()));
+    backup::Pruning pruning = backup::plan_pruning(catalog, done.manifest, retention);
+    done.findings = std::move(pruning.findings);
+    for (const backup::CatalogEntry& old : pruning.expired) {
+        TRY(backup::remove(catalog, old));
         done.deleted.push_back(old.path);
     }
+    return {};
 }
 
 }  // namespace
 
-nlohmann::ordered_json item_of(const Saved& done) {
-    nlohmann::ordered_json item = backup::to_json(done.manifest);
-    item["why"] = text_or_null(done.why);
-    item["path"] = done.path;
-    item["manifest"] = done.manifest_path;
-    item["deleted"] = done.deleted;
-    return item;
-}
-
-Manifest begin_manifest(const Context& context, const fleet::Instance& instance, const std::string& id) {
-    Manifest manifest;
-    manifest.id = id;
-    manifest.time = rfc3339_now();
-    manifest.context = context.kube_context();
-    manifest.ns = instance.ns;
-    manifest.instance = instance.name;
-    return manifest;
+Result<backup::BackupWriter> begin_backup(Context& context, const fleet::Instance& instance,
+                                          const SaveSettings& settings) {
+    TRY_ASSIGN(auto store, backup::open_storage(context, settings.dir));
+    Manifest manifest = backup::manifest_for(context, instance);
+    manifest.id = settings.id;
+    manifest.safety = settings.safety;
+    return backup::BackupWriter::begin(std::move(store), settings.dir, std::move(manifest), settings.encodings);
 }
 
 Result<void> add_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
                      const fleet::Waiting& waiting, backup::BackupWriter& into) {
     note_of_source(context, instance, source);
     Manifest& manifest = into.manifest();
-    manifest.file = backup::file_stem(manifest) + ".rdb";
-    TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(into.folder(), manifest.file));
+    TRY_ASSIGN(storage::FileWriter * file, into.create_rdb(backup::file_stem(manifest) + ".rdb"));
+    measure_data(context, source, manifest);
     fleet::Snapshot snapshot = context.fleet().snapshot(*source.node, waiting);
-    auto received = receive_rdb(context, source, snapshot, fleet::SnapshotOf::rdb, file, manifest);
-    if (!received) return fail(explained(context, std::move(received).error(), source));
-    into.take(std::move(file));
-    return {};
+    auto received = receive_rdb(context, source, snapshot, fleet::SnapshotOf::rdb, *file, manifest);
+    return received ? Result<void>{} : fail(explained(context, std::move(received).error(), source));
 }
 
-Result<Saved> finish_backup(backup::BackupWriter& backup, size_t retain) {
+Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retention& retention) {
     TRY(backup.keep());
     const Manifest& manifest = backup.manifest();
-    Saved done{manifest, backup.manifest_path(), backup.manifest_path(), {}, {}, {}};
-    if (manifest.has_rdb()) done.path = backup.folder() + "/" + manifest.file;
-    if (!manifest.not_restorable.empty())
+    Saved done{manifest, backup.manifest_path(), backup.manifest_path(), {}};
+    if (manifest.has_rdb()) done.path = storage::join(backup.folder(), manifest.file);
+    if (!manifest.not_restorable.empty()) {
         done.not_deleted = Error{ErrorCode::conflict, "the backup was saved, but cannot be relied on",
                                  manifest.not_restorable + "; no older backup was deleted",
                                  manifest.keys ? Hint("status") : Hint("backup verify", done.path), "NOT_RESTORABLE"};
-    else if (retain > 0)
-        let_go(backup.folder(), retain, done);
+    } else if (retention.deletes() && manifest.missing.empty()) {
+        const interrupt::Patience until_second_signal(2);  // as in BackupWriter::keep()
+        if (const Result<void> pruned = prune_older(backup, retention, done); !pruned)
+            done.not_deleted = pruned.error();
+    }
     return done;
 }
 
 Result<Saved> save_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
                        const SaveSettings& settings) {
-    TRY_ASSIGN(backup::BackupWriter backup,
-               backup::BackupWriter::begin(settings.dir, begin_manifest(context, instance, settings.id)));
+    TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context, instance, settings));
     TRY(add_rdb(context, instance, source, settings.waiting, backup));
-    TRY_ASSIGN(Saved done, finish_backup(backup, settings.retain));
+    TRY_ASSIGN(Saved done, finish_backup(backup, settings.retention));
     done.why = source.why;
     return done;
+}
+
+Result<Saved> plan_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
+                       const SaveSettings& settings) {
+    Saved plan{backup::manifest_for(context, instance), {}, {}, source.why};
+    Manifest& manifest = plan.manifest;
+    manifest.id = settings.id;
+    manifest.run_id = source.picture->view->run_id;
+    manifest.file = backup::file_stem(manifest) + ".rdb" + settings.encodings.data.ending();
+    plan.path = storage::join(settings.dir, manifest.file);
+    if (!settings.retention.deletes()) return plan;
+    measure_data(context, source, manifest);
+    const Result<backup::Catalog> catalog = backup::read_catalog(context, settings.dir);
+    // The run would create a missing directory, but no bucket.
+    if (!catalog && catalog.error().code == ErrorCode::not_found && !storage::is_url(settings.dir)) return plan;
+    TRY(catalog);
+    backup::Pruning pruning = backup::plan_pruning(*catalog, manifest, settings.retention);
+    plan.findings = std::move(pruning.findings);
+    for (const backup::CatalogEntry& old : pruning.expired) plan.deleted.push_back(old.path);
+    return plan;
 }
 
 Result<std::string> save_all_of(Context& context, const fleet::Instance& instance, const fleet::Node& node,
@@ -93,8 +97,8 @@ Result<std::string> save_all_of(Context& context, const fleet::Instance& instanc
     topology::NodePicture picture;
     picture.name = node.name;
     TRY_ASSIGN(picture.view, ask_node_view(context, node));
-    const SaveSettings settings{.dir = dir, .id = backup::new_id()};
-    TRY_ASSIGN(Saved saved, save_rdb(context, instance, {&node, &picture, "its data is discarded"}, settings));
+    TRY_ASSIGN(Saved saved,
+               save_rdb(context, instance, {&node, &picture, "its data is discarded"}, {.dir = dir, .safety = true}));
     return std::move(saved.path);
 }
 

@@ -1,43 +1,54 @@
 #include "backup/backup_writer.h"
 
-#include "base/sha256.h"
+#include "base/interrupt.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
 
-#include <filesystem>
-
-#include <unistd.h>
-
 namespace redisctl::backup {
 
-Result<BackupWriter> BackupWriter::begin(std::string folder, Manifest manifest, std::optional<Encryptor> seal) {
-    BackupWriter backup(std::move(folder), std::move(manifest), std::move(seal));
-    std::error_code unknown;
-    if (std::filesystem::exists(backup.manifest_path(), unknown))
+Result<BackupWriter> BackupWriter::begin(std::shared_ptr<storage::Storage> store, std::string directory,
+                                         Manifest manifest, Encodings encodings) {
+    BackupWriter backup;
+    backup.store_ = std::move(store);
+    backup.directory_ = std::move(directory);
+    backup.manifest_ = std::move(manifest);
+    backup.encodings_ = std::move(encodings);
+    const Result<void> existing = backup.store_->read(backup.manifest_path(), [](auto) { return Result<void>{}; });
+    if (existing)
         return fail(ErrorCode::conflict, fmt::format("{} already exists", printable(backup.manifest_path())),
                     "a backup never replaces another one", "use another folder: --dir FOLDER");
+    // Writing may work where reading does not.
+    const ErrorCode code = existing.error().code;
+    if (code != ErrorCode::not_found && code != ErrorCode::forbidden && code != ErrorCode::io)
+        return fail(existing.error());
     return backup;
 }
 
 std::string BackupWriter::manifest_path() const {
-    return folder_ + "/" + manifest_name(manifest_);
+    return storage::join(directory_, manifest_name(manifest_));
+}
+
+Result<storage::FileWriter*> BackupWriter::create(const std::string& name, const storage::Encoding& encoding) {
+    TRY_ASSIGN(std::unique_ptr<storage::Upload> upload, store_->create(directory_, name));
+    return files_.emplace_back(name, std::make_unique<storage::FileWriter>(std::move(upload), encoding)).second.get();
+}
+
+Result<storage::FileWriter*> BackupWriter::create_rdb(const std::string& name) {
+    manifest_.file = name + encodings_.data.ending();
+    manifest_.compressed = encodings_.data.compressed;
+    manifest_.encrypted = encodings_.data.passphrase != nullptr;
+    return create(manifest_.file, encodings_.data);
 }
 
 Result<void> BackupWriter::add(std::string_view kind, std::string_view name, std::string_view ending,
                                std::string_view text, std::vector<std::string> not_told) {
-    std::string file_name = file_of_part(manifest_, name, ending);
-    std::string sealed;
-    if (seal_) {
-        file_name += sealed_ending;
-        sealed = seal_->close(text);
-        text = sealed;
-    }
-    TRY_ASSIGN(AtomicFile file, AtomicFile::create(folder_, file_name, text));
-    TRY(file.sync());
-    manifest_.parts.push_back({std::string(kind), std::string(name), file_name, text.size(), sha256_of(text),
-                               seal_.has_value(), std::move(not_told)});
-    take(std::move(file));
+    const std::string file_name = file_of_part(manifest_, name, ending) + encodings_.settings.ending();
+    TRY_ASSIGN(storage::FileWriter * file, create(file_name, encodings_.settings));
+    TRY(file->write(text));
+    TRY_ASSIGN(const storage::Digest stored, file->finish());
+    manifest_.parts.push_back({std::string(kind), std::string(name), file_name, stored.bytes, stored.sha256,
+                               encodings_.settings.passphrase != nullptr, std::move(not_told)});
     return {};
 }
 
@@ -47,16 +58,17 @@ void BackupWriter::miss(std::string_view kind, std::string_view name, const Erro
 }
 
 Result<void> BackupWriter::keep() {
-    TRY_ASSIGN(AtomicFile last, AtomicFile::create(folder_, manifest_name(manifest_), manifest_text(manifest_)));
-    TRY(last.sync());
-    files_.push_back(std::move(last));
-    if (own_folder_) TRY(own_folder_->keep());
+    // Only a further signal stops this: Ctrl-C is the normal end of `backup aof --for`.
+    const interrupt::Patience until_second_signal(2);
+    TRY_ASSIGN(storage::FileWriter * last, create(manifest_name(manifest_), {}));
+    TRY(last->write(manifest_text(manifest_)));
+    TRY(last->finish());
     for (size_t i = 0; i < files_.size(); i++) {
-        if (const Result<void> kept = files_[i].keep(); !kept) {
-            while (i-- > 0) ::unlink(files_[i].path().c_str());
-            if (own_folder_) own_folder_->remove();
-            return kept;
-        }
+        Result<void> committed = files_[i].second->commit();
+        if (committed) continue;
+        // The failed commit may have taken effect, too.
+        for (size_t left = i + 1; left > 0; left--) (void)store_->remove(directory_, files_[left - 1].first);
+        return committed;
     }
     return {};
 }

@@ -1,52 +1,57 @@
-// A backup of several files that is there as a whole or not at all: first they get their names, their manifest last.
+// A backup of several files that exists whole or not at all: no file is visible before keep(), the manifest last.
 #pragma once
 
-#include "backup/atomic_file.h"
-#include "backup/atomic_folder.h"
-#include "backup/encryption.h"
 #include "backup/manifest.h"
 #include "base/result.h"
+#include "storage/file.h"
+#include "storage/storage.h"
 
-#include <optional>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace redisctl::backup {
 
+// Errors of all methods: those of the storage.
 class BackupWriter {
   public:
-    // seal: what its parts are closed with; nullopt: they stay readable. Errors: conflict: the folder has one of this id.
-    static Result<BackupWriter> begin(std::string folder, Manifest manifest,
-                                      std::optional<Encryptor> seal = std::nullopt);
-    BackupWriter(BackupWriter&&) noexcept = default;
+    struct Encodings {
+        storage::Encoding data = {}, settings = {};  // of RDB and AOF; of all other parts
+    };
 
-    // What is known of it; keep() writes it down.
+    // Errors: also conflict, if the directory has a backup of this name.
+    static Result<BackupWriter> begin(std::shared_ptr<storage::Storage> store, std::string directory, Manifest manifest,
+                                      Encodings encodings);
+
+    // keep() writes it.
     Manifest& manifest() { return manifest_; }
-    const std::string& folder() const { return folder_; }
+    const std::shared_ptr<storage::Storage>& store() const { return store_; }
+    const std::string& folder() const { return directory_; }
+    const storage::Encoding& data_encoding() const { return encodings_.data; }
     std::string manifest_path() const;
 
-    // A file that is written and synced: the RDB.
-    void take(AtomicFile file) { files_.push_back(std::move(file)); }
-    // A folder whose files are kept in it.
-    void take(AtomicFolder folder) { own_folder_.emplace(std::move(folder)); }
-    // One more part, its file called <stem>.<name><ending>. Errors: io.
+    // A file that the caller writes and finishes. It lives as long as this object.
+    Result<storage::FileWriter*> create(const std::string& name, const storage::Encoding& encoding);
+    // The same for the RDB, which it enters into the manifest. The ending of its encoding is appended to `name`.
+    Result<storage::FileWriter*> create_rdb(const std::string& name);
+    // One more part, in the file <stem>.<name><ending>.
     Result<void> add(std::string_view kind, std::string_view name, std::string_view ending, std::string_view text,
                      std::vector<std::string> not_told = {});
     void miss(std::string_view kind, std::string_view name, const Error& why);
 
-    // All of it has its names. Errors: io; then none of it has.
+    // Makes all files visible, or none.
     Result<void> keep();
 
   private:
-    BackupWriter(std::string folder, Manifest manifest, std::optional<Encryptor> seal)
-        : folder_(std::move(folder)), manifest_(std::move(manifest)), seal_(std::move(seal)) {}
+    BackupWriter() = default;
 
-    std::string folder_;
+    std::shared_ptr<storage::Storage> store_;
+    std::string directory_;
     Manifest manifest_;
-    std::optional<Encryptor> seal_;
-    std::vector<AtomicFile> files_;
-    std::optional<AtomicFolder> own_folder_;
+    Encodings encodings_;
+    std::vector<std::pair<std::string, std::unique_ptr<storage::FileWriter>>> files_;  // with their names
 };
 
 }  // namespace redisctl::backup

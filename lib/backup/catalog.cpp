@@ -1,139 +1,109 @@
 #include "backup/catalog.h"
 
-#include "backup/atomic_file.h"
+#include "backup/identity.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <tuple>
+#include <utility>
 
 namespace redisctl::backup {
 
 namespace {
 
-namespace fs = std::filesystem;
+constexpr size_t largest_manifest = 1u << 20;
 
-constexpr uintmax_t largest_manifest = 1u << 20;
-
-Result<std::string> read_text(const fs::path& path) {
-    std::error_code error;
-    if (fs::file_size(path, error) > largest_manifest && !error) return fail(ErrorCode::io, "it is too large");
-    std::ifstream file(path, std::ios::binary);
-    std::string text{std::istreambuf_iterator<char>(file), {}};
-    if (!file) return fail(ErrorCode::io, "it cannot be read", std::strerror(errno));
-    return text;
+Result<void> list_files(Catalog& catalog) {
+    TRY_ASSIGN(const std::vector<storage::Entry> entries, catalog.store->list(catalog.directory));
+    for (const storage::Entry& entry : entries) {
+        catalog.files[entry.name] = entry;
+        if (!entry.is_directory || !entry.name.ends_with(".aof") || id_in(entry.name).empty()) continue;
+        const auto inside = catalog.store->list(storage::join(catalog.directory, entry.name));
+        if (!inside && inside.error().code == ErrorCode::not_found) continue;
+        TRY(inside);
+        for (const storage::Entry& file : *inside) catalog.files[entry.name + "/" + file.name] = file;
+    }
+    return {};
 }
 
-std::optional<uint64_t> size_of(const fs::path& path) {
-    std::error_code error;
-    const uintmax_t size = fs::file_size(path, error);
-    return error ? std::nullopt : std::optional<uint64_t>(size);
-}
-
-CatalogEntry shelved(Manifest manifest, const fs::path& path) {
+CatalogEntry catalog_entry(const Catalog& catalog, Manifest manifest, const std::string& path) {
     CatalogEntry backup{std::move(manifest), path, path, {}};
     if (!backup.manifest.missing.empty()) backup.state = "incomplete";
     if (!backup.manifest.not_restorable.empty()) backup.state = "unrestorable";
-    bool missing = false, other_size = false;
-    const auto compare = [&](const std::optional<uint64_t>& now, uint64_t then) {
-        missing = missing || !now;
-        other_size = other_size || (now && *now != then);
-    };
-    if (backup.manifest.has_rdb()) {
-        backup.path = (path.parent_path() / backup.manifest.file).string();
-        backup.bytes = size_of(backup.path);
-        compare(backup.bytes, backup.manifest.bytes);
+    if (backup.manifest.has_rdb()) backup.path = storage::join(catalog.directory, backup.manifest.file);
+    for (const Part& part : backup.manifest.files()) {
+        const auto found = catalog.files.find(part.file);
+        if (found == catalog.files.end()) {
+            backup.state = "missing";
+            break;
+        }
+        if (part.file == backup.manifest.file) backup.bytes = found->second.bytes;
+        if (found->second.bytes != part.bytes) backup.state = "size";
     }
-    for (const Part& part : backup.manifest.parts) compare(size_of(path.parent_path() / part.file), part.bytes);
-    if (other_size) backup.state = "size";
-    if (missing) backup.state = "missing";
     return backup;
+}
+
+Result<void> add_manifest(Catalog& catalog, const std::string& name) {
+    const std::string path = storage::join(catalog.directory, name);
+    const Result<std::string> text = catalog.store->read_text(path, largest_manifest);
+    if (!text && text.error().code == ErrorCode::not_found) return {};  // another run has just deleted it
+    if (!text && text.error().code != ErrorCode::io && text.error().code != ErrorCode::forbidden)
+        return fail(text.error());
+    // A damaged manifest may have lost all its content, but keeps its name.
+    if (id_in(name).empty() && text.value_or("").find("BackupManifest") == std::string::npos) return {};
+    Result<Manifest> manifest = text ? parse_manifest(*text) : fail(text.error());
+    if (manifest) {
+        catalog.backups.push_back(catalog_entry(catalog, std::move(*manifest), path));
+        return {};
+    }
+    Error& error = catalog.unreadable[name] = manifest.error();
+    if (text) error.cause = error.message + (error.cause.empty() ? "" : ": " + error.cause);
+    error.message = fmt::format("{} cannot be read", printable(path));
+    return {};
 }
 
 }  // namespace
 
-Result<Catalog> read_shelf(const std::string& folder) {
-    std::error_code error;
-    fs::directory_iterator entries(folder, error);
-    if (error)
-        return fail(error == std::errc::no_such_file_or_directory ? ErrorCode::not_found : ErrorCode::io,
-                    fmt::format("the folder {} cannot be read", printable(folder)), error.message(),
-                    "name the folder of the backups: --dir FOLDER");
-    Catalog shelf;
-    for (; !error && entries != fs::directory_iterator(); entries.increment(error)) {
-        const fs::path& path = entries->path();
-        const std::string name = path.filename();
-        std::error_code no_file;
-        const bool is_folder = entries->is_directory(no_file);
-        if (!is_folder && !entries->is_regular_file(no_file)) continue;
-        if (is_unfinished(name)) {
-            shelf.unfinished.push_back(name);
-            continue;
-        }
-        if (is_folder) continue;
-        if (path.extension() != ".json" || name.ends_with(objects_ending)) continue;
-        Result<std::string> text = read_text(path);
-        if (text && text->find("BackupManifest") == std::string::npos) continue;
-        Result<Manifest> manifest = text ? parse_manifest(*text) : fail(text.error());
-        if (!manifest) {
-            Error unreadable = manifest.error();
-            unreadable.cause = unreadable.message + (unreadable.cause.empty() ? "" : ": " + unreadable.cause);
-            unreadable.message = fmt::format("{} cannot be read", printable(path.string()));
-            shelf.unreadable.push_back(std::move(unreadable));
-            continue;
-        }
-        shelf.backups.push_back(shelved(std::move(*manifest), path));
-    }
-    std::sort(shelf.backups.begin(), shelf.backups.end(), [](const CatalogEntry& a, const CatalogEntry& b) {
-        return std::tuple(a.manifest.time, a.manifest.id, a.path) < std::tuple(b.manifest.time, b.manifest.id, b.path);
-    });
-    std::sort(shelf.unfinished.begin(), shelf.unfinished.end());
-    return shelf;
+Result<std::shared_ptr<storage::Storage>> open_storage(Context& context, const std::string& path) {
+    return storage::storage_for(path, context.environment(), context.wired() ? &context.loop() : nullptr);
 }
 
-std::vector<CatalogEntry> surplus(const Catalog& shelf, const Manifest& of, size_t keep) {
-    std::vector<CatalogEntry> same;
-    for (const CatalogEntry& backup : shelf.backups) {
-        const Manifest& manifest = backup.manifest;
-        if (manifest.id == of.id) {
-            keep -= keep > 0;
-            continue;
-        }
-        if (manifest.context == of.context && manifest.ns == of.ns && manifest.instance == of.instance &&
-            manifest.contents() == of.contents())
-            same.push_back(backup);
-    }
-    same.resize(same.size() > keep ? same.size() - keep : 0);
-    return same;
+Result<Catalog> read_catalog(std::shared_ptr<storage::Storage> store, const std::string& directory) {
+    Catalog catalog{std::move(store), directory.empty() ? "." : directory, {}, {}, {}};
+    TRY(list_files(catalog));
+    for (const auto& [name, file] : catalog.files)
+        if (!file.is_directory && name.ends_with(".json") && !name.ends_with(objects_ending))
+            TRY(add_manifest(catalog, name));
+    std::ranges::sort(catalog.backups, {},
+                      [](const CatalogEntry& one) { return std::tie(one.manifest.time, one.manifest.id, one.path); });
+    return catalog;
 }
 
-std::map<std::string, int64_t> newest_of_data(const Catalog& shelf) {
-    std::map<std::string, int64_t> newest;
-    for (const CatalogEntry& one : shelf.backups)
-        if (one.state == "ok" && one.manifest.has_rdb())
-            if (const auto time = parse_rfc3339(one.manifest.time))
-                newest[one.manifest.full_name()] = std::max(newest[one.manifest.full_name()], *time);
+Result<Catalog> read_catalog(Context& context, const std::string& directory) {
+    TRY_ASSIGN(auto store, open_storage(context, directory));
+    return read_catalog(std::move(store), directory);
+}
+
+const CatalogEntry* newest_with_data(const Catalog& catalog, const Manifest& instance) {
+    const CatalogEntry* newest = nullptr;
+    for (const CatalogEntry& one : catalog.backups)
+        if (one.manifest.has_rdb() && compare_origin(one.manifest, instance) != Origin::other) newest = &one;
     return newest;
 }
 
-Result<void> remove(const CatalogEntry& backup) {
-    const fs::path folder = fs::path(backup.manifest_path).parent_path();
-    std::vector<std::string> paths;
-    if (backup.manifest.has_rdb()) paths.push_back(backup.path);
-    for (const Part& part : backup.manifest.parts) paths.push_back(folder / part.file);
-    if (backup.manifest.aof) paths.push_back(folder / aof_folder_name(backup.manifest));
-    paths.push_back(backup.manifest_path);
-    for (const std::string& path : paths)
-        if (::remove(path.c_str()) != 0 && errno != ENOENT)  // of files, and of a folder that is empty by then
-            return fail(ErrorCode::io, fmt::format("{} could not be deleted", printable(path)), std::strerror(errno));
-    return {};
+std::optional<int64_t> time_of_last_good(const Catalog& catalog, const Manifest& instance) {
+    std::optional<int64_t> time;
+    for (const CatalogEntry& one : catalog.backups)
+        if (one.state == "ok" && one.manifest.has_rdb() && compare_origin(one.manifest, instance) != Origin::other)
+            time = std::max(time, parse_rfc3339(one.manifest.time));
+    return time;
+}
+
+Result<void> remove(const Catalog& catalog, const CatalogEntry& backup) {
+    for (const Part& part : backup.manifest.files()) TRY(catalog.store->remove(catalog.directory, part.file));
+    return catalog.store->remove(catalog.directory, storage::name_of(backup.manifest_path));
 }
 
 }  // namespace redisctl::backup

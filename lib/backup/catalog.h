@@ -1,11 +1,14 @@
-// A folder of backups: what is in it, and what may go. Only what has a manifest of ours is ever looked at or deleted.
+// The backups in a directory. Only files that a manifest names are ever read or deleted.
 #pragma once
 
 #include "backup/manifest.h"
 #include "base/result.h"
+#include "session/context.h"
+#include "storage/storage.h"
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,28 +20,32 @@ struct CatalogEntry {
     Manifest manifest;
     std::string manifest_path, path;  // path: of the RDB; of the manifest where there is none
     std::optional<uint64_t> bytes;    // that the RDB has now; nullopt: it is not there
-    // missing: a file is not there; size: one has another size; incomplete: not all that it should hold was saved.
+    // missing: a file is not there; size: one has another size; incomplete: not all that it should hold was saved;
+    // unrestorable: see Manifest::not_restorable.
     std::string_view state = "ok";
 };
 
 struct Catalog {
-    std::vector<CatalogEntry> backups;    // the oldest first
-    std::vector<Error> unreadable;        // *.json that say to be a manifest of a backup, and are none
-    std::vector<std::string> unfinished;  // what killed runs, or ones under way, have left
+    std::shared_ptr<storage::Storage> store;
+    std::string directory;
+    std::vector<CatalogEntry> backups;            // the oldest first
+    std::map<std::string, Error> unreadable;      // damaged manifests, by file name
+    std::map<std::string, storage::Entry> files;  // all, by name; an AOF's as "NAME.aof/FILE"
 };
 
-// Errors: io, not_found when the folder is not there.
-Result<Catalog> read_shelf(const std::string& folder);
+// The storage of `path`, whose waits keep the context's connections and locks alive. Errors: usage.
+Result<std::shared_ptr<storage::Storage>> open_storage(Context& context, const std::string& path);
 
-// When the newest whole backup of data was made, in Unix seconds, by the instance's full name. One that lacks a file,
-// or holds settings only, would bring no data back.
-std::map<std::string, int64_t> newest_of_data(const Catalog& shelf);
+// An empty `directory` is the current one. Errors: those of the storage.
+Result<Catalog> read_catalog(std::shared_ptr<storage::Storage> store, const std::string& directory);
+Result<Catalog> read_catalog(Context& context, const std::string& directory);
 
-// Of the same instance and with the same contents, those that are older than its newest `keep`, the oldest first. Never
-// `of` itself: when it is there it is one that is kept, whatever the clocks say.
-std::vector<CatalogEntry> surplus(const Catalog& shelf, const Manifest& of, size_t keep);
+// The newest backup with an RDB that may be of `instance` (see manifest_for()); nullptr if there is none.
+const CatalogEntry* newest_with_data(const Catalog& catalog, const Manifest& instance);
+// When the newest such backup in the state "ok" was made, in Unix seconds.
+std::optional<int64_t> time_of_last_good(const Catalog& catalog, const Manifest& instance);
 
-// First the files, then their manifest. Errors: io.
-Result<void> remove(const CatalogEntry& backup);
+// The files first, then their manifest. Errors: those of the storage.
+Result<void> remove(const Catalog& catalog, const CatalogEntry& backup);
 
 }  // namespace redisctl::backup

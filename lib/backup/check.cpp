@@ -1,11 +1,9 @@
 #include "backup/check.h"
 
-#include "backup/chunk_reader.h"
 #include "base/reasons.h"
-#include "base/sha256.h"
-#include "base/shell_words.h"
 #include "redis/command_stream.h"
 #include "redis/rdb_reader.h"
+#include "storage/file.h"
 
 #include <fmt/core.h>
 
@@ -19,7 +17,7 @@ std::string sentence(const Error& error) {
     return error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause);
 }
 
-std::string counted(const std::map<uint64_t, redis::RdbDatabase>& databases) {
+std::string keys_text(const std::map<uint64_t, redis::RdbDatabase>& databases) {
     std::string text;
     for (const auto& [number, database] : databases)
         text += fmt::format("{}db{} {}", text.empty() ? "" : ", ", number, database.keys);
@@ -28,12 +26,12 @@ std::string counted(const std::map<uint64_t, redis::RdbDatabase>& databases) {
 
 Check keys_check(const redis::RdbFacts& facts, const std::optional<Manifest>& manifest) {
     if (!facts.not_counted.empty()) return {"keys", changes::Verdict::unknown, "", "not counted: " + facts.not_counted};
-    const std::string now = counted(facts.databases);
+    const std::string now = keys_text(facts.databases);
     if (!manifest) return {"keys", changes::Verdict::unknown, "", now + "; there is no manifest to compare with"};
     if (!manifest->keys) return {"keys", changes::Verdict::unknown, "", now + "; the manifest has no count"};
     const bool same = *manifest->keys == facts.databases;
     return {"keys", changes::verdict_if(same), "",
-            same ? now : fmt::format("{}, but the manifest says {}", now, counted(*manifest->keys))};
+            same ? now : fmt::format("{}, but the manifest says {}", now, keys_text(*manifest->keys))};
 }
 
 // Whole commands, as many as the manifest says, and every transaction to its end.
@@ -70,28 +68,37 @@ class Counted final : private redis::CommandVisitor {
     bool in_transaction_ = false;
 };
 
-Result<Check> part_check(const std::string& path, const Part& part, Counted* counted) {
+// A wrong passphrase says nothing about the file, unless the manifest shows that the file is damaged.
+Result<void> passphrase_error(const storage::FileRead& file, bool is_damaged) {
+    const bool is_one = file.undecoded && !is_damaged && file.undecoded->reason != reasons::damaged &&
+                        file.undecoded->reason != storage::no_passphrase;
+    return is_one ? fail(*file.undecoded) : Result<void>{};
+}
+
+Result<void> check_part(const Named& backup, const Part& part, std::vector<Check>& checks) {
     const std::string what = fmt::format("{} {}", part.kind, part.name);
-    Sha256 sha256;
-    uint64_t bytes = 0;
+    const bool has_commands = part.kind == aof_kind && part.name == aof_incr;
+    Counted commands;
     const auto consume = [&](std::string_view chunk) -> Result<void> {
-        bytes += chunk.size();
-        sha256.add(chunk);
-        if (counted) counted->add(chunk);
+        if (has_commands) commands.add(chunk);
         return {};
     };
-    Result<ChunkReader> file = ChunkReader::open(path);
-    if (const Result<void> read = file ? file->for_each(consume) : fail(file.error()); !read) {
-        if (read.error().code == ErrorCode::interrupted) return fail(read.error());
-        return Check{"part", changes::Verdict::block, "", fmt::format("{}: {}", what, sentence(read.error()))};
+    const Result<storage::FileRead> file =
+        storage::read_file(*backup.store, storage::join(backup.folder(), part.file), *backup.passphrase, consume);
+    if (!file) {
+        if (file.error().code != ErrorCode::not_found && file.error().code != ErrorCode::io) return fail(file.error());
+        checks.push_back({"part", changes::Verdict::block, "", fmt::format("{}: {}", what, sentence(file.error()))});
+        return {};
     }
-    const std::string sum = sha256.hex();
-    if (sum != part.sha256)
-        return Check{"part", changes::Verdict::block, "",
-                     fmt::format("{}: {} bytes with sha256 {}, but the manifest says {} bytes, {}", what, bytes, sum,
-                                 part.bytes, part.sha256)};
-    return Check{"part", changes::Verdict::ok, "",
-                 fmt::format("{}: {} bytes{}", what, bytes, part.encrypted ? ", encrypted" : "")};
+    const storage::Digest& stored = file->stored;
+    const bool is_same = stored.sha256 == part.sha256;
+    TRY(passphrase_error(*file, !is_same));
+    checks.push_back({"part", changes::verdict_if(is_same), "",
+                      is_same ? fmt::format("{}: {} bytes{}", what, stored.bytes, part.encrypted ? ", encrypted" : "")
+                              : fmt::format("{}: {} bytes with sha256 {}, but the manifest says {} bytes, {}", what,
+                                            stored.bytes, stored.sha256, part.bytes, part.sha256)});
+    if (has_commands && !file->undecoded) checks.push_back(commands.check(*backup.manifest));
+    return {};
 }
 
 }  // namespace
@@ -107,21 +114,26 @@ bool Checked::whole() const {
     return std::none_of(checks.begin(), checks.end(), [](const Check& check) { return check.has_failed(); });
 }
 
-Result<Checked> check_rdb(const std::string& path, const std::optional<Manifest>& manifest,
-                          redis::RdbVisitor* visitor) {
-    TRY_ASSIGN(ChunkReader file, ChunkReader::open(path));
+Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const storage::Consumer& copy) {
     Checked checked;
-    Sha256 sha256;
+    if (!backup.manifest_error.empty()) {
+        checked.checks.push_back({"manifest", changes::Verdict::block, "", backup.manifest_error, "",
+                                  "to use its RDB nevertheless, copy that into another folder"});
+        return checked;
+    }
+    const std::optional<Manifest>& manifest = backup.manifest;
     redis::RdbReader reader(visitor);
     Result<void> fed;
     // A broken RDB is still read to its end, because the SHA-256 covers the whole file.
-    TRY(file.for_each([&](std::string_view chunk) -> Result<void> {
-        checked.bytes += chunk.size();
-        sha256.add(chunk);
+    const auto consume = [&](std::string_view chunk) {
         if (fed) fed = reader.feed(chunk);
-        return {};
-    }));
-    checked.sha256 = sha256.hex();
+        return copy && fed ? copy(chunk) : Result<void>{};
+    };
+    TRY_ASSIGN(const storage::FileRead file,
+               storage::read_file(*backup.store, backup.path, *backup.passphrase, consume));
+    TRY(passphrase_error(file, manifest && file.stored.sha256 != manifest->sha256));
+    checked.bytes = file.stored.bytes;
+    checked.sha256 = file.stored.sha256;
     std::vector<Check>& checks = checked.checks;
     if (manifest) {
         const bool same_size = checked.bytes == manifest->bytes;
@@ -137,12 +149,20 @@ Result<Checked> check_rdb(const std::string& path, const std::optional<Manifest>
         checks.push_back(
             {"sha256", changes::Verdict::unknown, "", checked.sha256 + "; there is no manifest to compare with"});
     }
+    if (file.undecoded && file.undecoded->reason == storage::no_passphrase) {
+        if (!manifest) return fail(*file.undecoded);
+        checks.push_back(
+            {"rdb", changes::Verdict::unknown, "", "it is encrypted; --passphrase-file checks its content"});
+        if (!manifest->not_restorable.empty())
+            checks.push_back({restorable_check, changes::Verdict::block, "", manifest->not_restorable});
+        return checked;
+    }
+    if (file.undecoded) fed = fail(*file.undecoded);
     Result<redis::RdbFacts> parsed = fed ? reader.finish() : fail(fed.error());
     if (!parsed) {
         const Error& error = parsed.error();
-        checks.push_back({error.reason == reasons::rdb_checksum ? "checksum" : "rdb", changes::Verdict::block, "",
-                          sentence(error), "",
-                          error.reason == reasons::rdb_compressed ? "gunzip --keep " + shell_word(path) : ""});
+        checks.push_back(
+            {error.reason == reasons::rdb_checksum ? "checksum" : "rdb", changes::Verdict::block, "", sentence(error)});
         return checked;
     }
     const redis::RdbFacts& facts = checked.facts.emplace(std::move(*parsed));
@@ -157,16 +177,10 @@ Result<Checked> check_rdb(const std::string& path, const std::optional<Manifest>
     return checked;
 }
 
-Result<std::vector<Check>> check_parts(const std::string& folder, const Manifest& manifest) {
+Result<std::vector<Check>> check_parts(const Named& backup) {
     std::vector<Check> checks;
-    for (const Part& part : manifest.parts) {
-        std::optional<Counted> counted;
-        if (part.kind == aof_kind && part.name == aof_incr) counted.emplace();
-        TRY_ASSIGN(Check check, part_check(folder + "/" + part.file, part, counted ? &*counted : nullptr));
-        checks.push_back(std::move(check));
-        if (counted) checks.push_back(counted->check(manifest));
-    }
-    for (const Missing& missing : manifest.missing)
+    for (const Part& part : backup.manifest->parts) TRY(check_part(backup, part, checks));
+    for (const Missing& missing : backup.manifest->missing)
         checks.push_back({complete_check, changes::Verdict::block, "",
                           fmt::format("{} {} is missing: {}", missing.kind, missing.name, missing.why)});
     return checks;

@@ -1,10 +1,11 @@
 // Is a file of an RDB what it should be? Nothing is asked but the file itself, and its manifest where there is one.
 #pragma once
 
-#include "backup/manifest.h"
+#include "backup/find.h"
 #include "base/result.h"
 #include "changes/plan/check.h"
 #include "redis/rdb_visitor.h"
+#include "storage/storage.h"
 
 #include <optional>
 #include <string>
@@ -12,7 +13,7 @@
 
 namespace redisctl::backup {
 
-// Named size, sha256, rdb, checksum, keys, restorable, part, commands or complete.
+// Named manifest, size, sha256, rdb, checksum, keys, restorable, part, commands or complete.
 using changes::Check;
 
 inline constexpr const char* complete_check = "complete";
@@ -24,19 +25,20 @@ std::string why_not_restorable(const redis::RdbFacts& facts);
 
 struct Checked {
     std::vector<Check> checks;
-    std::optional<redis::RdbFacts> facts;  // nullopt: it is broken
+    std::optional<redis::RdbFacts> facts;  // nullopt: it is broken, or encrypted and no passphrase was given
     uint64_t bytes = 0;
     std::string sha256;
 
     bool whole() const;  // no check failed
 };
 
-// Reads the file once, piece by piece; the visitor, where there is one, hears of each key. Errors: not_found, io: it
-// cannot be read; interrupted.
-Result<Checked> check_rdb(const std::string& path, const std::optional<Manifest>& manifest,
-                          redis::RdbVisitor* visitor = nullptr);
+// Reads the file once. The visitor gets each key, and `copy` the plain bytes that were checked. Errors: those of the
+// storage, of the passphrase and of `copy`.
+Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor = nullptr,
+                          const storage::Consumer& copy = {});
 
-// Each part's file against the manifest, an AOF's commands counted, and whether all is in it. Errors: interrupted.
-Result<std::vector<Check>> check_parts(const std::string& folder, const Manifest& manifest);
+// Each part's file against the manifest, an AOF's commands counted, and whether all is in it. Errors: those of the
+// passphrase; interrupted; a remote storage that does not answer.
+Result<std::vector<Check>> check_parts(const Named& backup);
 
 }  // namespace redisctl::backup

@@ -1,23 +1,45 @@
-// A backup by what a user calls it: the path of its file or of its manifest, its file's name, or the id of its run.
+// Finds a backup by what a user calls it: the path or URL of its file or manifest, its file's name, its ID, "latest",
+// or "-" for stdin.
 #pragma once
 
 #include "backup/manifest.h"
 #include "base/result.h"
+#include "session/context.h"
+#include "storage/encryption.h"
+#include "storage/storage.h"
 
+#include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace redisctl::backup {
 
 struct Named {
     std::string path;                  // as of CatalogEntry
-    std::optional<Manifest> manifest;  // nullopt: none stands beside it
+    std::optional<Manifest> manifest;  // nullopt: it has none, or a damaged one
+    std::shared_ptr<storage::Storage> store = storage::local_storage();
+    std::shared_ptr<storage::Passphrase> passphrase = std::make_shared<storage::Passphrase>("");
+    std::string manifest_error = {};  // why its manifest cannot be read
+    bool is_private = false;          // a plain file that this process made, so that a restore needs no copy
 
-    std::string folder() const;  // of its manifest, where there is one
+    bool is_local_file() const;  // or directory; not in a bucket, and no pipe
+    std::string folder() const;  // of its manifest or file; "." for a pipe
 };
 
-// Several where the instances of one run share its id, of which `folder` is searched. Errors: not_found; io.
-Result<std::vector<Named>> find_backups(const std::string& what, const std::string& folder);
+struct Search {
+    std::string directory = {};  // empty: the current one
+    std::string passphrase_file = {};
+    std::string_view contents = {};  // what "latest" must hold: "rdb", "aof", "config"; empty: anything
+};
+
+// Several if the instances of one run share the ID. "latest" is the newest backup of each instance, except safety
+// backups; a damaged one is not skipped, so that an older one is never restored unnoticed.
+// Errors: not_found; usage; those of the storage.
+Result<std::vector<Named>> find_backups(Context& context, const std::string& what, const Search& search);
+
+// Every backup in the directory, including those whose manifest is damaged or missing. Errors: as above.
+Result<std::vector<Named>> all_backups(Context& context, const Search& search);
 
 }  // namespace redisctl::backup

@@ -1,9 +1,11 @@
 #include "backup/incr_file.h"
 
+#include "base/interrupt.h"
 #include "redis/codec.h"
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace redisctl::backup {
 
@@ -22,8 +24,13 @@ std::string timestamp_annotation(int64_t seconds) {
 
 }  // namespace
 
-IncrFile::IncrFile(AtomicFile file, int64_t offset, uint64_t database, std::optional<int64_t> base_time)
-    : file_(std::move(file)), begin_(offset), safe_offset_(offset), annotated_(base_time) {
+IncrFile::IncrFile(storage::FileWriter& file, std::string scratch_directory, int64_t offset, uint64_t database,
+                   std::optional<int64_t> base_time)
+    : file_(file),
+      scratch_directory_(std::move(scratch_directory)),
+      begin_(offset),
+      safe_offset_(offset),
+      annotated_(base_time) {
     buffer_ = (base_time ? timestamp_annotation(*base_time) : "") + redis::encode({"SELECT", std::to_string(database)});
     safe_ = buffer_.size();
     safe_commands_ = commands_ = 1;
@@ -32,7 +39,7 @@ IncrFile::IncrFile(AtomicFile file, int64_t offset, uint64_t database, std::opti
 Result<void> IncrFile::feed(std::string_view bytes, int64_t now) {
     now_ = now;
     TRY(stream_.feed(bytes));
-    if (safe_ >= incr_piece) TRY(write(safe_));
+    if (safe_ >= incr_piece) TRY(write_safe());
     return {};
 }
 
@@ -51,43 +58,39 @@ Result<void> IncrFile::bytes(std::string_view raw) {
     if (left_out_) return {};
     buffer_ += raw;
     if (buffer_.size() - safe_ <= held_at_most) return {};
-    if (!before_) {
-        TRY(write(safe_));
-        before_.emplace(Before{written_, sha256_.copy()});
+    if (!unfinished_) {
+        TRY(write_safe());
+        TRY_ASSIGN(unfinished_, ScratchFile::create(scratch_directory_));
     }
-    return write(buffer_.size());
+    return unfinished_->write(std::exchange(buffer_, {}));
 }
 
 Result<void> IncrFile::ends() {
     if (in_transaction_) return {};
+    if (unfinished_) {
+        const interrupt::Patience until_the_process_ends(3);  // the file must not end inside it
+        TRY(storage::local_storage()->read(unfinished_->path(), [&](std::string_view bytes) {
+            written_ += bytes.size();
+            return file_.write(bytes);
+        }));
+        unfinished_.reset();
+    }
     safe_ = buffer_.size();
     safe_offset_ = begin_ + static_cast<int64_t>(handed_on_);
     safe_commands_ = commands_;
-    before_.reset();
     return {};
 }
 
-Result<void> IncrFile::write(size_t count) {
-    const std::string_view bytes = std::string_view(buffer_).substr(0, count);
-    TRY(file_.write(bytes));
-    sha256_.add(bytes);
-    written_ += count;
-    buffer_.erase(0, count);
-    safe_ -= std::min(safe_, count);
+Result<void> IncrFile::write_safe() {
+    TRY(file_.write(std::string_view(buffer_).substr(0, safe_)));
+    written_ += safe_;
+    buffer_.erase(0, std::exchange(safe_, 0));
     return {};
 }
 
-Result<void> IncrFile::finish() {
-    if (before_) {
-        TRY(file_.cut(before_->written));
-        written_ = before_->written;
-        sha256_ = std::move(before_->sha256);
-        before_.reset();
-        safe_ = 0;
-    }
-    TRY(write(safe_));
-    buffer_.clear();
-    return file_.sync();
+Result<storage::Digest> IncrFile::finish() {
+    TRY(write_safe());
+    return file_.finish();
 }
 
 }  // namespace redisctl::backup

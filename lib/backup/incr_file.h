@@ -2,11 +2,11 @@
 // place at which it may end, which is between two commands and outside of every transaction.
 #pragma once
 
-#include "backup/atomic_file.h"
 #include "backup/manifest.h"
+#include "backup/private_folder.h"
 #include "base/result.h"
-#include "base/sha256.h"
 #include "redis/command_stream.h"
+#include "storage/file.h"
 
 #include <cstdint>
 #include <optional>
@@ -21,7 +21,9 @@ class IncrFile final : private redis::CommandVisitor {
     // repl-stream-db): a replica passes on what its master says, which may not select it again.
     // `base_time`: of the RDB, in Unix seconds. With it, the first command of each second gets the annotation that
     // aof-timestamp-enabled writes (redis src/aof.c genAofTimestampAnnotationIfNeeded).
-    IncrFile(AtomicFile file, int64_t offset, uint64_t database, std::optional<int64_t> base_time = {});
+    // A command or transaction that is too long for the memory waits in `scratch_directory` until it is complete.
+    IncrFile(storage::FileWriter& file, std::string scratch_directory, int64_t offset, uint64_t database,
+             std::optional<int64_t> base_time = {});
     IncrFile(const IncrFile&) = delete;
     IncrFile& operator=(const IncrFile&) = delete;
 
@@ -33,31 +35,24 @@ class IncrFile final : private redis::CommandVisitor {
     uint64_t commands() const { return safe_commands_; }
     uint64_t size() const { return written_ + safe_; }  // bytes that it would have
 
-    // What follows offset() is cut off, and the rest is on the disk. Errors: io.
-    Result<void> finish();
-    std::string sha256() { return sha256_.hex(); }  // once, behind finish()
-    AtomicFile& file() { return file_; }
+    // Drops what follows offset(), and finishes the file. Errors: io.
+    Result<storage::Digest> finish();
 
   private:
     Result<void> command(std::string_view name) override;
     Result<void> bytes(std::string_view raw) override;
     Result<void> ends() override;
-    Result<void> write(size_t count);
+    Result<void> write_safe();
 
-    AtomicFile file_;
+    storage::FileWriter& file_;
+    const std::string scratch_directory_;
     const int64_t begin_;
     redis::CommandStream stream_{*this};
-    Sha256 sha256_;
     std::string buffer_;  // what is not written yet
     size_t safe_ = 0;     // so much of it can stay
     uint64_t written_ = 0;
     uint64_t handed_on_ = 0;  // bytes of the stream, of which something was heard
-    // What came before a command or a transaction that is too long to be held, and is in the file in part.
-    struct Before {
-        uint64_t written;
-        Sha256 sha256;
-    };
-    std::optional<Before> before_;
+    std::optional<ScratchFile> unfinished_;  // comes before buffer_
     int64_t safe_offset_;
     uint64_t safe_commands_ = 0, commands_ = 0;
     std::optional<int64_t> annotated_;  // the last time that was written

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <chrono>
 #include <random>
 
 namespace redisctl::backup {
@@ -53,6 +54,7 @@ Json rdb_json(const Manifest& manifest) {
     json["lagBytes"] = value_or_null(manifest.lag_bytes);
     json["rdbVersion"] = manifest.rdb_version;
     json["keys"] = keys_json(manifest);
+    json["datasetBytes"] = value_or_null(manifest.dataset_bytes);
     json["notCounted"] = text_or_null(valid_utf8(manifest.not_counted));
     json["notRestorable"] = text_or_null(valid_utf8(manifest.not_restorable));
     json["functions"] = manifest.functions;
@@ -60,6 +62,8 @@ Json rdb_json(const Manifest& manifest) {
     json["file"] = text_or_null(manifest.file);
     json["bytes"] = manifest.bytes;
     json["sha256"] = text_or_null(manifest.sha256);
+    json["compressed"] = manifest.compressed;
+    json["encrypted"] = manifest.encrypted;
     json["tookMs"] = manifest.took_ms;
     json["aof"] = nullptr;
     if (const auto& aof = manifest.aof)
@@ -106,7 +110,11 @@ void read_rdb(const Json& json, Manifest& manifest) {
     manifest.bytes = json.at("bytes");
     manifest.sha256 = text_of(json, "sha256");
     manifest.took_ms = json.at("tookMs");
-    // Not written before there were AOFs.
+    // Older manifests lack the rest.
+    manifest.compressed = json.value("compressed", false);
+    manifest.encrypted = json.value("encrypted", false);
+    if (const Json bytes = json.value("datasetBytes", Json()); !bytes.is_null())
+        manifest.dataset_bytes = bytes.get<int64_t>();
     if (const Json aof = json.value("aof", Json()); !aof.is_null())
         manifest.aof = Aof{aof.at("offset"), aof.at("time"), aof.at("commands"), aof.at("ended")};
 }
@@ -122,6 +130,12 @@ void read_parts(const Json& json, Manifest& manifest) {
 }
 
 }  // namespace
+
+std::vector<Part> Manifest::files() const {
+    std::vector<Part> all = parts;
+    if (has_rdb()) all.insert(all.begin(), Part{"rdb", "rdb", file, bytes, sha256, encrypted});
+    return all;
+}
 
 uint64_t Manifest::total_bytes() const {
     uint64_t sum = bytes;
@@ -148,6 +162,8 @@ Json to_json(const Manifest& manifest) {
     json["context"] = text_or_null(valid_utf8(manifest.context));
     json["instance"] = valid_utf8(manifest.instance);
     json["namespace"] = text_or_null(valid_utf8(manifest.ns));
+    json["identity"] = manifest.identity;
+    json["safety"] = manifest.safety;
     json.update(rdb_json(manifest));
     json["parts"] = Json::array();
     for (const Part& part : manifest.parts)
@@ -182,6 +198,8 @@ Result<Manifest> parse_manifest(std::string_view text) {
         manifest.context = text_of(json, "context");
         manifest.instance = json.at("instance");
         manifest.ns = text_of(json, "namespace");
+        manifest.identity = json.value("identity", std::set<std::string>());
+        manifest.safety = json.value("safety", false);
         if (!json.at("file").is_null()) read_rdb(json, manifest);
         read_parts(json, manifest);
         const bool here = std::ranges::all_of(
@@ -196,11 +214,19 @@ Result<Manifest> parse_manifest(std::string_view text) {
 }
 
 std::string new_id() {
-    std::string time;
-    for (const char c : rfc3339_now())
-        if (c != '-' && c != ':') time += c;
-    std::random_device random;
-    return fmt::format("{}-{:08x}", time, random());
+    const int64_t now = std::chrono::duration_cast<Millis>(std::chrono::system_clock::now().time_since_epoch()).count();
+    std::string time = rfc3339(now / 1000);
+    std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
+    // The milliseconds order the backups of one second.
+    return fmt::format("{}-{:03x}{:05x}", time, now % 1000, std::random_device()() & 0xfffffU);
+}
+
+std::string id_in(std::string_view file_name) {
+    constexpr std::string_view form = "-########T######Z-########";
+    const auto found = std::ranges::search(file_name, form, [](unsigned char c, unsigned char wanted) {
+        return wanted == '#' ? std::isxdigit(c) != 0 : c == wanted;
+    });
+    return found.empty() ? "" : std::string(found.begin() + 1, found.end());
 }
 
 std::string file_stem(const Manifest& manifest) {

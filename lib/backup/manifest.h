@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,6 +46,10 @@ struct Manifest {
     std::string id;    // of the run: several instances may share it
     std::string time;  // RFC 3339, when it was asked for: all that was acknowledged before is in it, up to the lag
     std::string context, ns, instance, node;
+    // What tells the instance from others of its name: the UIDs of its Services and pods, or the addresses of its
+    // hosts.
+    std::set<std::string> identity;
+    bool safety = false;  // made before a change discards data; retention and "latest" ignore it
     std::string role;  // master | replica, of the node then
     std::string server, server_version, run_id;
     std::string replid;  // the history, and the place in it
@@ -53,6 +58,7 @@ struct Manifest {
     int rdb_version = 0;
     // nullopt: not counted, and why.
     std::optional<std::map<uint64_t, redis::RdbDatabase>> keys;
+    std::optional<int64_t> dataset_bytes;  // used_memory_dataset of the node
     std::string not_counted;
     std::string not_restorable;  // why_not_restorable(), when it was made; empty: it can be restored
     uint64_t functions = 0;
@@ -60,12 +66,14 @@ struct Manifest {
     std::string file;      // its name, as of Part
     uint64_t bytes = 0;
     std::string sha256;
+    bool compressed = false, encrypted = false;
     int64_t took_ms = 0;
     std::optional<Aof> aof;
     std::vector<Part> parts;
     std::vector<Missing> missing;
 
     bool has_rdb() const { return !file.empty(); }
+    std::vector<Part> files() const;  // the RDB, as a part of the kind and name "rdb", then all parts
     uint64_t total_bytes() const;  // of the RDB and all parts
     uint64_t total_keys() const;   // 0 if they were not counted
     std::string contents() const;  // "rdb", "config", "rdb+config+k8s", "rdb+aof"
@@ -81,6 +89,8 @@ Result<Manifest> parse_manifest(std::string_view text);
 
 // 20261122T033000Z-1a2b3c4d: sorts by time, and no two runs share it.
 std::string new_id();
+// The ID in the name of one of a backup's files; empty if it has none.
+std::string id_in(std::string_view file_name);
 // The name without its ending: the instance made safe for a file system, and the id.
 std::string file_stem(const Manifest& manifest);
 std::string manifest_name(const Manifest& manifest);  // <stem>.json

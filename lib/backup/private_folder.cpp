@@ -1,5 +1,6 @@
 #include "backup/private_folder.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
@@ -10,6 +11,9 @@
 #include <cstring>
 #include <filesystem>
 #include <utility>
+
+#include <fcntl.h>
+#include <unistd.h>
 
 namespace redisctl::backup {
 
@@ -28,6 +32,36 @@ PrivateFolder::PrivateFolder(PrivateFolder&& other) noexcept : path_(std::exchan
 PrivateFolder::~PrivateFolder() {
     std::error_code gone;
     if (!path_.empty()) std::filesystem::remove_all(path_, gone);
+}
+
+Result<ScratchFile> ScratchFile::create(const std::string& directory) {
+    std::string name = directory + "/redisctl-XXXXXX";
+    Fd file(::mkostemp(name.data(), O_CLOEXEC));
+    if (!file || ::unlink(name.c_str()) != 0)
+        return fail(ErrorCode::io, fmt::format("no temporary file can be created in {}", printable(directory)),
+                    std::strerror(errno), "set TMPDIR to a writable directory");
+    return ScratchFile(std::move(file), directory);
+}
+
+Result<void> ScratchFile::write(std::string_view bytes) {
+    while (!bytes.empty()) {
+        const ssize_t n = ::write(file_.get(), bytes.data(), bytes.size());
+        if (n >= 0) bytes.remove_prefix(static_cast<size_t>(n));
+        if (n < 0 && errno != EINTR)
+            return fail(
+                Error{ErrorCode::io, fmt::format("a temporary file in {} could not be written", printable(directory_)),
+                      std::strerror(errno), "set TMPDIR to a directory with more free space", reasons::no_space});
+    }
+    return {};
+}
+
+std::string ScratchFile::path() const {
+    return fmt::format("/proc/self/fd/{}", file_.get());
+}
+
+std::string work_directory(const Environment& environment, const std::string& chosen) {
+    const std::string directory = chosen.empty() ? environment("TMPDIR").value_or("") : chosen;
+    return directory.empty() ? "/tmp" : directory;
 }
 
 Result<uint64_t> free_bytes(const std::string& folder) {

@@ -2,11 +2,14 @@
 // Only a process that is killed leaves it behind.
 #pragma once
 
+#include "base/environment.h"
+#include "base/fd.h"
 #include "base/result.h"
 
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace redisctl::backup {
 
@@ -25,6 +28,23 @@ class PrivateFolder {
 
     std::string path_;
 };
+
+// A file without a name: nobody can replace it, and not even a killed process leaves it behind. Errors: io.
+class ScratchFile {
+  public:
+    static Result<ScratchFile> create(const std::string& directory);
+    Result<void> write(std::string_view bytes);
+    std::string path() const;  // valid in this process only
+
+  private:
+    ScratchFile(Fd file, std::string directory) : file_(std::move(file)), directory_(std::move(directory)) {}
+
+    Fd file_;
+    std::string directory_;
+};
+
+// For temporary files: `chosen` if it is not empty, else TMPDIR or /tmp.
+std::string work_directory(const Environment& environment, const std::string& chosen = {});
 
 // Bytes that may still be written there by this user. Errors: io.
 Result<uint64_t> free_bytes(const std::string& folder);

@@ -1,6 +1,7 @@
 #include "drill/guard_facts.h"
 
 #include "backup/catalog.h"
+#include "backup/identity.h"
 #include "drill/mark.h"
 #include "drill/whereabouts.h"
 #include "health/examine.h"
@@ -60,13 +61,13 @@ std::optional<int64_t> free_memory(Context& context, const fleet::Node& master) 
     return std::max<int64_t>(0, limit - redis::count_of(memory, "used_memory").value_or(0));
 }
 
-std::optional<int64_t> backup_age(const std::string& folder, const std::string& instance) {
-    const Result<backup::Catalog> shelf = backup::read_shelf(folder);
-    if (!shelf) return std::nullopt;
-    const std::map<std::string, int64_t> newest = backup::newest_of_data(*shelf);
-    const auto made = newest.find(instance);
-    if (made == newest.end()) return std::nullopt;
-    return std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()) - made->second;
+std::optional<int64_t> backup_age(Context& context, const std::string& folder, const fleet::Instance& instance) {
+    if (folder.empty()) return std::nullopt;
+    const Result<backup::Catalog> catalog = backup::read_catalog(context, folder);
+    const auto made =
+        catalog ? backup::time_of_last_good(*catalog, backup::manifest_for(context, instance)) : std::nullopt;
+    if (!made) return std::nullopt;
+    return std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()) - *made;
 }
 
 // Its data go with its process, or with its pod where that is deleted.
@@ -112,7 +113,7 @@ Result<GuardFacts> gather_guard_facts(Context& context, const Subject& subject, 
     facts.free_memory = free_memory(context, subject.master);
     facts.ends_master = ends_master(options.fault);
     if (!facts.ends_master) return facts;
-    facts.backup_age = backup_age(options.backups, subject.picture().full_name());
+    facts.backup_age = backup_age(context, options.backups, subject.instance());
     TRY_ASSIGN(facts.unsaved, why_unsaved(context, subject, options.fault_command.empty()));
     return facts;
 }

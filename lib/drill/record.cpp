@@ -1,9 +1,9 @@
 #include "drill/record.h"
 
-#include "backup/atomic_file.h"
 #include "base/json_values.h"
 #include "changes/plan/journal.h"
 #include "kube/json_fields.h"
+#include "storage/storage.h"
 
 #include <fmt/core.h>
 
@@ -146,7 +146,6 @@ Json to_json(const Report& report) {
 }
 
 Result<void> save(const Environment& environment, const Report& report) {
-    TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder_of(environment), report.id + ".json"));
     Json json = to_json(report);
     json["version"] = report_version;
     json["hosts"] = report.hosts;
@@ -154,8 +153,8 @@ Result<void> save(const Environment& environment, const Report& report) {
                         {"save", report.remedies.save},
                         {"follow", report.remedies.follow},
                         {"pause", report.remedies.pause}};
-    TRY(file.write(json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n"));
-    return file.keep();
+    return storage::write_file(folder_of(environment), report.id + ".json",
+                               json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n");
 }
 
 std::vector<Report> read_all(const Environment& environment) {

@@ -14,6 +14,8 @@ namespace {
 
 constexpr const char* setting = "min-replicas-to-write";
 constexpr size_t longest_line = 4096;
+// The loop also runs while the caller waits for something else, such as an upload. Reading pauses at this backlog.
+constexpr size_t most_unread_bytes = 1u << 20;
 
 }  // namespace
 
@@ -55,7 +57,7 @@ ReplicationClient::~ReplicationClient() {
 }
 
 net::Interest ReplicationClient::interest() const {
-    return error_ ? net::Interest{} : line_.interest();
+    return error_ || line_.in.size() >= most_unread_bytes ? net::Interest{} : line_.interest();
 }
 
 Deadline ReplicationClient::deadline() const {
@@ -63,7 +65,7 @@ Deadline ReplicationClient::deadline() const {
 }
 
 void ReplicationClient::advance() {
-    if (error_) return;
+    if (error_ || line_.in.size() >= most_unread_bytes) return;
     if (Result<void> moved = move(); !moved) {
         error_ = std::move(moved).error();
         line_.close();
@@ -128,6 +130,7 @@ Result<void> ReplicationClient::next(std::string& bytes) {
 
 Result<void> ReplicationClient::next(std::string& bytes, Deadline until) {
     TRY(wait([&] { return !line_.in.empty(); }, until));
+    if (line_.in.size() >= most_unread_bytes) dialer_.loop().wake(*this);
     bytes.clear();
     bytes.swap(line_.in);
     return {};

@@ -176,6 +176,12 @@ Transfer::Transfer(Loop& loop, const TransferOptions& options, Task* owner)
         set(easy_, CURLOPT_WRITEDATA, this);
         if (options.method != "GET") send_body(options);
         if (options.compressed) set(easy_, CURLOPT_ACCEPT_ENCODING, "gzip");
+        if (options.bulk) tune_for_bulk();
+    }
+    if (const AwsSignature* signature = options.signature) {
+        set(easy_, CURLOPT_AWS_SIGV4, fmt::format("aws:amz:{}:{}", signature->region, signature->service).c_str());
+        set(easy_, CURLOPT_USERNAME, signature->key_id.c_str());
+        set(easy_, CURLOPT_PASSWORD, std::string(signature->secret.reveal()).c_str());
     }
     set(easy_, CURLOPT_QUICK_EXIT, 1L);  // a resolver that does not answer shall not hold us at the end
     if (!connect_only_) curl.requests_++;
@@ -213,6 +219,17 @@ void Transfer::send_body(const TransferOptions& options) {
     set(easy_, CURLOPT_READDATA, this);
 }
 
+void Transfer::tune_for_bulk() {
+    constexpr long buffer_bytes = 512L << 10;
+    set(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+    set(easy_, CURLOPT_PIPEWAIT, 0L);
+    // libcurl sends one buffer in each turn of the loop.
+    set(easy_, CURLOPT_UPLOAD_BUFFERSIZE, buffer_bytes);
+    set(easy_, CURLOPT_BUFFERSIZE, buffer_bytes);
+    set(easy_, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    set(easy_, CURLOPT_LOW_SPEED_TIME, 60L);
+}
+
 size_t Transfer::give_body(char* data, size_t size, size_t count, void* transfer) {
     auto& self = *static_cast<Transfer*>(transfer);
     const size_t given = self.request_body_.copy(data, size * count, self.body_sent_);
@@ -232,6 +249,12 @@ int Transfer::status() const {
     long status = 0;
     curl_easy_getinfo(static_cast<CURL*>(easy_), CURLINFO_RESPONSE_CODE, &status);
     return static_cast<int>(status);
+}
+
+std::string Transfer::header(const char* name) const {
+    curl_header* found = nullptr;
+    const CURLHcode code = curl_easy_header(static_cast<CURL*>(easy_), name, 0, CURLH_HEADER, -1, &found);
+    return code == CURLHE_OK ? found->value : "";
 }
 
 Error Transfer::explain(int code) const {

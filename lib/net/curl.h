@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/secret.h"
 #include "base/time.h"
 #include "net/endpoint.h"
 #include "net/loop.h"
@@ -15,6 +16,13 @@
 #include <vector>
 
 namespace redisctl::net {
+
+// AWS Signature Version 4. libcurl 7.88 signs path and query as they are and adds no x-amz-content-sha256, so the
+// caller encodes both, sorts the query, and sends that header.
+struct AwsSignature {
+    std::string region, service, key_id;
+    Secret secret;
+};
 
 struct TransferOptions {
     std::string url;            // http(s)://host:port/path; of a connect only the part before the path counts
@@ -31,6 +39,9 @@ struct TransferOptions {
     bool compressed = false;    // accept gzip
     bool wake_on_body = false;  // wake the owner whenever more of the body is there, not only at the end
     Deadline connect_deadline = Deadline::never();
+    const AwsSignature* signature = nullptr;  // read at the start only
+    // Large bodies: each transfer has an HTTP/1.1 connection of its own, and fails after a minute without progress.
+    bool bulk = false;
 };
 
 // One request or one connection. Starts when made; dies with its object.
@@ -58,6 +69,7 @@ class Transfer {
     // cannot do a change twice.
     bool body_begun() const { return body_sent_ > 0; }
     std::optional<int64_t> retry_after_seconds() const;
+    std::string header(const char* name) const;  // of the answer; empty if it has none
     bool sent() const;  // the connection is there, TLS too, and the request is on its way
 
     // CONNECT_ONLY. Both: bytes moved, 0 when it would block. Errors: unreachable when the peer closed (reason CLOSED)
@@ -70,6 +82,7 @@ class Transfer {
     friend class Curl;
     void finish(int code);
     void send_body(const TransferOptions& options);
+    void tune_for_bulk();
     static size_t take_answer(char* data, size_t size, size_t count, void* transfer);
     static size_t give_body(char* data, size_t size, size_t count, void* transfer);
     Error explain(int code) const;

@@ -16,6 +16,8 @@ Json with_manifest(const Members& more) {
         {"context", text_or_null("context of the kubeconfig; null without Kubernetes")},
         {"instance", text()},
         {"namespace", text_or_null()},
+        {"identity", array(text("UID of a Service or pod, or address of a host; tells instances of one name apart"))},
+        {"safety", boolean("whether a change made it before discarding data; retention ignores it")},
         {"node", text_or_null("source of the RDB; this and the following are null without an RDB")},
         {"role", or_null(one_of({"master", "replica"}))},
         {"server", text_or_null("redis or valkey")},
@@ -28,6 +30,7 @@ Json with_manifest(const Members& more) {
         {"keys", Json{{"type", Json::array({"object", "null"})},
                       {"additionalProperties", database},
                       {"description", "by database (db0); null if they were not counted"}}},
+        {"datasetBytes", integer_or_null("memory that the data used on the node")},
         {"notCounted", text_or_null("why the keys were not counted; null if they were")},
         {"notRestorable", text_or_null("why a restore cannot be relied on; null if it can")},
         {"functions", integer_or_null("number of function libraries")},
@@ -35,6 +38,8 @@ Json with_manifest(const Members& more) {
         {"file", text_or_null("name of the RDB file")},
         {"bytes", integer_or_null()},
         {"sha256", text_or_null()},
+        {"compressed", boolean_or_null("with zstd")},
+        {"encrypted", boolean_or_null("whether RDB and AOF are encrypted")},
         {"tookMs", integer_or_null()},
         {"aof", or_null(object({{"offset", integer("replication offset of the last command, in the same history")},
                                 {"time", text("RFC 3339; time of the last command")},
@@ -79,7 +84,7 @@ Json backup_list_item() {
 }
 
 Json backup_check_item() {
-    const Json name = one_of({"size", "sha256", "rdb", "checksum", "keys", "part", "commands", "complete"});
+    const Json name = one_of({"manifest", "size", "sha256", "rdb", "checksum", "keys", "part", "commands", "complete"});
     const Json check =
         object({{"check", name}, {"ok", boolean_or_null("null if it could not be checked")}, {"says", text()}});
     return object({{"path", text()},

@@ -1,10 +1,10 @@
 #include "restore/backup_file.h"
 
 #include "backup/check.h"
-#include "backup/chunk_reader.h"
 #include "base/text.h"
 #include "redis/rdb_reader.h"
 #include "redis/rdb_version.h"
+#include "storage/storage.h"
 
 #include <fmt/core.h>
 
@@ -63,9 +63,9 @@ Error not_whole(const std::string& path, std::string cause, const std::string& w
 }
 
 // Completes `facts`, which end at the first unknown type.
-Result<RestoreFile> read_by_server(Context& context, const std::string& path, const std::string& server,
-                                   redis::RdbFacts& facts) {
-    Result<DumpedKeys> dumped = dump_keys(context, path, facts, server);
+Result<RestoreFile> read_by_server(Context& context, const std::string& path, const std::string& checked_path,
+                                   const std::string& server, redis::RdbFacts& facts) {
+    Result<DumpedKeys> dumped = dump_keys(context, checked_path, facts, server);
     if (!dumped && dumped.error().code == ErrorCode::refused)
         return fail(not_whole(path,
                               fmt::format("redisctl cannot parse it ({}), and no local server has loaded it: {}",
@@ -93,20 +93,36 @@ Result<RestoreFile> read_restore_file(Context& context, const backup::Named& nam
     if (named.manifest && !named.manifest->has_rdb())
         return fail(ErrorCode::not_found, fmt::format("the backup {} has no RDB", named.manifest->id),
                     fmt::format("it has {}", named.manifest->contents()), Hint("backup list"));
+    if (named.manifest && named.manifest->encrypted && named.passphrase->file().empty())
+        return fail(ErrorCode::usage, fmt::format("{} is encrypted", printable(named.path)), {},
+                    Hint::again("--passphrase-file", "FILE"));
+    std::shared_ptr<backup::ScratchFile> copy;
+    if (!named.is_private) {
+        TRY_ASSIGN(auto scratch, backup::ScratchFile::create(backup::work_directory(context.environment())));
+        copy = std::make_shared<backup::ScratchFile>(std::move(scratch));
+    }
+    const std::string checked_path = copy ? copy->path() : named.path;
     RestoreFile file;
     Survey survey(file);
-    TRY_ASSIGN(backup::Checked checked, backup::check_rdb(named.path, named.manifest, &survey));
+    uint64_t plain_bytes = 0;
+    TRY_ASSIGN(backup::Checked checked, backup::check_rdb(named, &survey, [&](std::string_view bytes) {
+                   plain_bytes += bytes.size();
+                   return copy ? copy->write(bytes) : Result<void>{};
+               }));
     for (const backup::Check& check : checked.checks)
         if (check.has_failed() && check.name != backup::restorable_check)
             return fail(not_whole(named.path, fmt::format("{}: {}", check.name, check.value), check.hint));
+    if (!checked.facts) return fail(not_whole(named.path, "it is encrypted, but its manifest does not say so"));
     redis::RdbFacts& facts = *checked.facts;
     if (!facts.not_counted.empty()) {
-        TRY_ASSIGN(file, read_by_server(context, named.path, server, facts));
+        TRY_ASSIGN(file, read_by_server(context, named.path, checked_path, server, facts));
     }
     file.path = named.path;
+    file.checked_path = checked_path;
+    file.copy = std::move(copy);
     file.manifest = named.manifest;
     file.facts = std::move(facts);
-    file.bytes = checked.bytes;
+    file.bytes = plain_bytes;
     file.sha256 = std::move(checked.sha256);
     return file;
 }
@@ -115,10 +131,10 @@ Result<void> check_by_server(Context& context, const backup::Named& named, const
                              backup::Checked& checked) {
     const auto failed = std::ranges::find_if(checked.checks, &backup::Check::has_failed);
     if (failed == checked.checks.end() || failed->name != backup::restorable_check) return {};
-    redis::RdbFacts facts = *checked.facts;
-    if (facts.not_counted.empty()) return {};
-    const Result<RestoreFile> read = read_by_server(context, named.path, server, facts);
+    if (!checked.facts || checked.facts->not_counted.empty()) return {};
+    const Result<RestoreFile> read = read_restore_file(context, named, server);
     if (!read && read.error().code != ErrorCode::refused) return fail(read.error());
+    redis::RdbFacts facts = read ? read->facts : *checked.facts;
     facts.not_counted.clear();
     const std::string why = read ? backup::why_not_restorable(facts) : read.error().cause + "; try --server PATH";
     failed->verdict = changes::verdict_if(why.empty());
@@ -129,14 +145,14 @@ Result<void> check_by_server(Context& context, const backup::Named& named, const
 
 Result<redis::RdbFacts> visit_keys(const RestoreFile& file, redis::RdbVisitor& visitor,
                                    const std::function<void(uint64_t)>& progress) {
-    TRY_ASSIGN(backup::ChunkReader chunks, backup::ChunkReader::open(file.dumped ? file.dumped->path : file.path));
     DumpReader dumps(visitor);
     redis::RdbReader reader(file.dumped ? &dumps : &visitor);
     uint64_t bytes = 0;
-    TRY(chunks.for_each([&](std::string_view chunk) {
-        bytes += chunk.size();
-        return reader.feed(chunk).map([&] { progress(bytes); });
-    }));
+    TRY(storage::local_storage()->read(file.dumped ? file.dumped->path : file.checked_path,
+                                       [&](std::string_view chunk) {
+                                           bytes += chunk.size();
+                                           return reader.feed(chunk).map([&] { progress(bytes); });
+                                       }));
     return reader.finish();
 }
 

@@ -3,6 +3,7 @@
 
 #include "backup/check.h"
 #include "backup/find.h"
+#include "backup/private_folder.h"
 #include "base/result.h"
 #include "redis/rdb_facts.h"
 #include "redis/rdb_visitor.h"
@@ -22,12 +23,16 @@ struct RestoreFile {
         uint64_t live = 0, expired = 0;  // is_over(), by this machine's clock, when it was read
     };
 
-    std::string path;
+    std::string path;  // as the user named it
+    // The plain bytes that were checked. Only they are restored, whatever happens to the source meanwhile.
+    std::string checked_path;
+    std::shared_ptr<backup::ScratchFile> copy;  // owns checked_path, unless the source was private
+    bool is_of_namesake = false;                // of another instance with the name of the target
     std::optional<backup::Manifest> manifest;
     redis::RdbFacts facts;
-    uint64_t bytes = 0;
-    std::string sha256;
-    std::shared_ptr<const DumpedKeys> dumped;  // read instead of `path` if redisctl cannot parse that
+    uint64_t bytes = 0;                        // plain
+    std::string sha256;                        // as it is stored
+    std::shared_ptr<const DumpedKeys> dumped;  // read instead of `checked_path` if redisctl cannot parse that
     std::map<uint64_t, Database> databases;
     std::string first_key;        // a name to ask for a permission with; empty: there is no key, or it has none
     std::string largest_key;      // printable, with its database

@@ -57,9 +57,10 @@ class RestoreJudge {
     void origin() {
         if (!file_.manifest) return;
         const backup::Manifest& manifest = *file_.manifest;
-        const bool same = manifest.instance == picture_.name && manifest.ns == picture_.ns;
+        const bool same = manifest.instance == picture_.name && manifest.ns == picture_.ns && !file_.is_of_namesake;
         checks_.push_back({"origin", same ? Verdict::ok : Verdict::warn, picture_.master,
-                           fmt::format("of {}, {}", printable(manifest.full_name()), manifest.time),
+                           fmt::format("of {}{}, {}", file_.is_of_namesake ? "another " : "",
+                                       printable(manifest.full_name()), manifest.time),
                            "of " + picture_.full_name(), same ? "" : "check that it is the right file"});
     }
 

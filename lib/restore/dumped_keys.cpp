@@ -1,12 +1,12 @@
 #include "restore/dumped_keys.h"
 
 #include "backup/aof_copy.h"
-#include "backup/atomic_file.h"
 #include "base/text.h"
 #include "redis/dump_payload.h"
 #include "redis/info_fields.h"
 #include "redis/reply_error.h"
 #include "restore/load_aof.h"
+#include "storage/storage.h"
 
 #include <algorithm>
 #include <memory>
@@ -30,7 +30,7 @@ std::string rdb_string(std::string_view text) {
 
 class KeyDumper {
   public:
-    KeyDumper(Context& context, const fleet::Node& node, backup::AtomicFile& file, int& format)
+    KeyDumper(Context& context, const fleet::Node& node, storage::Upload& file, int& format)
         : pipeline_(context.pipeline(node, {Deadline::never(), Millis(60'000)})), file_(file), format_(format) {}
 
     Result<void> run() {
@@ -85,7 +85,7 @@ class KeyDumper {
     }
 
     const std::unique_ptr<fleet::Pipeline> pipeline_;
-    backup::AtomicFile& file_;
+    storage::Upload& file_;
     int& format_;
 };
 
@@ -97,17 +97,18 @@ Result<DumpedKeys> dump_keys(Context& context, const std::string& rdb, const red
     TRY_ASSIGN(loading.program, find_server_program(context.environment(), server,
                                                     facts.notes.contains("valkey-ver") ? "valkey" : "redis"));
     TRY_ASSIGN(backup::PrivateFolder folder,
-               backup::PrivateFolder::create(context.environment()("TMPDIR").value_or("/tmp"), "redisctl-restore"));
+               backup::PrivateFolder::create(backup::work_directory(context.environment()), "redisctl-restore"));
     loading.folder = folder.path();
     backup::AofSet set;  // an RDB is also an AOF without commands
     set.path = rdb;
     TRY(backup::copy_for_server(set, loading.folder));
-    TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(loading.folder, "dumps.rdb", "REDIS0012"));
-    DumpedKeys dumped{std::move(folder), file.path(), facts.version};
+    TRY_ASSIGN(const auto file, storage::local_storage()->create(loading.folder, "dumps.rdb"));
+    TRY(file->write("REDIS0012"));
+    DumpedKeys dumped{std::move(folder), loading.folder + "/dumps.rdb", facts.version};
     TRY(with_loaded_server(context, loading, [&](Context& ours, const fleet::Node& node) {
-        return KeyDumper(ours, node, file, dumped.format).run();
+        return KeyDumper(ours, node, *file, dumped.format).run();
     }));
-    TRY(file.keep());
+    TRY(file->commit());
     return dumped;
 }
 

@@ -62,13 +62,18 @@ Result<backup::Named> load_aof(Context& context, const backup::AofSet& set, cons
         TRY_ASSIGN(loaded, fetch_loaded(ours, ours.fleet(), node, loading.folder, std::move(manifest)));
         return {};
     }));
-    if (!set.manifest) return backup::Named{loaded.path, {}};
+    loaded.passphrase = set.source.passphrase;
+    if (!set.manifest) {
+        loaded.manifest.reset();
+        return loaded;
+    }
     const backup::Manifest& of_set = *set.manifest;
     backup::Manifest& manifest = *loaded.manifest;
     manifest.id = of_set.id;
     manifest.context = of_set.context;
     manifest.ns = of_set.ns;
     manifest.instance = of_set.instance;
+    manifest.identity = of_set.identity;
     manifest.time = of_set.aof ? of_set.aof->time : of_set.time;
     return loaded;
 }

@@ -1,10 +1,10 @@
 #include "restore/loading.h"
 
-#include "backup/atomic_file.h"
 #include "backup/backup_receive.h"
 #include "backup/backup_save.h"
 #include "base/text.h"
 #include "redis/info_fields.h"
+#include "storage/file.h"
 
 #include <fmt/core.h>
 
@@ -30,11 +30,12 @@ Result<backup::Named> fetch_loaded(Context& context, fleet::Fleet& fleet, const 
     TRY_ASSIGN(
         state.view,
         fleet.exec({&call, 1}, Deadline::after(Millis(10'000))).front().replies.and_then(redis::parse_node_view));
-    TRY_ASSIGN(backup::AtomicFile file, backup::AtomicFile::create(folder, manifest.file));
+    TRY_ASSIGN(auto upload, storage::local_storage()->create(folder, manifest.file));
+    storage::FileWriter file(std::move(upload));
     fleet::Snapshot stream = fleet.snapshot(node, SaveSettings{}.waiting);
     TRY(receive_rdb(context, {&node, &state, "the temporary server"}, stream, fleet::SnapshotOf::rdb, file, manifest));
-    TRY(file.keep());
-    return backup::Named{file.path(), std::move(manifest)};
+    TRY(file.commit());
+    return backup::Named{.path = storage::join(folder, manifest.file), .manifest = manifest, .is_private = true};
 }
 
 }  // namespace redisctl

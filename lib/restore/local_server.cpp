@@ -1,9 +1,9 @@
 #include "restore/local_server.h"
 
-#include "backup/atomic_file.h"
 #include "base/fd.h"
 #include "base/new_password.h"
 #include "base/text.h"
+#include "storage/storage.h"
 
 #include <arpa/inet.h>
 #include <fmt/core.h>
@@ -113,14 +113,14 @@ Result<LocalServer> LocalServer::start(const ServerProgram& program, const std::
 Result<void> LocalServer::configure(const std::string& folder, bool truncated) {
     TRY_ASSIGN(port_, free_port());
     const Secret password = new_password(24);
-    TRY(backup::AtomicFile::create(folder, password_name, password.reveal()).and_then(&backup::AtomicFile::keep));
+    TRY(storage::write_file(folder, password_name, password.reveal()));
     const std::string text = fmt::format(
         "bind 127.0.0.1\nport {}\nprotected-mode yes\nrequirepass {}\ndaemonize no\ndir .\nlogfile \"\"\n"
         "save \"\"\nappendonly yes\nappendfilename appendonly.aof\nappendfsync no\n"
         "auto-aof-rewrite-percentage 0\naof-use-rdb-preamble yes\naof-load-truncated {}\n"
         "repl-diskless-sync yes\nrepl-diskless-sync-delay 0\ndatabases 16384\nmaxmemory 0\n",
         port_, password.reveal(), truncated ? "yes" : "no");
-    return backup::AtomicFile::create(folder, config_name, text).and_then(&backup::AtomicFile::keep);
+    return storage::write_file(folder, config_name, text);
 }
 
 bool LocalServer::ended() {

@@ -1,6 +1,6 @@
 #include "restore/pod_server.h"
 
-#include "backup/backup_save.h"
+#include "backup/identity.h"
 #include "base/interrupt.h"
 #include "base/new_password.h"
 #include "base/reasons.h"
@@ -77,7 +77,8 @@ Result<void> TemporaryServer::start(Deadline deadline) {
 }
 
 Result<backup::Named> TemporaryServer::fetch(const fleet::Instance& instance, const std::string& folder) {
-    backup::Manifest manifest = begin_manifest(context_, instance, backup::new_id());
+    backup::Manifest manifest = backup::manifest_for(context_, instance);
+    manifest.id = backup::new_id();
     manifest.file = backup::file_stem(manifest) + ".rdb";
     return fetch_loaded(context_, fleet_, node_, folder, std::move(manifest));
 }

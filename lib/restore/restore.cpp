@@ -1,30 +1,21 @@
 #include "restore/restore.h"
 
+#include "backup/identity.h"
 #include "base/reasons.h"
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "changes/plan/journal.h"
 #include "restore/journal.h"
+#include "storage/storage.h"
 #include "topology/system.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
 namespace redisctl {
-
-namespace {
-
-std::string absolute_path(const std::string& path) {
-    std::error_code failed;
-    const std::filesystem::path found = std::filesystem::absolute(path, failed);
-    return failed ? path : found.lexically_normal().string();
-}
-
-}  // namespace
 
 Restore::Restore(Context& context, const RestoreOptions& options, changes::ChangeObserver& observer)
     : context_(context),
@@ -74,6 +65,11 @@ Result<void> Restore::load(const backup::Named& source) {
     context_.messages().progress(fmt::format("reading {}", printable(source.path)));
     TRY_ASSIGN(file_, read_restore_file(context_, source, options_.server));
     TRY_ASSIGN(target_, ask_restore_target(context_, *master_, *file_));
+    const backup::Manifest ours = backup::manifest_for(context_, seen_->found.inventory.instances.front());
+    file_->is_of_namesake = source.manifest && source.manifest->full_name() == ours.full_name() &&
+                            backup::compare_origin(*source.manifest, ours) == backup::Origin::other;
+    // The current data must not lie in clear next to an encrypted backup.
+    if (source.passphrase->has_key()) safety_encoding_ = {true, source.passphrase};
     result_.file = &*file_;
     result_.target = &*target_;
     set_lines();
@@ -86,7 +82,7 @@ Result<std::vector<changes::Check>> Restore::checks() const {
 
 // They work from any directory.
 void Restore::set_lines() {
-    const Hint restore = options_.words.empty() ? Hint(options_.command, absolute_path(file_->path))
+    const Hint restore = options_.words.empty() ? Hint(options_.command, storage::absolute(file_->path))
                                                 : Hint(options_.command, options_.words);
     const bool file_stays = options_.words.empty() && !file_->dumped;
     const bool empties = mode_ == RestoreMode::replace_all;
@@ -95,14 +91,16 @@ void Restore::set_lines() {
 }
 
 std::string Restore::undo_command(const std::string& safety_backup) const {
-    return with_options(Hint("restore rdb", absolute_path(safety_backup), "--replace-all"));
+    return with_options(Hint("restore rdb", storage::absolute(safety_backup), "--replace-all"));
 }
 
 Hint Restore::with_options(Hint restore) const {
     const Globals& globals = context_.globals();
-    if (!options_.dir.empty()) restore = restore.with("--dir", absolute_path(options_.dir));
+    if (!options_.dir.empty()) restore = restore.with("--dir", storage::absolute(options_.dir));
     for (const std::string& check : options_.overrides) restore = restore.with("--override", check);
     if (options_.no_safety_backup) restore = restore.with("--no-safety-backup");
+    if (!options_.passphrase_file.empty())
+        restore = restore.with("--passphrase-file", storage::absolute(options_.passphrase_file));
     if (!options_.server.empty()) restore = restore.with("--server", options_.server);
     if (!options_.wait.empty()) restore = restore.with("--wait", options_.wait);
     if (!globals.change.confirm.empty()) restore = restore.with("--confirm", globals.change.confirm);
@@ -197,17 +195,22 @@ Result<void> check_restore_options(const RestoreOptions& options) {
     return {};
 }
 
-Result<backup::Named> backup_of(const topology::Picture& picture, const std::vector<backup::Named>& named) {
+Result<backup::Named> backup_of(const Context& context, const fleet::Instance& instance,
+                                const std::vector<backup::Named>& named) {
     if (named.size() == 1) return named.front();
+    const backup::Manifest ours = backup::manifest_for(context, instance);
     std::vector<backup::Named> fit;
     for (const backup::Named& one : named)
-        if (one.manifest && one.manifest->instance == picture.name && one.manifest->ns == picture.ns)
-            fit.push_back(one);
+        if (one.manifest && one.manifest->full_name() == ours.full_name()) fit.push_back(one);
+    if (fit.size() > 1)
+        std::erase_if(fit, [&](const backup::Named& one) {
+            return backup::compare_origin(*one.manifest, ours) == backup::Origin::other;
+        });
     if (fit.size() == 1) return fit.front();
     std::string files;
     for (const backup::Named& one : named) files += (files.empty() ? "" : ", ") + one.path;
     return fail(ErrorCode::not_found,
-                fmt::format("{} of {} backups are from {}", fit.size(), named.size(), picture.full_name()),
+                fmt::format("{} of {} backups are from {}", fit.size(), named.size(), ours.full_name()),
                 "the files are: " + files, "name the file");
 }
 

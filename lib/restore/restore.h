@@ -10,6 +10,7 @@
 #include "restore/journal.h"
 #include "restore/result.h"
 #include "session/look.h"
+#include "storage/file.h"
 
 #include <functional>
 #include <optional>
@@ -23,7 +24,7 @@ struct RestoreOptions {
     std::string command;  // as plan, result and history name it: "restore rdb"
     std::vector<std::string> overrides;
     // dir: for the safety backup; empty: the folder of the file, which a caller whose file is not to stay has to fill.
-    std::string dir, wait;
+    std::string dir, wait, passphrase_file;
     std::string server;  // the program that loads what redisctl cannot; empty: one from PATH
     bool merge = false, replace_all = false, resume = false, no_safety_backup = false;
     // Where the file is made anew each time, with its keys in another order: the arguments of `command` that make it
@@ -47,8 +48,10 @@ using FetchBackup = std::function<Result<backup::Named>(const RestorePlace& plac
 // What is wrong with the flags themselves, for a caller who wants to know before it does anything else. Errors: usage.
 Result<void> check_restore_options(const RestoreOptions& options);
 
-// One run of a backup may have saved several instances under one id. Errors: not_found, with the files.
-Result<backup::Named> backup_of(const topology::Picture& picture, const std::vector<backup::Named>& named);
+// One run of a backup may have saved several instances under one id, and each instance has a latest one. Errors:
+// not_found, with the files.
+Result<backup::Named> backup_of(const Context& context, const fleet::Instance& instance,
+                                const std::vector<backup::Named>& named);
 
 // One restore of keys. A caller whose file is fetched by tasks of its own uses it instead of restore_backup().
 class Restore {
@@ -107,6 +110,7 @@ class Restore {
     std::optional<GoingOn> going_on_;        // nullopt: it begins at its first step
     std::string continue_command_, again_;   // hints: continue this restore; send the whole file again
     std::string safety_dir_;                 // empty: no safety backup is made
+    storage::Encoding safety_encoding_;
     std::set<uint64_t> recorded_in_;         // databases with a restore record
     bool has_begun_ = false, has_emptied_ = false;
     RestoreResult result_;

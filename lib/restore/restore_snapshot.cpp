@@ -230,7 +230,7 @@ class SnapshotRestore {
     }
 
     Result<void> fetch() {
-        const std::string above = context_.environment()("TMPDIR").value_or("/tmp");
+        const std::string above = backup::work_directory(context_.environment());
         TRY_ASSIGN(backup::PrivateFolder folder, backup::PrivateFolder::create(above, "redisctl-restore"));
         folder_.emplace(std::move(folder));
         TRY_ASSIGN(const backup::Named file, server_->fetch(instance(), folder_->path()));

@@ -77,7 +77,7 @@ Result<void> Restore::save_current_data(changes::TaskRun& run) {
     const fleet::Instance& instance = seen_->found.inventory.instances.front();
     TRY_ASSIGN(const BackupSource source,
                choose_source(instance, seen_->pictures.front(), NodeNames{}, false, BackupFrom::best));
-    const SaveSettings settings{.dir = safety_dir_, .id = backup::new_id()};
+    const SaveSettings settings{.dir = safety_dir_, .encodings = {safety_encoding_}, .safety = true};
     TRY_ASSIGN(const Saved saved, save_rdb(context_, instance, source, settings));
     result_.safety_backup = saved.path;
     if (!saved.manifest.keys && saved.not_deleted) run.add_warning(*saved.not_deleted);

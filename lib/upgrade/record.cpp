@@ -1,8 +1,8 @@
 #include "upgrade/record.h"
 
-#include "backup/atomic_file.h"
 #include "base/json_values.h"
 #include "changes/plan/journal.h"
+#include "storage/storage.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -57,13 +57,10 @@ Result<std::string> save_record(const Environment& environment, const UpgradeRec
     json["findings"] = Json::array();
     json["upgrade"] = {{"operation", record.operation}, {"statefulSets", std::move(sets)}};
     const std::string text = json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
-    TRY_ASSIGN(backup::AtomicFile file,
-               backup::AtomicFile::create(changes::journal_directory(environment),
-                                          fmt::format("{}{}.json", file_prefix, record.operation)));
-    TRY(file.write(text));
-    TRY(file.sync());
-    TRY(file.keep());
-    return file.path();
+    const std::string directory = changes::journal_directory(environment);
+    const std::string name = fmt::format("{}{}.json", file_prefix, record.operation);
+    TRY(storage::write_file(directory, name, text));
+    return storage::join(directory, name);
 }
 
 std::optional<UpgradeRecord> find_record(const Environment& environment, const std::string& context,

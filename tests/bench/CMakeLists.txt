@@ -5,6 +5,6 @@ target_link_libraries(bench_bare PRIVATE CURL::libcurl)
 
 add_executable(bench_empty EXCLUDE_FROM_ALL empty.cpp)
 target_link_options(bench_empty PRIVATE -Wl,--no-as-needed)
-target_link_libraries(bench_empty PRIVATE CURL::libcurl OpenSSL::SSL OpenSSL::Crypto wslay PkgConfig::hiredis PkgConfig::libsodium ${YAML_CPP_TARGET} fmt::fmt)
+target_link_libraries(bench_empty PRIVATE CURL::libcurl OpenSSL::SSL OpenSSL::Crypto wslay PkgConfig::hiredis PkgConfig::libsodium PkgConfig::libzstd PkgConfig::zlib PkgConfig::pugixml ${YAML_CPP_TARGET} fmt::fmt)
 
 add_custom_target(bench DEPENDS bench_bare bench_empty redisctl)

@@ -4,13 +4,15 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from onenode.places import ROOT
+from onenode.places import NODE_IP, ROOT
 from world import people, systems
 from world.charts import PODS, Chart
 from world.in_cluster import MANIFESTS, mounted
 from world.kubectl import OWN, eventually, get, kubectl
 from world.program import redisctl
 from world.switching import change_of
+
+from object_store import BUCKET, ObjectStore  # found through world
 
 NAMESPACE = systems.SWITCHED.namespace
 TARGET = ["-n", NAMESPACE, "--instance", "my-redis"]
@@ -146,6 +148,33 @@ class InCluster(Chart):
             self.addCleanup(kubectl, "delete", "job", job, "-n", NAMESPACE, "--ignore-not-found")
             self.assertIn("my-redis-2", self.log_of(job, condition))
             self.redis.ask("my-redis-2", "REPLICAOF", self.redis.ip("my-redis-0"), 6380)
+
+    def test_the_backup_cronjob(self):
+        """With its own Role only. The second Job prunes the first one's backup, and one line restores what is left."""
+        store, url = self.enterContext(ObjectStore(NODE_IP)), f"s3://{BUCKET}/redis"
+        passphrase = Path(self.enterContext(tempfile.TemporaryDirectory())) / "passphrase"
+        passphrase.write_text("correct horse battery staple")
+        for name, values in {"redisctl-backup": {"passphrase": passphrase.read_text()}, "redisctl-s3": store.env}.items():
+            self.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": values})
+        text = (MANIFESTS / "backup.yaml").read_text()
+        for old, new in {"namespace: default": f"namespace: {NAMESPACE}", "[redis]": "[my-redis]", "--instance=redis": "--instance=my-redis",
+                         "--retain=7": "--retain=1", "--retain-for=30d": "--retain-for=1ms"}.items():
+            text = text.replace(old, new)
+        *rights, cronjob = text.split("\n---\n")
+        kubectl("apply", "-n", NAMESPACE, "-f", "-", text_in="\n---\n".join(rights))
+        self.apply(mounted(cronjob, NAMESPACE))
+        for job in "first-backup", "second-backup":
+            self.redis.ask("my-redis-0", "SET", "key", job)
+            self.assertEqual(self.redis.ask("my-redis-0", "WAIT", 2, 3000), 2)
+            kubectl("create", "job", "-n", NAMESPACE, "--from=cronjob/redisctl-backup", job)
+            self.addCleanup(kubectl, "delete", "job", job, "-n", NAMESPACE, "--ignore-not-found")
+            log = self.log_of(job, "Complete")
+        self.assertIn("DELETED", log)
+        self.assertEqual([name.partition(".")[2] for name in store.names(url)], ["json", "rdb.zst.sealed"])
+        self.redis.ask("my-redis-0", "FLUSHALL")
+        done = redisctl("restore", "rdb", "latest", "--dir", url, "--passphrase-file", passphrase, *TARGET, "--confirm", "my-redis",
+                        XDG_STATE_HOME=self.state, **store.env)
+        self.assertEqual((done.code, self.redis.ask("my-redis-2", "GET", "key")), (0, b"second-backup"), done)
 
     def test_the_guard_replaces_a_dead_master_with_no_more_rights_than_its_manifest_gives(self):
         *rights, deployment = (MANIFESTS / "guard.yaml").read_text().replace("namespace: default", f"namespace: {NAMESPACE}").replace("30s", "3s").split("\n---\n")

@@ -203,7 +203,7 @@ class Ending(Aof):
         return subprocess.Popen(list(map(str, words)), env=environment(), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def follows(self):
-        eventually("commands are taken down", lambda: list(self.folder.glob(f".*.part/.{INCR}.part")) if self.folder.exists() else None)
+        eventually("commands are taken down", lambda: list(self.folder.glob(f"*.aof/.{INCR}.part")) if self.folder.exists() else None)
 
     def end(self, process: subprocess.Popen, code: int) -> dict:
         out, err = process.communicate(timeout=20)
@@ -348,8 +348,8 @@ class Kept(Aof):
             answer = self.ask("restore", "rdb", self.item["id"], "--dir", self.folder, "--host", empty.address, "--dry-run")
             self.assertRegex(answer.out, r"commands .*1 command after the RDB, up to .*, is not restored", answer)
 
-    def test_its_files_are_no_parts_to_print(self):
-        self.ask("backup", "show", self.item["id"], "incr", "--dir", self.folder, code=3)
+    def test_its_commands_can_be_printed(self):
+        self.assertIn("SELECT", self.ask("backup", "show", self.item["id"], "incr", "--dir", self.folder).out)
 
     def test_old_ones_go_whole(self):
         time.sleep(1.01)  # the time of a backup has seconds

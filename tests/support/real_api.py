@@ -17,9 +17,10 @@ from onenode.programs import built  # noqa: E402, found by servers
 
 
 class RealApi:
-    def __init__(self, *first: dict, controllers: str = ""):
+    def __init__(self, *first: dict, controllers: str = "", authorization: str = "AlwaysAllow"):
         """first: objects that the controllers see at their start; of kinds that come later they hear half a minute later."""
         self.first, self.controllers, self.processes = first, controllers, []
+        self.authorization = authorization
         self.etcd, self.apiserver, self.manager = built("etcd") / "etcd", built("kube") / "apiserver", built("kube") / "controller-manager"
         self.kubectl_program = built("kube") / "kubectl"
 
@@ -41,7 +42,7 @@ class RealApi:
                        "--initial-cluster", f"default=http://127.0.0.1:{peers}", "--unsafe-no-fsync", "--log-level", "error")
             self.start(self.apiserver, "--etcd-servers", url, "--bind-address", "127.0.0.1", "--secure-port", port, "--cert-dir", home / "certificates",
                        "--endpoint-reconciler-type", "none", "--service-cluster-ip-range", "10.96.0.0/16", "--token-auth-file", home / "tokens",
-                       "--authorization-mode", "AlwaysAllow", "--disable-admission-plugins", "ServiceAccount", "--allow-privileged",
+                       "--authorization-mode", self.authorization, "--disable-admission-plugins", "ServiceAccount", "--allow-privileged",
                        "--service-account-issuer", "https://kubernetes.default.svc",
                        "--service-account-key-file", home / "sa.key", "--service-account-signing-key-file", home / "sa.key")
             with setting_up():

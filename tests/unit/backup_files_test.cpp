@@ -1,6 +1,7 @@
-#include "backup/atomic_file.h"
 #include "backup/catalog.h"
+#include "backup/identity.h"
 #include "backup/manifest.h"
+#include "backup/retention.h"
 #include "base/sha256.h"
 #include "tests/support/temp_dir.h"
 
@@ -24,6 +25,7 @@ Manifest example(const std::string& instance, const std::string& second) {
     manifest.ns = "default";
     manifest.instance = instance;
     manifest.node = instance + "-1";
+    manifest.identity = {"service"};
     manifest.role = "replica";
     manifest.keys = {{0, {12, 3}}, {15, {1, 0}}};
     manifest.checksum = "good";
@@ -75,24 +77,18 @@ TEST_CASE("the sum is that of sha256sum") {
     CHECK(sum.hex() == "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
 }
 
-TEST_CASE("a file is there as a whole or not at all") {
-    const TempDir dir;
-    const std::string folder = dir.path() + "/new";
-    {
-        auto file = AtomicFile::create(folder, "a.rdb");
-        REQUIRE(file);
-        CHECK(file->write("abc"));
-        CHECK(std::filesystem::exists(folder + "/" + unfinished_name("a.rdb")));
-        CHECK(!std::filesystem::exists(folder + "/a.rdb"));
-    }
-    CHECK(std::filesystem::is_empty(folder));
-    auto file = AtomicFile::create(folder, "a.rdb");
-    REQUIRE(file);
-    CHECK(file->write("abc"));
-    CHECK(file->sync());
-    CHECK(file->keep());
-    CHECK(std::filesystem::file_size(folder + "/a.rdb") == 3);
-    CHECK(!std::filesystem::exists(folder + "/" + unfinished_name("a.rdb")));
+TEST_CASE("instances are told apart by more than their names") {
+    Manifest a = example("redis", "00"), b = a;
+    b.identity = {"pod-2", "service-2"};
+    CHECK(compare_origin(a, b) == Origin::other);
+    b.identity = {"pod-2", "service"};
+    CHECK(compare_origin(a, b) == Origin::same);
+    a.identity.clear();  // as older versions wrote it
+    CHECK(compare_origin(a, b) == Origin::unknown);
+    a.context = "another";
+    CHECK(compare_origin(a, b) == Origin::other);
+    a.run_id = b.run_id = "process";
+    CHECK(compare_origin(a, b) == Origin::same);
 }
 
 TEST_CASE("only a whole backup of data counts as the newest") {
@@ -108,9 +104,10 @@ TEST_CASE("only a whole backup of data counts as the newest") {
     Catalog shelf;
     shelf.backups = {entry("1970-01-01T00:01:00Z", "a.rdb", "ok"), entry("1970-01-01T00:02:00Z", "b.rdb", "missing"),
                      entry("1970-01-01T00:03:00Z", "", "ok")};
-    CHECK(newest_of_data(shelf) == std::map<std::string, int64_t>{{"shop/redis", 60}});
+    const Manifest instance = shelf.backups.back().manifest;
+    CHECK(time_of_last_good(shelf, instance) == 60);
     shelf.backups.erase(shelf.backups.begin());
-    CHECK(newest_of_data(shelf).empty());
+    CHECK(!time_of_last_good(shelf, instance));
 }
 
 TEST_CASE("only the same instance's older backups are more than are to be kept") {
@@ -118,29 +115,30 @@ TEST_CASE("only the same instance's older backups are more than are to be kept")
     const std::string& folder = dir.path();
     for (const Manifest& manifest :
          {example("redis", "01"), example("redis", "03"), example("redis", "02"), example("other", "00")}) {
-        put(folder + "/" + manifest_name(manifest), manifest_text(manifest));
         put(folder + "/" + manifest.file, "abc");
+        put(folder + "/" + manifest_name(manifest), manifest_text(manifest));
     }
     put(folder + "/foreign.json", "{\"kind\":\"Pod\"}");
     put(folder + "/broken.json", "{\"kind\":\"BackupManifest\"");
-    put(folder + "/" + unfinished_name("x.rdb"), "");
-    const auto shelf = read_shelf(folder);
+    const auto shelf = read_catalog(storage::local_storage(), folder);
     REQUIRE(shelf);
     CHECK(shelf->backups.size() == 4);
     CHECK(shelf->unreadable.size() == 1);
-    CHECK(shelf->unfinished == std::vector<std::string>{".x.rdb.part"});
-    const auto old = surplus(*shelf, example("redis", "03"), 2);
+    const auto surplus = [&](const Manifest& newest, size_t count) {
+        return plan_pruning(*shelf, newest, {count}).expired;
+    };
+    const auto old = surplus(example("redis", "03"), 2);
     REQUIRE(old.size() == 1);
     CHECK(old[0].manifest.time == "2026-11-22T03:30:01Z");
-    CHECK(surplus(*shelf, example("redis", "03"), 3).empty());
-    CHECK(surplus(*shelf, example("new", "03"), 0).empty());
+    CHECK(surplus(example("redis", "03"), 3).empty());
+    CHECK(surplus(example("new", "03"), 1).empty());
     // The clock was set back, or two were made in one second: the one that was just made stays.
-    const auto others = surplus(*shelf, example("redis", "01"), 1);
+    const auto others = surplus(example("redis", "01"), 1);
     REQUIRE(others.size() == 2);
     CHECK(others[0].manifest.time == "2026-11-22T03:30:02Z");
-    REQUIRE(remove(old[0]));
+    REQUIRE(remove(*shelf, old[0]));
     CHECK(!std::filesystem::exists(old[0].path));
     CHECK(!std::filesystem::exists(old[0].manifest_path));
-    CHECK(read_shelf(folder)->backups.size() == 3);
-    CHECK(read_shelf(folder + "/none").error().code == ErrorCode::not_found);
+    CHECK(read_catalog(storage::local_storage(), folder)->backups.size() == 3);
+    CHECK(read_catalog(storage::local_storage(), folder + "/none").error().code == ErrorCode::not_found);
 }

@@ -23,15 +23,14 @@ struct Kept {
 // What becomes of a stream that breaks there and that came in pieces of this size.
 Kept kept(const std::string& stream, size_t piece) {
     const TempDir dir;
-    auto file = AtomicFile::create(dir.path(), "incr");
-    REQUIRE(file);
-    IncrFile incr(std::move(*file), 1000, 3);
+    storage::FileWriter file(storage::local_storage()->create(dir.path(), "incr").value());
+    IncrFile incr(file, dir.path(), 1000, 3);
     for (size_t at = 0; at < stream.size(); at += piece) REQUIRE(incr.feed(std::string_view(stream).substr(at, piece)));
     CHECK(incr.received() == 1000 + static_cast<int64_t>(stream.size()));
-    REQUIRE(incr.finish());
-    REQUIRE(incr.file().keep());
+    const storage::Digest stored = incr.finish().value();
+    REQUIRE(file.commit());
     std::ifstream in(dir.path() + "/incr", std::ios::binary);
-    return {{std::istreambuf_iterator<char>(in), {}}, incr.sha256(), incr.size(), incr.commands(), incr.offset()};
+    return {{std::istreambuf_iterator<char>(in), {}}, stored.sha256, incr.size(), incr.commands(), incr.offset()};
 }
 
 std::string sum_of(const std::string& text) {
@@ -89,25 +88,22 @@ TEST_CASE("a command or a transaction too long to be held is in the file whole o
 
 TEST_CASE("the first command of a second gets a timestamp, but not inside a transaction") {
     const TempDir dir;
-    auto file = AtomicFile::create(dir.path(), "incr");
-    REQUIRE(file);
-    IncrFile incr(std::move(*file), 0, 3, 100);
+    storage::FileWriter file(storage::local_storage()->create(dir.path(), "incr").value());
+    IncrFile incr(file, dir.path(), 0, 3, 100);
     const std::pair<std::string, int64_t> arrivals[] = {{set, 100},        {ping, 101}, {set + multi, 102},
                                                         {set + exec, 103}, {set, 90},   {set, 103},
                                                         {multi, 104}};
     for (const auto& [bytes, now] : arrivals) REQUIRE(incr.feed(bytes, now));
-    REQUIRE(incr.finish());
-    CHECK(incr.sha256() == sum_of("#TS:100\r\n" + selected + set + "#TS:102\r\n" + set + multi + set + exec + set +
-                                  "#TS:103\r\n" + set));
+    CHECK(incr.finish().value().sha256 == sum_of("#TS:100\r\n" + selected + set + "#TS:102\r\n" + set + multi + set +
+                                                 exec + set + "#TS:103\r\n" + set));
 }
 
 TEST_CASE("what is no command is an error, and what came before it stays") {
     for (const std::string wrong : {"+OK\r\n", "*0\r\n", "*-1\r\n", "*1\r\n+PING\r\n", "*1\r\n$-1\r\n", "*1\n", "\r\n",
                                     "*1\r\n$4\r\nPINGxx", "*1111111111111111111111111111111111111"}) {
         const TempDir dir;
-        auto file = AtomicFile::create(dir.path(), "incr");
-        REQUIRE(file);
-        IncrFile incr(std::move(*file), 0, 0);
+        storage::FileWriter file(storage::local_storage()->create(dir.path(), "incr").value());
+        IncrFile incr(file, dir.path(), 0, 0);
         REQUIRE(incr.feed(set));
         const auto fed = incr.feed(wrong);
         REQUIRE(!fed);

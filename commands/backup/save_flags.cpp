@@ -1,0 +1,100 @@
+#include "commands/backup/save_flags.h"
+
+#include "backup/catalog.h"
+#include "base/json_values.h"
+#include "commands/flags.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <memory>
+#include <utility>
+
+namespace redisctl {
+
+namespace {
+
+Result<backup::BackupWriter::Encodings> encodings_of(const SaveFlags& flags) {
+    backup::BackupWriter::Encodings encodings{{flags.compress}, {flags.compress}};
+    if (!flags.encrypt && !flags.with_secrets) {
+        if (flags.passphrase_file.empty()) return encodings;
+        return fail(ErrorCode::usage, "--passphrase-file works only with --encrypt or --with-secrets",
+                    "without them nothing is encrypted", Hint::again("--encrypt"));
+    }
+    if (flags.passphrase_file.empty())
+        return fail(
+            ErrorCode::usage, fmt::format("{} needs a passphrase", flags.encrypt ? "--encrypt" : "--with-secrets"),
+            flags.encrypt ? "" : "passwords are only written encrypted", Hint::again("--passphrase-file", "FILE"));
+    const auto passphrase = std::make_shared<storage::Passphrase>(flags.passphrase_file);
+    TRY(passphrase->new_key(flags.encrypt ? storage::SealVersion::data : storage::SealVersion::settings));
+    encodings.settings.passphrase = passphrase;
+    if (flags.encrypt) encodings.data.passphrase = passphrase;
+    return encodings;
+}
+
+}  // namespace
+
+std::vector<Option> save_options(SaveFlags& flags) {
+    return {{"--dir",
+             "FOLDER",
+             "Folder for the backup, created if missing, or s3://BUCKET/PREFIX (default: the current folder)",
+             &flags.dir,
+             {},
+             "file"},
+            {"--compress", "", "Compress the backup with zstd", &flags.compress},
+            {"--encrypt", "", "Encrypt the whole backup except its manifest; needs --passphrase-file", &flags.encrypt},
+            {"--passphrase-file",
+             "FILE",
+             "File with the passphrase to encrypt with; it is needed again to decrypt",
+             &flags.passphrase_file,
+             {},
+             "file"},
+            {"--retain", "N", "Then keep the newest N good backups of this kind and instance, and delete older ones",
+             &flags.retain},
+            {"--retain-for", "DURATION", "Then delete backups older than this, such as 30d, unless --retain keeps them",
+             &flags.retain_for}};
+}
+
+Option idle_timeout_option(SaveFlags& flags) {
+    return {"--idle-timeout", "DURATION", "Give up if no data arrives for this long (default: 60s)", &flags.idle};
+}
+
+Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags) {
+    SaveSettings settings;
+    if (flags.dir == storage::standard_stream)
+        return fail(ErrorCode::usage, "--dir needs a folder, not -", {},
+                    "to write the data to stdout: " + Hint("backup rdb", "--stdout"));
+    if (!flags.dir.empty()) settings.dir = flags.dir;
+    TRY(backup::open_storage(context, settings.dir));
+    if (!flags.retain.empty()) {
+        TRY_ASSIGN(const int64_t count, number_flag("--retain", flags.retain, 1, 7));
+        settings.retention.count = static_cast<size_t>(count);
+    }
+    TRY(read_duration(flags.retain_for, settings.retention.age));
+    if (settings.retention.age == Millis(0))
+        return fail(ErrorCode::usage, "--retain-for must be longer than 0", {}, Hint::again("--retain-for", "30d"));
+    TRY(read_duration(flags.idle, settings.waiting.idle));
+    TRY_ASSIGN(settings.encodings, encodings_of(flags));
+    if (context.globals().timeout) settings.waiting.end = Deadline::after(*context.globals().timeout);
+    return settings;
+}
+
+void add_saved(output::Document& document, const Saved& saved) {
+    const backup::Manifest& manifest = saved.manifest;
+    nlohmann::ordered_json item = backup::to_json(manifest);
+    item["why"] = text_or_null(saved.why);
+    item["path"] = saved.path;
+    item["manifest"] = saved.manifest_path;
+    item["deleted"] = saved.deleted;
+    document.add_item(std::move(item));
+    for (const Finding& finding : saved.findings) document.add_finding(finding);
+    if (saved.not_deleted) document.add_error({manifest.full_name(), "", *saved.not_deleted});
+}
+
+void add_path_table(output::Document& document, const std::string& heading, const std::vector<std::string>& paths) {
+    output::Table table{"", {{heading}}, {}};
+    for (const std::string& path : paths) table.rows.push_back({path});
+    if (!paths.empty()) document.add_table(std::move(table));
+}
+
+}  // namespace redisctl

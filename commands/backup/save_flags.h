@@ -1,0 +1,35 @@
+// The flags and the output that all commands that make backups share.
+#pragma once
+
+#include "backup/backup_save.h"
+#include "base/result.h"
+#include "output/document.h"
+#include "session/command.h"
+#include "session/context.h"
+
+#include <string>
+#include <vector>
+
+namespace redisctl {
+
+struct SaveFlags {
+    std::string dir, retain, retain_for, passphrase_file;
+    bool compress = false, encrypt = false;
+    // Only some commands have options for these.
+    std::string from, idle;
+    bool with_secrets = false;
+};
+
+// The flags must outlive the options.
+std::vector<Option> save_options(SaveFlags& flags);
+Option idle_timeout_option(SaveFlags& flags);
+
+// Validates the flags and the storage's configuration, and derives the key. Errors: usage; internal.
+Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags);
+
+// Adds its item, its findings and its error. The caller adds names and tables.
+void add_saved(output::Document& document, const Saved& saved);
+// Adds nothing if there are no paths.
+void add_path_table(output::Document& document, const std::string& heading, const std::vector<std::string>& paths);
+
+}  // namespace redisctl

@@ -1,0 +1,19 @@
+// Whose backup is it? A name is not enough: many Sentinel groups call their master "mymaster", and many clusters have
+// a default/redis.
+#pragma once
+
+#include "backup/manifest.h"
+#include "fleet/node.h"
+#include "session/context.h"
+
+namespace redisctl::backup {
+
+// A manifest that describes only the instance: its names, its identity, and the current time.
+Manifest manifest_for(const Context& context, const fleet::Instance& instance);
+
+// same: the names are equal, and both share a server process or an entry of their identities.
+// unknown: the names are equal, but one was written before identities were recorded.
+enum class Origin { same, unknown, other };
+Origin compare_origin(const Manifest& a, const Manifest& b);
+
+}  // namespace redisctl::backup

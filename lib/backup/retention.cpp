@@ -1,0 +1,90 @@
+#include "backup/retention.h"
+
+#include "backup/identity.h"
+#include "base/sha256.h"
+#include "base/text.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+
+namespace redisctl::backup {
+
+namespace {
+
+bool was_changed(const Catalog& catalog, const CatalogEntry& backup) {
+    const int64_t written_ms = catalog.files.at(storage::name_of(backup.manifest_path)).modified_ms;
+    return std::ranges::any_of(backup.manifest.files(), [&](const Part& part) {
+        if (catalog.files.at(part.file).modified_ms <= written_ms) return false;
+        Sha256 sha256;
+        const Result<void> read = catalog.store->read(storage::join(catalog.directory, part.file), [&](auto bytes) {
+            sha256.add(bytes);
+            return Result<void>{};
+        });
+        return !read || sha256.hex() != part.sha256;
+    });
+}
+
+bool is_usable(const Catalog& catalog, const CatalogEntry& backup) {
+    const bool ended_early = backup.manifest.aof && backup.manifest.aof->ended == "broken";
+    return backup.state == "ok" && !ended_early && !was_changed(catalog, backup);
+}
+
+// Compares what is known before a backup is made, so that a dry run decides in the same way.
+bool is_much_smaller(const Manifest& backup, const Manifest& than) {
+    constexpr int64_t noise_bytes = 1 << 20;  // the server counts some of its own memory as data
+    if (backup.keys && 2 * backup.total_keys() < than.total_keys()) return true;
+    return backup.dataset_bytes && 2 * *backup.dataset_bytes + noise_bytes < than.dataset_bytes.value_or(0);
+}
+
+bool is_young(const Manifest& backup, const Manifest& newest, std::optional<Millis> age) {
+    if (!age) return false;
+    const std::optional<int64_t> then = parse_rfc3339(backup.time), now = parse_rfc3339(newest.time);
+    return !then || !now || std::chrono::seconds(*now - *then) <= *age;
+}
+
+Finding shrunk_finding(const Manifest& newest, const CatalogEntry& full) {
+    return {"BACKUP_SHRUNK",
+            Severity::warning,
+            newest.full_name(),
+            "",
+            fmt::format("the newer backups have less than half the data of {} ({} now, {} then), so that one is kept",
+                        printable(full.path), counted(static_cast<int64_t>(newest.total_keys()), "key"),
+                        full.manifest.total_keys()),
+            "if the data was removed on purpose, delete the files of that backup"};
+}
+
+}  // namespace
+
+Pruning plan_pruning(const Catalog& catalog, const Manifest& newest, const Retention& retention) {
+    Pruning pruning;
+    if (!retention.deletes()) return pruning;
+    std::vector<const Manifest*> kept{&newest};
+    int64_t namesakes = 0;
+    for (auto old = catalog.backups.rbegin(); old != catalog.backups.rend(); ++old) {
+        const Manifest& manifest = old->manifest;
+        if (manifest.id == newest.id || manifest.safety || manifest.full_name() != newest.full_name() ||
+            manifest.context != newest.context || manifest.contents() != newest.contents())
+            continue;
+        if (compare_origin(manifest, newest) != Origin::same) {
+            namesakes++;
+        } else if (kept.size() < retention.count || is_young(manifest, newest, retention.age)) {
+            if (is_usable(catalog, *old)) kept.push_back(&manifest);
+        } else if (std::ranges::all_of(kept, [&](const Manifest* one) { return is_much_smaller(*one, manifest); }) &&
+                   is_usable(catalog, *old)) {
+            kept.push_back(&manifest);
+            pruning.findings.push_back(shrunk_finding(newest, *old));
+        } else {
+            pruning.expired.insert(pruning.expired.begin(), *old);
+        }
+    }
+    if (namesakes > 0)
+        pruning.findings.push_back(
+            {"BACKUP_OF_NAMESAKE", Severity::info, newest.full_name(), "",
+             fmt::format("kept {} of the same name that may be of another instance", counted(namesakes, "backup")),
+             Hint("backup list")});
+    return pruning;
+}
+
+}  // namespace redisctl::backup

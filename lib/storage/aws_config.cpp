@@ -1,0 +1,151 @@
+#include "storage/aws_config.h"
+
+#include "base/text.h"
+#include "storage/storage.h"
+
+#include <fmt/core.h>
+
+#include <initializer_list>
+#include <map>
+#include <string_view>
+#include <utility>
+
+namespace redisctl::storage {
+
+namespace {
+
+// Indented settings below "s3 =" are named "s3.NAME".
+using IniSection = std::map<std::string, std::string>;
+using IniFile = std::map<std::string, IniSection>;
+
+Result<IniFile> read_ini(const std::string& path) {
+    const Result<std::string> read = local_storage()->read_text(path, 1u << 20);
+    if (!read && read.error().code != ErrorCode::not_found)
+        return fail(ErrorCode::usage, read.error().message, read.error().cause);
+    const std::string text = as_utf8(read.value_or(""));
+    IniFile file;
+    std::string section, parent;
+    for (const std::string_view raw : split(text, '\n')) {
+        const std::string_view line = trim(raw);
+        const size_t equals = line.find('=');
+        if (line.starts_with('[')) {
+            section = trim(line.substr(1, line.find(']') - 1));
+            parent.clear();
+        } else if (equals != std::string_view::npos && line.front() != '#' && line.front() != ';') {
+            const std::string name = lower(trim(line.substr(0, equals)));
+            const std::string_view value = trim(line.substr(equals + 1));
+            if (raw.front() != ' ' && raw.front() != '\t') parent.clear();
+            file[section][parent + name] = value;
+            if (parent.empty() && value.empty()) parent = name + ".";
+        }
+    }
+    return file;
+}
+
+std::string first_set(std::initializer_list<std::string> values) {
+    for (const std::string& value : values)
+        if (!value.empty()) return value;
+    return {};
+}
+
+class AwsConfigReader {
+  public:
+    explicit AwsConfigReader(const Environment& environment) : environment_(environment) {}
+
+    Result<AwsConfig> read() {
+        TRY(read_profile());
+        TRY(read_credentials());
+        config_.region =
+            first_set({variable("AWS_REGION"), variable("AWS_DEFAULT_REGION"), profile_["region"], "us-east-1"});
+        if (config_.region.find_first_of(":/@#? ") != std::string::npos)
+            return fail(ErrorCode::usage, fmt::format("'{}' is not an AWS region", printable(config_.region)));
+        config_.ca_bundle = first_set({variable("AWS_CA_BUNDLE"), profile_["ca_bundle"]});
+        TRY_ASSIGN(config_.s3_endpoint, endpoint("s3", "AWS_ENDPOINT_URL_S3"));
+        TRY_ASSIGN(config_.sts_endpoint, endpoint("sts", "AWS_ENDPOINT_URL_STS"));
+        // Other stores rarely have a DNS name for each bucket.
+        const std::string& style = profile_["s3.addressing_style"];
+        config_.virtual_hosts = style == "virtual" || (style != "path" && config_.s3_endpoint == aws_endpoint("s3"));
+        return std::move(config_);
+    }
+
+  private:
+    // A value from a Kubernetes Secret often ends with a newline.
+    std::string variable(const char* name) const { return std::string(trim(environment_(name).value_or(""))); }
+
+    Result<void> read_profile() {
+        const std::string home = variable("HOME") + "/.aws/";
+        TRY_ASSIGN(IniFile settings, read_ini(first_set({variable("AWS_CONFIG_FILE"), home + "config"})));
+        TRY_ASSIGN(IniFile keys, read_ini(first_set({variable("AWS_SHARED_CREDENTIALS_FILE"), home + "credentials"})));
+        const std::string name = first_set({variable("AWS_PROFILE"), variable("AWS_DEFAULT_PROFILE"), "default"});
+        profile_ = keys[name];
+        profile_.merge(settings["profile " + name]);
+        if (name == "default") profile_.merge(settings[name]);
+        if (profile_.empty() && name != "default")
+            return fail(ErrorCode::usage, fmt::format("the AWS profile '{}' does not exist", printable(name)), {},
+                        "correct or unset AWS_PROFILE");
+        services_ = settings["services " + profile_["services"]];
+        return {};
+    }
+
+    Result<void> read_credentials() {
+        if (use_keys(variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"), variable("AWS_SESSION_TOKEN")))
+            return {};
+        if (!config_.key_id.empty())
+            return fail(ErrorCode::usage, "AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not");
+        config_.token_file = first_set({variable("AWS_WEB_IDENTITY_TOKEN_FILE"), profile_["web_identity_token_file"]});
+        config_.role_arn = first_set({variable("AWS_ROLE_ARN"), profile_["role_arn"]});
+        config_.session_name =
+            first_set({variable("AWS_ROLE_SESSION_NAME"), profile_["role_session_name"], "redisctl"});
+        if (!config_.token_file.empty() && !config_.role_arn.empty()) return {};
+        // The keys of a profile with a role are only meant for assuming that role.
+        if (profile_["role_arn"].empty() &&
+            use_keys(profile_["aws_access_key_id"], profile_["aws_secret_access_key"], profile_["aws_session_token"]))
+            return {};
+        return fail(ErrorCode::usage, "no credentials for S3 were found",
+                    "redisctl uses keys from the AWS variables or files, or a web identity token; not SSO, "
+                    "source_profile, credential_process or a metadata service",
+                    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; the AWS CLI prints them with: aws configure "
+                    "export-credentials --format env");
+    }
+
+    bool use_keys(std::string id, std::string secret, std::string token) {
+        config_.key_id = std::move(id);
+        config_.secret_key = Secret(std::move(secret));
+        config_.session_token = Secret(std::move(token));
+        return !config_.key_id.empty() && !config_.secret_key.empty();
+    }
+
+    std::string aws_endpoint(const std::string& service) const {
+        return fmt::format("https://{}.{}.amazonaws.com{}", service, config_.region,
+                           config_.region.starts_with("cn-") ? ".cn" : "");
+    }
+
+    Result<std::string> endpoint(const std::string& service, const char* own_variable) {
+        std::string url =
+            first_set({variable(own_variable), variable("AWS_ENDPOINT_URL"), services_[service + ".endpoint_url"],
+                       profile_["endpoint_url"], aws_endpoint(service)});
+        while (url.ends_with('/')) url.pop_back();
+        if (url.starts_with("https://") || url.starts_with("http://")) return url;
+        return fail(ErrorCode::usage, fmt::format("the endpoint '{}' is not a URL", printable(url)), {},
+                    "write it as AWS_ENDPOINT_URL=https://HOST:PORT");
+    }
+
+    const Environment& environment_;
+    IniSection profile_, services_;
+    AwsConfig config_;
+};
+
+}  // namespace
+
+std::string AwsConfig::bucket_url(const std::string& bucket) const {
+    // A wildcard certificate does not match a name with dots, and old bucket names may not be host names.
+    if (!virtual_hosts || bucket.find_first_of("._") != std::string::npos || bucket != lower(bucket))
+        return s3_endpoint + "/" + bucket;
+    return std::string(s3_endpoint).insert(s3_endpoint.find("//") + 2, bucket + ".");
+}
+
+Result<AwsConfig> read_aws_config(const Environment& environment) {
+    return AwsConfigReader(environment).read();
+}
+
+}  // namespace redisctl::storage

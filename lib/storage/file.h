@@ -1,0 +1,64 @@
+// The chain that every file of a backup passes: compress, encrypt, hash, store; and the way back.
+#pragma once
+
+#include "base/result.h"
+#include "base/sha256.h"
+#include "storage/encryption.h"
+#include "storage/stage.h"
+#include "storage/storage.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace redisctl::storage {
+
+struct Encoding {
+    bool compressed = false;
+    std::shared_ptr<const Passphrase> passphrase = {};  // with a key; null: not encrypted
+
+    std::string ending() const;  // of file names: "", ".zst", ".sealed" or ".zst.sealed"
+};
+
+// Of a file as it is stored, so that sha256sum confirms it without the passphrase.
+struct Digest {
+    uint64_t bytes = 0;
+    std::string sha256;
+    bool operator==(const Digest&) const = default;
+};
+
+// Errors: those of the Upload.
+class FileWriter {
+  public:
+    explicit FileWriter(std::unique_ptr<Upload> upload, const Encoding& encoding = {});
+    FileWriter(const FileWriter&) = delete;
+    FileWriter& operator=(const FileWriter&) = delete;
+
+    Result<void> write(std::string_view bytes) { return input_(bytes); }
+    Result<Digest> finish();
+    Result<void> commit() { return upload_->commit(); }
+
+  private:
+    std::unique_ptr<Upload> upload_;
+    std::vector<std::unique_ptr<Stage>> stages_;  // in the order of the data
+    Consumer input_;
+    Sha256 sha256_;
+    uint64_t bytes_ = 0;
+};
+
+struct FileRead {
+    Digest stored;
+    bool encrypted = false;
+    // Why `consume` did not get the whole content. The digest covers the whole file nevertheless, so that the caller
+    // can tell a damaged file from a wrong passphrase.
+    std::optional<Error> undecoded;
+};
+
+// Streams the plain content. Encryption, zstd and gzip are detected by the first bytes, not by the name.
+// Errors: those of the storage and of `consume`.
+Result<FileRead> read_file(Storage& storage, const std::string& path, Passphrase& passphrase, const Consumer& consume);
+
+}  // namespace redisctl::storage
