@@ -5,7 +5,7 @@
 namespace redisctl::cli {
 
 std::span<const Setting> environment_settings() {
-    static constexpr std::array<Setting, 11> settings{{
+    static constexpr std::array<Setting, 12> settings{{
         {"KUBECONFIG", "Kubeconfigs to read, separated by colons."},
         {"REDISCLI_AUTH",
          "Redis' password if no flag and no Secret gives one; used only with --host or --sentinel, or when exactly one "
@@ -20,7 +20,8 @@ std::span<const Setting> environment_settings() {
         {"XDG_STATE_HOME",
          "Folder of the journals and locks; ~/.local/state by default. In a container it needs a volume."},
         {"XDG_CACHE_HOME", "Folder of the names that completion offers; ~/.cache by default."},
-        {"TMPDIR", "Folder for the copies that `restore aof` and `snapshot restore` load; /tmp by default."},
+        {"TMPDIR", "Folder for the private copy that a restore makes of its backup; /tmp by default."},
+        {"AWS_PROFILE", "With the other variables of the AWS CLI: credentials and server for `--dir s3://BUCKET`."},
     }};
     return settings;
 }

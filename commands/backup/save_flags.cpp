@@ -18,7 +18,7 @@ Result<backup::BackupWriter::Encodings> encodings_of(const SaveFlags& flags) {
     backup::BackupWriter::Encodings encodings{{flags.compress}, {flags.compress}};
     if (!flags.encrypt && !flags.with_secrets) {
         if (flags.passphrase_file.empty()) return encodings;
-        return fail(ErrorCode::usage, "--passphrase-file works only with --encrypt or --with-secrets",
+        return fail(ErrorCode::usage, "--passphrase-file works only with --with-secrets or --encrypt",
                     "without them nothing is encrypted", Hint::again("--encrypt"));
     }
     if (flags.passphrase_file.empty())

@@ -131,7 +131,7 @@ class Credentials(InBucket):
         self.back_up(env={"HOME": str(self.local), "AWS_PROFILE": "store", "AWS_ENDPOINT_URL": STORE.endpoint})
 
     def test_a_web_identity(self):
-        """SeaweedFS rejects a session token that it did not issue, so the proxy answers the listing."""
+        """The store did not issue the session token, so the proxy answers the listing too."""
         (self.local / "token").write_text("pa55.jwt+=\n")
         with FaultyProxy(STORE, lambda method, *_: method == "GET" and (200, [], b"<ListBucketResult/>")) as proxy:
             env = {"AWS_ENDPOINT_URL": proxy.endpoint, "AWS_WEB_IDENTITY_TOKEN_FILE": str(self.local / "token"), "AWS_ROLE_ARN": "arn:aws:iam::1:role/backup"}
