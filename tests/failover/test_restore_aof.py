@@ -292,7 +292,7 @@ class Refused(Aof):
         incr = self.set_of(self.item) / INCR
         incr.write_bytes(incr.read_bytes()[:-5])
         change = self.refused_before(error="NOT_WHOLE")
-        self.assert_says(change, "NOT_WHOLE", "cannot be restored", "part: aof incr", "backup verify")
+        self.assert_says(change, "NOT_WHOLE", "cannot be restored", "incr.aof differs from its manifest", "backup verify")
 
     def test_a_set_of_a_newer_server(self):
         item = self.saved("8.0")

@@ -218,7 +218,8 @@ class Faults(InBucket):
             return reply
 
         with FaultyProxy(STORE, replace) as proxy:
-            answer = self.ask("restore", "rdb", item["path"], "--host", self.server.address, "--replace-all", "--confirm", self.server.address, env=proxy.env, code=74)
+            answer = self.ask("restore", "rdb", item["path"], "--host", self.server.address, "--replace-all", "--confirm", self.server.address,
+                              env=proxy.env, code=74)
         self.assertIn("changed while it was read", answer.err)
         self.assertEqual(self.server.command("DBSIZE"), 3)
 

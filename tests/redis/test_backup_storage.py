@@ -73,7 +73,8 @@ class Streams(Stored):
         path = Path(self.back_up()["path"])
         self.server.command("SET", "later", 1)
         self.server.command("CONFIG", "SET", "repl-diskless-sync", "yes", "repl-diskless-sync-delay", 1000)  # holds the safety backup
-        with subprocess.Popen([REDISCTL, "restore", "rdb", path, *self.replace], env=environment(), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
+        words = [REDISCTL, "restore", "rdb", path, *self.replace]
+        with subprocess.Popen(words, env=environment(), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
             eventually("the safety backup has begun", lambda: self.server.info("stats")["sync_full"] == "2")
             path.write_bytes(b"overwritten")
             self.server.command("CONFIG", "SET", "repl-diskless-sync-delay", 0)
@@ -81,7 +82,8 @@ class Streams(Stored):
         self.assertEqual(self.server.command("DEBUG", "DIGEST"), self.digest)
 
     def test_a_reader_that_goes_away_is_a_failure(self):
-        with subprocess.Popen([REDISCTL, "backup", "rdb", *self.host, "--stdout"], env=environment(), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
+        words = [REDISCTL, "backup", "rdb", *self.host, "--stdout"]
+        with subprocess.Popen(words, env=environment(), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
             process.stdout.close()
             self.assertEqual(process.wait(30), 74)
 
@@ -173,7 +175,8 @@ class Retention(Stored):
             self.assertEqual(self.server.command("DEBUG", "DIGEST"), self.digest)
 
     def test_a_restart_and_an_older_manifest_are_the_same_instance(self):
-        paths = [self.edit(self.back_up(), runId="before", replid="before", identity=..., safety=..., datasetBytes=...), self.edit(self.back_up(), runId="before")]
+        paths = [self.edit(self.back_up(), runId="before", replid="before", identity=..., safety=..., datasetBytes=...),
+                 self.edit(self.back_up(), runId="before")]
         self.assertEqual(self.pruned("--retain", 1), paths)
 
     def test_safety_backups_are_kept_apart(self):
