@@ -2,12 +2,14 @@
 import functools
 import http.client
 import json
+import ssl
 import subprocess
 import tempfile
 import threading
 import unittest
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
+from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
@@ -52,7 +54,7 @@ class ObjectStore:
         words = [weed, "server", f"-dir={home}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.volumeSizeLimitMB=4096",
                  "-volume.max=100", "-volume.minFreeSpace=0", "-s3", f"-s3.config={home}/s3.json", f"-s3.ip.bind={self.host}", f"-s3.port={self.port}",
                  "-s3.port.iceberg=0", f"-s3.localSocket={home}/s3.sock", f"-filer.localSocket={home}/filer.sock",
-                 *(f"-{name}={port}" for name, port in zip(names, ports - {self.port}))]
+                 *(f"-{name}={port}" for name, port in zip(names, ports - {self.port}, strict=True))]
         with (home / "log").open("wb") as log:
             self.process = subprocess.Popen(list(map(str, words)), cwd=home, env={"HOME": str(home), "TMPDIR": str(home)}, stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log, preexec_fn=end_with_parent)
@@ -100,7 +102,7 @@ class FaultyProxy(ThreadingHTTPServer):
 
     HANG_UP = object()
 
-    def __init__(self, store: ObjectStore, fault=lambda method, path, forward: None, tls=None):
+    def __init__(self, store: ObjectStore, fault: Callable = lambda method, path, forward: None, tls: ssl.SSLContext | None = None):
         super().__init__(("127.0.0.1", 0), ProxyHandler)
         self.store, self.fault, self.role_requests, self.tokens = store, fault, [], set()
         if tls:
