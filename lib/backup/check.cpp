@@ -17,7 +17,7 @@ std::string sentence(const Error& error) {
     return error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause);
 }
 
-std::string keys_text(const std::map<uint64_t, redis::RdbDatabase>& databases) {
+std::string key_counts_text(const std::map<uint64_t, redis::RdbDatabase>& databases) {
     std::string text;
     for (const auto& [number, database] : databases)
         text += fmt::format("{}db{} {}", text.empty() ? "" : ", ", number, database.keys);
@@ -26,12 +26,12 @@ std::string keys_text(const std::map<uint64_t, redis::RdbDatabase>& databases) {
 
 Check keys_check(const redis::RdbFacts& facts, const std::optional<Manifest>& manifest) {
     if (!facts.not_counted.empty()) return {"keys", changes::Verdict::unknown, "", "not counted: " + facts.not_counted};
-    const std::string now = keys_text(facts.databases);
+    const std::string now = key_counts_text(facts.databases);
     if (!manifest) return {"keys", changes::Verdict::unknown, "", now + "; there is no manifest to compare with"};
     if (!manifest->keys) return {"keys", changes::Verdict::unknown, "", now + "; the manifest has no count"};
     const bool same = *manifest->keys == facts.databases;
     return {"keys", changes::verdict_if(same), "",
-            same ? now : fmt::format("{}, but the manifest says {}", now, keys_text(*manifest->keys))};
+            same ? now : fmt::format("{}, but the manifest says {}", now, key_counts_text(*manifest->keys))};
 }
 
 // Whole commands, as many as the manifest says, and every transaction to its end.
