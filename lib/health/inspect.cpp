@@ -8,7 +8,9 @@
 #include "topology/addresses.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 namespace redisctl::health {
@@ -48,6 +50,20 @@ Result<Inspection> read_inspection(const std::vector<Value>& replies) {
     found.clients = redis::read_client_list(replies[4]).value_or(std::vector<redis::ConnectedClient>());
     found.modules = failover::read_module_names(replies[5]);
     return found;
+}
+
+// From 7.0 on, the entries of these commands contain the key specifications of their subcommands, which are nested
+// more deeply than hiredis reads. One subcommand stands for each.
+Request command_info_of(const std::set<std::string>& names, const Inspection& server) {
+    static const std::map<std::string, std::string> stand_ins{{"memory", "memory|usage"},
+                                                              {"object", "object|encoding"},
+                                                              {"xgroup", "xgroup|create"},
+                                                              {"xinfo", "xinfo|stream"}};
+    const bool has_subcommands = failover::at_least(redis::server_facts(server.info).version, "7.0") == true;
+    Request request{"COMMAND", "INFO"};
+    for (const std::string& name : names)
+        request.push_back(has_subcommands && stand_ins.contains(name) ? stand_ins.at(name) : name);
+    return request;
 }
 
 class Inspector {
@@ -109,11 +125,9 @@ class Inspector {
             for (std::string& name : redis::commands_run(found.info)) names.insert(std::move(name));
         for (const char* name : implied_commands()) names.insert(name);
         for (const std::string& name : std::set(names)) names.insert(name.substr(0, name.find('|')));
-        Request request{"COMMAND", "INFO"};
-        request.insert(request.end(), names.begin(), names.end());
         std::vector<fleet::Call> calls;
         calls.reserve(nodes_.size());
-        for (const fleet::Node* node : nodes_) calls.push_back({node, {request, {"INFO"}}});
+        for (const fleet::Node* node : nodes_) calls.push_back({node, {command_info_of(names, of(*node)), {"INFO"}}});
 
         const auto elapsed = std::chrono::duration_cast<Millis>(SteadyClock::now() - first_read_);
         TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
