@@ -153,7 +153,9 @@ class Viewer {
         const auto wants_proxy = [](const auto& pair) { return pair.second.ends_with("proxy"); };
         if (!service.selector.empty() && !selects_servers)
             return std::ranges::any_of(service.selector, wants_proxy) ? "proxy" : "all";
-        bool all = !instance_.nodes.empty() && behind.ready.size() + behind.not_ready.size() >= instance_.nodes.size();
+        const bool all = !instance_.nodes.empty() && std::ranges::all_of(instance_.nodes, [&](const fleet::Node& node) {
+            return fleet::selects(service.selector, node.labels);
+        });
         return all ? "all" : "other";
     }
 
