@@ -1,6 +1,8 @@
 """`delete-check` beside a real API server and its garbage collector: what it names is gone after the deletion, and nothing else."""
+import json
 import tempfile
 import unittest
+from pathlib import Path
 
 from asking import PASSWORD, schema_of
 from program import redisctl
@@ -161,11 +163,12 @@ class Deleting(unittest.TestCase):
                           ("redis-1", "lost", f"no volume is mounted at {SERVERS[1].folder}")])
         self.assertIn("DELETE_LOSES_DATA", found)
 
-    def test_a_backup_from_another_context_does_not_count(self):
+    def test_a_backup_of_another_cluster_does_not_count(self):
         self.pods(self.workload("redis"), {"app.kubernetes.io/name": "redis"}, ["", ""])
-        other = API.kubeconfig.with_name("staging")
-        other.write_text(API.kubeconfig.read_text().replace('"test"', '"staging"'))
-        self.assertEqual(redisctl("backup", "rdb", "--kubeconfig", other, "--via", "direct", "-n", self.ns, "--dir", self.backups).code, 0)
+        self.assertEqual(redisctl("backup", "rdb", "--kubeconfig", API.kubeconfig, "--via", "direct", "-n", self.ns, "--dir", self.backups).code, 0)
+        self.assertNotIn("DELETE_WITHOUT_BACKUP", self.check("--instance", "redis")[1])
+        manifest, = Path(self.backups).glob("*.json")
+        manifest.write_text(json.dumps(json.loads(manifest.read_text()) | {"context": "staging", "identity": ["uid-in-another-cluster"]}))
         self.assertIn("DELETE_WITHOUT_BACKUP", self.check("--instance", "redis")[1])
 
     def test_what_cannot_be_asked(self):
