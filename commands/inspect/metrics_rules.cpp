@@ -26,9 +26,9 @@ constexpr Millis default_age{26 * 3600 * 1000};  // a backup a day, and two hour
 
 // What one of these causes is told by the first: without a master, that the replicas have no link is no second trouble.
 struct Alert {
-    std::string_view name, severity, lasts;  // a planned switch is over long before
-    std::string_view codes;                  // of findings
-    std::string_view summary;                // what is wrong with the instance that it names
+    std::string_view name, severity, lasts;     // a planned switch is over long before
+    std::string_view codes;                     // of findings
+    std::string_view summary;                   // what is wrong with the instance that it names
     std::string_view of_severity = "critical";  // of those findings
 };
 

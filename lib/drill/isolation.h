@@ -42,7 +42,7 @@ class Isolation {
     const std::string operation_, name_;
     std::string job_, policy_;  // their uids; empty: not made
     std::string helper_ip_;
-    TimePoint made_at_{};       // the Job
+    TimePoint made_at_{};  // the Job
 };
 
 }  // namespace redisctl::drill

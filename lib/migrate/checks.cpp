@@ -285,7 +285,7 @@ void check_way_back(const failover::Facts& facts, const Sides& sides, std::vecto
         return failover::at_least(facts.view_of(node)->version, "7.0") == true;
     };
     std::vector<std::string> names = health::lacking_commands(*next, *old);
-    for (const std::string& name : old->commands_run())
+    for (const std::string& name : redis::commands_run(old->info))
         if ((name == "hincrbyfloat" && has_hsetex(*next) && !has_hsetex(*old)) ||
             (name == "xreadgroup" && counts_entries_read(sides.target) && !counts_entries_read(sides.source)))
             if (!is_among(names, name)) names.push_back(name);

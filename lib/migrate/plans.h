@@ -15,11 +15,11 @@
 namespace redisctl::migrate {
 
 struct StartOptions {
-    Lending lending = Lending::none;      // to the target
-    bool over_tls = false;                // the source listens with TLS
-    bool other_password = false;          // the target has another one than the source
-    bool second_password = false;         // it can accept the source's too
-    std::vector<std::string> users = {};  // that are copied
+    Lending lending = Lending::none;         // to the target
+    bool over_tls = false;                   // the source listens with TLS
+    bool other_password = false;             // the target has another one than the source
+    bool second_password = false;            // it can accept the source's too
+    std::vector<std::string> users = {};     // that are copied
     std::vector<std::string> dropped_rules;  // of those users
     bool copy_settings = false;
     std::optional<net::HostPort> copied_through = {};  // a Translation; nullopt: the target copies by itself

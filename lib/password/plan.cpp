@@ -426,7 +426,7 @@ Plan plan_password_sync(const PasswordFacts& state) {
         return state.nodes[i].differs ? state.nodes[i].logs_in_as_user : has_other_masterauth(state.nodes[i]);
     }));
     // A Sentinel that was refused logs in again only when it reconnects, which setting its password makes it do.
-    if (std::ranges::any_of(state.nodes, &NodePasswords::differs) && sentinels_are_default(state.facts))
+    if (std::ranges::any_of(state.nodes, &NodeLogins::differs) && state.sentinel_users().contains(state.user))
         builder.auth_pass();
     builder.persist();
     return std::move(builder.plan());

@@ -52,7 +52,7 @@ class NamelessReplica {
   private:
     Decoder decoder_;
     size_t undecoded_ = 0;  // bytes of an incomplete command
-    bool copies_ = false;  // it has asked for the data; newlines come then while it loads them
+    bool copies_ = false;   // it has asked for the data; newlines come then while it loads them
 };
 
 }  // namespace redisctl::redis

@@ -84,8 +84,9 @@ Result<void> replay(Context& context, const ReplayTask& task, Replayed& replayed
                                     return same.error().message;
                                 }));
         replayed.reconnected++;
-        context.messages().note(fmt::format("the connection to {} was interrupted and is back; continuing after {} keys",
-                                          printable(task.master->name), replayed.keys()));
+        context.messages().note(
+            fmt::format("the connection to {} was interrupted and is back; continuing after {} keys",
+                        printable(task.master->name), replayed.keys()));
     }
 }
 

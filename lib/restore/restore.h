@@ -111,7 +111,7 @@ class Restore {
     std::string continue_command_, again_;   // hints: continue this restore; send the whole file again
     std::string safety_dir_;                 // empty: no safety backup is made
     storage::Encoding safety_encoding_;
-    std::set<uint64_t> recorded_in_;         // databases with a restore record
+    std::set<uint64_t> recorded_in_;  // databases with a restore record
     bool has_begun_ = false, has_emptied_ = false;
     RestoreResult result_;
 };

@@ -21,8 +21,8 @@ inline constexpr std::string_view operator_check = "operator";  // --override ta
 
 struct ScaleTarget {
     kube::Resource resource;
-    std::string kind, object;  // "statefulset", "redis-node"
-    std::string path, field;   // "/spec/redis/replicas", "redis.replicas"
+    std::string kind, object;       // "statefulset", "redis-node"
+    std::string path, field;        // "/spec/redis/replicas", "redis.replicas"
     kube::OwnerReference workload;  // of the pods
     int64_t count = 0;              // now
     int64_t first_ordinal = 0;

@@ -109,8 +109,7 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
     for (const auto& [name, node] : names) {
         UpgradedSet set;
         const Deadline deadline = Deadline::after(target_round);
-        TRY_ASSIGN(set.rollout,
-                   kube::await(client, kube::read_rollout(client, instance.ns, name, deadline), deadline));
+        TRY_ASSIGN(set.rollout, kube::await(client, kube::read_rollout(client, instance.ns, name, deadline), deadline));
         TRY_ASSIGN(const kube::Workload workload, kube::read_workload(client, instance.ns, {"StatefulSet", name}));
         set.owner = workload.owner_of_template;
         if (set.owner && set.owner->resource.controller) return fail(operated_by(*set.owner, keeps_image));
@@ -122,7 +121,8 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
                    redis_container_of(set.rollout, set.begun && container.empty() ? set.previous.container : container,
                                       node->address.port));
         if (!set.begun) {
-            set.previous = {{}, name, set.container, set.rollout.find(set.container)->image, set.rollout.strategy, {}, {}};
+            set.previous = {{}, name, set.container, set.rollout.find(set.container)->image, set.rollout.strategy,
+                            {}, {}};
             for (const topology::NodePicture& one : picture.nodes) {
                 const kube::Pod* pod = pod_of(instance, one.name);
                 if (!one.view || pod == nullptr || set_of(*pod) != name) continue;

@@ -30,7 +30,7 @@ def newest_types(server) -> set:
 
 
 def pairs(flat: list) -> dict:
-    return dict(zip(flat[::2], flat[1::2]))
+    return dict(zip(flat[::2], flat[1::2], strict=True))
 
 
 def value_of(client, key: bytes, has_field_expiry: bool):

@@ -27,7 +27,7 @@ struct Readings {
     std::optional<TimePoint> last_blocked;   // the last moment at which writes were known to be blocked
     std::optional<int64_t> final_offset;     // the old master's, equal in two polls after the fence
     bool fenced_at_reading = false;
-    std::vector<DivergentWrites> saved;  // from the demoted masters of a split brain
+    std::vector<DivergentWrites> saved;       // from the demoted masters of a split brain
     std::set<std::string> unsaved_sentinels;  // they made a change, but could not write their file
 };
 
