@@ -72,7 +72,7 @@ class Pods(Looking):
         """Two pods of a StatefulSet: each Redis behind its own, at the port that it really has."""
         pods = []
         for i, server in enumerate(self.redis):
-            made = pod(f"redis-{i}", secret="cache", port=server.port)
+            made = pod(f"redis-{i}", secret="cache", port=server.port, labels={**LABELS, "role": "replica" if i else "master"})
             made["spec"]["subdomain"] = "redis-headless"
             made["spec"]["containers"][0]["args"] = ["--port", str(server.port)]
             made["status"]["podIP"] = f"10.0.0.{i + 1}"
@@ -81,7 +81,7 @@ class Pods(Looking):
         for i, server in enumerate(self.redis):
             api.forward(f"redis-{i}", bridge(server.port, server.port))
         api.on(PODS, listing("Pod", pods))
-        api.on(SERVICES, listing("Service", [service("redis-headless", LABELS, "None"), service("redis-master", LABELS)]))
+        api.on(SERVICES, listing("Service", [service("redis-headless", LABELS, "None"), service("redis-master", {**LABELS, "role": "master"})]))
         api.on(SLICES, listing("EndpointSlice", [leads("redis-headless", "redis-0", "redis-1"), leads("redis-master", "redis-0")]))
         return api.on(SECRET, Answer(200, {"kind": "Secret", "metadata": {"name": "cache"}, "data": {"redis-password": base64.b64encode(PASSWORD.encode()).decode()}}))
 
