@@ -24,7 +24,7 @@ std::string_view pinned_pod(const kube::Service& service);
 bool is_per_pod(const kube::Service& service, const fleet::Instance& instance);
 
 // The type is the first that fits:
-//  proxy     its Redis port leads to a proxy
+//  proxy     its Redis port leads to a proxy in other pods
 //  sentinel  all of its ports lead to Sentinel
 //  other     no port leads to Redis (metrics), or it is a per-pod Service
 //  master    it selects one pod by name, or a role label that says master
@@ -32,6 +32,7 @@ bool is_per_pod(const kube::Service& service, const fleet::Instance& instance);
 //  headless  no cluster IP
 //  master    without Sentinels: it selects the master's workload by a fixed label
 //  replicas  it selects the replicas' workload by a fixed label
+//  proxy     its Redis port leads to a sidecar
 //  master    readiness lets only the master through
 //  all       it selects every node
 //  other     anything else

@@ -9,6 +9,7 @@ import socket
 import subprocess
 import threading
 import unittest
+from collections.abc import Iterator
 from pathlib import Path
 
 from . import systems, volumes
@@ -20,7 +21,7 @@ CHARTS = os.environ.get("REDISCTL_TEST_CHARTS")
 PASS_SECONDS = 3  # of the played loops; the real ones take 30 to 60
 
 
-def ask(ip: str, port: int, *words, password: str = PASSWORD):
+def ask(ip: str, port: int, *words, password: str = PASSWORD) -> object:
     with Client(socket.create_connection((ip, port), 2)) as client:
         if password:
             client.command("AUTH", password)
@@ -34,7 +35,7 @@ def running(namespace: str, prefix: str) -> dict:
 
 
 @contextlib.contextmanager
-def repeated(one_pass):
+def repeated(one_pass) -> Iterator[None]:
     """As a controller: a pass that fails is followed by the next."""
     stopped = threading.Event()
 
@@ -57,13 +58,13 @@ def apply_manifest(system: System, manifest: str) -> None:
 
 
 @contextlib.contextmanager
-def announced(system: System):
+def announced(system: System) -> Iterator[None]:
     apply_manifest(system, "announced.yaml")
     yield
 
 
 @contextlib.contextmanager
-def pinned_sentinel(system: System):
+def pinned_sentinel(system: System) -> Iterator[None]:
     def discover() -> None:
         sentinel = list(running(system.namespace, "shop").values())[0]
         master = ask(sentinel, 26379, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")[0].decode().partition(".")[0]
@@ -76,7 +77,7 @@ def pinned_sentinel(system: System):
 
 
 @contextlib.contextmanager
-def operated(system: System):
+def operated(system: System) -> Iterator[None]:
     namespace = system.namespace
 
     def adopt() -> None:
@@ -126,14 +127,14 @@ def local_image(name: str, registry: bool = True) -> dict:
 
 
 @contextlib.contextmanager
-def helm_release(system: System, chart: str, values: dict):
+def helm_release(system: System, chart: str, values: dict) -> Iterator[None]:
     command = ["helm", "--kubeconfig", KUBECONFIG, "install", "shop", str(chart_folder(chart)), "-n", system.namespace, "--skip-schema-validation", "-f", "-"]
     done = subprocess.run(command, input=json.dumps(values), capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stderr
     yield
 
 
-def redis_ha(system: System, haproxy: bool):
+def redis_ha(system: System, haproxy: bool) -> contextlib.AbstractContextManager:
     # By default the probes keep each pod unready for a minute.
     probes = {"readinessProbe": {"initialDelaySeconds": 2, "periodSeconds": 5, "successThreshold": 1}, "startupProbe": {"initialDelaySeconds": 2}}
     return helm_release(system, "redis-ha", {
@@ -142,7 +143,7 @@ def redis_ha(system: System, haproxy: bool):
         "haproxy": {"enabled": haproxy, "replicas": 1, "image": local_image("haproxy", False)}})
 
 
-def cloudpirates(system: System, server: str, sentinel: bool):
+def cloudpirates(system: System, server: str, sentinel: bool) -> contextlib.AbstractContextManager:
     image = local_image(server)
     to_master = ({"masterService": {"enabled": True, "image": local_image("kubectl", False)}} if server == "redis" else
                  {"masterProxy": {"enabled": True, "image": local_image("haproxy")}})
@@ -152,7 +153,7 @@ def cloudpirates(system: System, server: str, sentinel: bool):
 
 
 @contextlib.contextmanager
-def opstree(system: System, sentinel: bool):
+def opstree(system: System, sentinel: bool) -> Iterator[None]:
     folder = chart_folder("opstree")
     kubectl("apply", "--server-side", "-f", str(folder / "crd"))
     kubectl("wait", "-f", str(folder / "crd"), "--for", "condition=Established")
