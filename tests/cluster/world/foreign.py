@@ -9,7 +9,7 @@ import socket
 import subprocess
 import threading
 import unittest
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from . import systems, volumes
@@ -35,7 +35,7 @@ def running(namespace: str, prefix: str) -> dict:
 
 
 @contextlib.contextmanager
-def repeated(one_pass) -> Iterator[None]:
+def repeated(one_pass: Callable[[], None]) -> Iterator[None]:
     """As a controller: a pass that fails is followed by the next."""
     stopped = threading.Event()
 
