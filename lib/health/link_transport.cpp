@@ -48,6 +48,9 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     const bool other_port = port != 0 && port != link.to.node->address.port;
     const bool other_ip = !ip.empty() && ip != link.to.node->address.host;
     if (!other_port && !other_ip) return std::nullopt;
+    // A Service per pod keeps the address stable, and leads nowhere while its pod is being replaced.
+    if (!other_port && std::ranges::count(at.facts.instance.services, ip, &kube::Service::cluster_ip) > 0)
+        return std::nullopt;
     std::string_view effect;
     if (at.to.announced == AnnouncedAddress::other_process)
         effect = "another process answers there";
