@@ -21,9 +21,13 @@ class Throttle:
         while True:
             try:
                 client, _ = self.listener.accept()
-                server = socket.create_connection(("127.0.0.1", self.server.port))
             except OSError:
                 return
+            try:
+                server = socket.create_connection(("127.0.0.1", self.server.port))
+            except OSError:
+                client.close()
+                continue
             with self.lock:
                 self.lines.append((client, server))
             threading.Thread(target=self.pump, args=(client, server, True), daemon=True).start()
