@@ -41,7 +41,7 @@ _redisctl() {
     if [[ $cur == --*=* ]]; then before=${cur%%=*} cur=${cur#*=}; fi
     for ((i = 1; i < ${#typed[@]} - 1; i++)); do
         case ${typed[i]} in
-            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --from | --for | --idle-timeout | --into | --top | --db | --rate | --by | --fail-on | --value-file | --sample | --limit | --wait | --to-host | --to-namespace | --to-instance | --to-context | --to-kubeconfig | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --give-up | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --failover-after | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --max-saved | --read-timeout | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-sentinel | --link | --max | --new-password-file | --copy-user | --like | --label | --image | --max-seconds | --container | --server | --work-dir | --load-wait | --class | --storage-class | --over | --fewer-keys | --database | --haproxy) ((i++)) ;;
+            --confirm | -n | --namespace | -l | --selector | --instance | --node | --host | --sentinel | --master-name | --ignore | --system | --config | --context | --kubeconfig | --as | --as-group | --request-timeout | --tls-server-name | --via | --cacert | --cert | --key | --sni | --timeout | --user | --password-file | --to-password-file | --password-secret | --sentinel-user | --sentinel-password-file | --sentinel-password-secret | -o | --output | --color | --dir | --passphrase-file | --retain | --retain-for | --from | --for | --idle-timeout | --into | --server | --top | --db | --rate | --by | --fail-on | --value-file | --sample | --limit | --wait | --to-host | --to-namespace | --to-instance | --to-context | --to-kubeconfig | --expect | --client | --baseline | --settle | --override | --hold | --fault-command | --undo-command | --give-up | --backups | --promote | --avoid | --engine | --handover-timeout | --interval | --duration | --failover-after | --write-port | --read-port | --bind | --password-variable | --certificates | --cluster-domain | --keep | --max-saved | --read-timeout | --type | --since | --tail | -c | --container | --serve | --max-bytes | --max-age | --to-sentinel | --link | --max | --new-password-file | --acl-user | --trial | --copy-user | --like | --label | --image | --max-seconds | --container | --until | --work-dir | --load-wait | --class | --storage-class | --over | --fewer-keys | --database | --haproxy) ((i++)) ;;
             -*) ;;
             *)
                 [[ -z $command ]] && { command=${typed[i]}; continue; }
@@ -51,6 +51,7 @@ _redisctl() {
         esac
     done
     case $before in
+        --acl-user) :; return ;;
         --as) :; return ;;
         --as-group) :; return ;;
         --avoid) _redisctl_live; return ;;
@@ -121,6 +122,7 @@ _redisctl() {
         --read-timeout) :; return ;;
         --request-timeout) :; return ;;
         --retain) :; return ;;
+        --retain-for) :; return ;;
         --sample) :; return ;;
         --sentinel) :; return ;;
         --sentinel-password-file) _redisctl_file; return ;;
@@ -132,7 +134,7 @@ _redisctl() {
         --since) :; return ;;
         --sni) :; return ;;
         --storage-class) :; return ;;
-        --system) _redisctl_words $'standalone\ngeneric\nsentinel\nbitnami-standalone\nbitnami-replication\nbitnami-sentinel\nbitnami-ismaster\nspotahome\nspotahome-bootstrap\nsb-standalone\nsb-replica\nvalkey-replica\nunrelated-masters\ncluster-mode'; return ;;
+        --system) _redisctl_words $'standalone\ngeneric\nsentinel\nfixed-master\nbitnami-standalone\nbitnami-replication\nbitnami-sentinel\nbitnami-ismaster\nspotahome\nspotahome-bootstrap\nsb-standalone\nsb-replica\nvalkey-replica\nunrelated-masters\ncluster-mode'; return ;;
         --tail) :; return ;;
         --timeout) :; return ;;
         --tls-server-name) :; return ;;
@@ -144,8 +146,10 @@ _redisctl() {
         --to-password-file) _redisctl_file; return ;;
         --to-sentinel) :; return ;;
         --top) :; return ;;
+        --trial) :; return ;;
         --type) _redisctl_words $'string\nlist\nset\nzset\nhash\nstream'; return ;;
         --undo-command) :; return ;;
+        --until) :; return ;;
         --user) :; return ;;
         --value-file) _redisctl_file; return ;;
         --via) _redisctl_words $'auto\nport-forward\ndirect'; return ;;
@@ -170,28 +174,28 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         backup-all | redis-backup-all | full-backup)
-            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--with-secrets\n--passphrase-file\n--retain\n--from'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--compress\n--encrypt\n--passphrase-file\n--retain\n--retain-for\n--with-secrets\n--from'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         backup-aof | redis-backup-aof)
-            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--for\n--from\n--retain\n--idle-timeout'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--compress\n--encrypt\n--passphrase-file\n--retain\n--retain-for\n--for\n--from\n--idle-timeout'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         backup-config | redis-backup-config)
-            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--with-secrets\n--passphrase-file\n--retain'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--compress\n--encrypt\n--passphrase-file\n--retain\n--retain-for\n--with-secrets'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         backup-k8s | redis-backup-k8s | backup-k8s-resources)
-            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--with-secrets\n--passphrase-file\n--retain'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--compress\n--encrypt\n--passphrase-file\n--retain\n--retain-for\n--with-secrets'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         backup-list | redis-backup-list)
             if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--instance'$'\n'"$flags2"; else :; fi
             ;;
         backup-rdb | redis-backup-rdb | redis-backup)
-            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--from\n--retain\n--idle-timeout\n--dry-run'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--compress\n--encrypt\n--passphrase-file\n--retain\n--retain-for\n--stdout\n--from\n--idle-timeout\n--dry-run'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         backup-show | redis-backup-show)
             if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--passphrase-file\n--into'$'\n'"$flags3"; else :; fi
             ;;
         backup-verify | redis-backup-verify)
-            if [[ $cur == -* ]]; then _redisctl_words $'--dir'$'\n'"$flags2"; else _redisctl_file; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--passphrase-file\n--server'$'\n'"$flags2"; else _redisctl_file; fi
             ;;
         bgsave | redis-bgsave | save)
             if [[ $cur == -* ]]; then _redisctl_words $'--wait\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
@@ -260,7 +264,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--master\n--replicas\n--all\n--db\n--value-file\n--confirm'$'\n'"$flags1"; else :; fi
             ;;
         explain)
-            if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else _redisctl_words $'NODE_UNREACHABLE\nNODE_NOT_RUNNING\nNODE_DENIED\nNODE_ERROR\nLOADING\nSAME_PROCESS\nMIXED_VERSIONS\nCLUSTER_MODE\nREPLICA_LINK_DOWN\nREPLICA_SYNCING\nREPLICA_ON_OTHER_HISTORY\nREPLICA_OF_REPLICA\nREPLICATION_LOOP\nSELF_FOLLOWING\nORPHAN\nOTHER_SYSTEM\nMASTER_TERMINATING\nWRITABLE_REPLICA\nREPLICA_DATA_DIFFERS\nLAG_OVER_LIMIT\nLAG_UNKNOWN\nNO_REPLICAS\nFAILOVER_IN_PROGRESS\nNO_MASTER\nRESTORE_UNFINISHED\nCHANGE_UNFINISHED\nCHANGE_LEFTOVER\nCHANGE_UNDER_WAY\nSPLIT_BRAIN\nUNRELATED_MASTERS\nMASTER_DISAGREEMENT\nHOME_DRIFT\nROLE_LABEL_MISMATCH\nSENTINEL_DISAGREEMENT\nSENTINEL_MASTER_DOWN\nSENTINEL_NO_QUORUM\nSENTINEL_LINK_DOWN\nSENTINEL_TIMEOUT\nSENTINEL_GHOSTS\nSENTINEL_WATCHES_NOTHING\nSENTINEL_CANNOT_FAIL_OVER\nSENTINEL_CROSSED\nSENTINEL_DEAD_ADDRESS\nSENTINEL_LOOPBACK\nSENTINEL_TILT\nSENTINEL_DRIFT\nSENTINEL_EPOCHS\nSENTINEL_QUORUM\nSENTINEL_UNKNOWN_PEER\nSENTINEL_SAME_ID\nSENTINEL_FAILOVER\nOPERATOR_STANDS_STILL\nOPERATOR_WAITS\nOPERATOR_COUNT\nOPERATOR_RESOURCE_MISSING\nOPERATOR_RESOURCE_UNKNOWN\nOPERATOR_CONFIG_DIFFERS\nAOF_NOT_LOADED\nOPERATOR_BOOTSTRAP_PORT\nOPERATOR_NOT_READY\nOPERATOR_FORBIDDEN\nOPERATOR_UNKNOWN\nSERVICE_ROUTES_TO_REPLICA\nSERVICE_WITHOUT_ENDPOINTS\nSERVICES_UNKNOWN\nCONDITION_UNKNOWN\nUPGRADE_UNFINISHED\nMASTER_NOT_PERSISTENT\nSAVE_FAILED\nAOF_WRITE_FAILED\nAOF_REWRITE_FAILED\nEVICTS_KEYS\nMEMORY_NEARLY_FULL\nLIMIT_NEARLY_REACHED\nFORK_MAY_NOT_FIT\nOOM_KILLED\nCONTAINER_RESTARTED\nDATA_WITHOUT_VOLUME\nWRITES_TO_REPLICA\nWRITES_REFUSED\nREPLICA_CANNOT_LOG_IN\nMASTER_CANNOT_LOG_IN\nLINK_MISCONFIGURED\nCANDIDATE_DIFFERS\nCERTIFICATE_EXPIRES\nMAXCLIENTS_NEARLY_REACHED\nCONFIG_NOT_SAVED\nREPLICA_EMPTY\nREPLICA_LAGS\nBACKLOG_SHORT\nFULL_COPIES\nSETTINGS_DIFFER\nFAILOVER_CAN_LOSE_WRITES\nNO_PASSWORD\nNAME_NOT_IN_DNS\nPOD_NOT_SCHEDULED\nINIT_CONTAINER_FAILED\nSIDECAR_NOT_RUNNING\nPOLICY_FORBIDS_LINK\nMIGRATION_DIVERGED\nMIGRATION_LINK_DOWN\nMIGRATION_CLIENTS_LEFT\nHAPROXY_NO_BACKEND\nHAPROXY_NO_ROLE_CHECK\nHAPROXY_NOT_CHECKED\nHAPROXY_NO_AUTH\nHAPROXY_BARE_VARIABLE\nHAPROXY_NO_TLS\nHAPROXY_HTTP_MODE\nHAPROXY_SESSIONS_STAY\nHAPROXY_NO_RESOLVERS\nHAPROXY_INIT_ADDR\nHAPROXY_MISSING_NODE\nHAPROXY_UNKNOWN_SERVER\nHAPROXY_SLOW_CHECK\nHAPROXY_LONG_INTERVAL\nHAPROXY_TLS_TIMEOUT\nHAPROXY_PASSWORD_IN_FILE\nHAPROXY_TWO_MASTERS\nHAPROXY_SHORT_TIMEOUT\nHAPROXY_EXTERNAL_CHECK\nHAPROXY_STRANGE_ADDRESS\nHAPROXY_POD_IP\nHAPROXY_PASSWORD_UNREAD\nHAPROXY_PASSWORDS_DIFFER\nHAPROXY_PASSWORD_QUOTES\nHAPROXY_PLAIN_CLIENTS\nHAPROXY_UNVERIFIED\nCLIENTS_NO_MASTER\nCLIENTS_FOLLOW_NO_SWITCH\nCLIENTS_SERVICE_ASTRAY\nCLIENTS_CERTIFICATE_NAME\nCLIENTS_POD_IP\nCLIENTS_FEW_SENTINELS\nCLIENTS_SENTINEL_OPEN\nCLIENTS_SENTINEL_BLIND\nCLIENTS_PASSWORDS_DIFFER\nCLIENTS_MUST_RETRY\nCLIENTS_INSIDE_ONLY\nCLIENTS_CANNOT_REACH\nCLIENTS_NO_REPLICA\nCLIENTS_NO_WAY_IN\nCLIENTS_SENTINELS_TELL_INSIDE\nBACKUP_NOT_COUNTED\nBACKUP_NO_CHECKSUM\nBACKUP_UNFINISHED\nSNAPSHOT_AS_AFTER_A_CRASH\nDELETE_WITHOUT_BACKUP\nDELETE_TAKES_OTHERS\nDELETE_LOSES_DATA\nDELETE_HAS_CLIENTS\nDRILL_LOST_WRITES\nDRILL_EMPTIED\nDRILL_TWO_MASTERS\nMANIFEST_REFUSED\nMANIFEST_SEVERAL_MASTERS\nMANIFEST_DROPS_PASSWORD\nMANIFEST_MOVES_SERVICE\nMANIFEST_REMOVES_MASTER\nMANIFEST_AUTOSCALES\nBUSY\nCLUSTERDOWN\nDENIED\nINPROG\nMASTERDOWN\nMISCONF\nMOVED\nNOAUTH\nNOGOODSLAVE\nNOMASTERLINK\nNOPERM\nNOQUORUM\nNOREPLICAS\nOOM\nREADONLY\nUNBLOCKED\nWRONGPASS'; fi
+            if [[ $cur == -* ]]; then _redisctl_words "$flags2"; else _redisctl_words $'NODE_UNREACHABLE\nNODE_NOT_RUNNING\nNODE_DENIED\nNODE_ERROR\nLOADING\nSAME_PROCESS\nMIXED_VERSIONS\nCLUSTER_MODE\nREPLICA_LINK_DOWN\nREPLICA_SYNCING\nREPLICA_ON_OTHER_HISTORY\nREPLICA_OF_REPLICA\nREPLICATION_LOOP\nSELF_FOLLOWING\nORPHAN\nOTHER_SYSTEM\nMASTER_TERMINATING\nWRITABLE_REPLICA\nREPLICA_DATA_DIFFERS\nLAG_OVER_LIMIT\nLAG_UNKNOWN\nNO_REPLICAS\nFAILOVER_IN_PROGRESS\nNO_MASTER\nRESTORE_UNFINISHED\nCHANGE_UNFINISHED\nCHANGE_LEFTOVER\nCHANGE_UNDER_WAY\nSPLIT_BRAIN\nUNRELATED_MASTERS\nMASTER_DISAGREEMENT\nHOME_DRIFT\nROLE_LABEL_MISMATCH\nSENTINEL_DISAGREEMENT\nSENTINEL_MASTER_DOWN\nSENTINEL_NO_QUORUM\nSENTINEL_LINK_DOWN\nSENTINEL_TIMEOUT\nSENTINEL_GHOSTS\nSENTINEL_WATCHES_NOTHING\nSENTINEL_CANNOT_FAIL_OVER\nSENTINEL_CROSSED\nSENTINEL_DEAD_ADDRESS\nSENTINEL_LOOPBACK\nSENTINEL_TILT\nSENTINEL_DRIFT\nSENTINEL_EPOCHS\nSENTINEL_QUORUM\nSENTINEL_UNKNOWN_PEER\nSENTINEL_SAME_ID\nSENTINEL_FAILOVER\nOPERATOR_STANDS_STILL\nOPERATOR_WAITS\nOPERATOR_COUNT\nOPERATOR_RESOURCE_MISSING\nOPERATOR_RESOURCE_UNKNOWN\nOPERATOR_CONFIG_DIFFERS\nAOF_NOT_LOADED\nOPERATOR_BOOTSTRAP_PORT\nOPERATOR_NOT_READY\nOPERATOR_FORBIDDEN\nOPERATOR_UNKNOWN\nSERVICE_ROUTES_TO_REPLICA\nSERVICE_WITHOUT_ENDPOINTS\nPROXY_DOWN\nHELPER_NOT_READY\nSERVICES_UNKNOWN\nCONDITION_UNKNOWN\nUPGRADE_UNFINISHED\nMASTER_NOT_PERSISTENT\nSAVE_FAILED\nAOF_WRITE_FAILED\nAOF_REWRITE_FAILED\nEVICTS_KEYS\nMEMORY_NEARLY_FULL\nLIMIT_NEARLY_REACHED\nFORK_MAY_NOT_FIT\nOOM_KILLED\nCONTAINER_RESTARTED\nDATA_WITHOUT_VOLUME\nWRITES_TO_REPLICA\nWRITES_REFUSED\nREPLICA_CANNOT_LOG_IN\nMASTER_CANNOT_LOG_IN\nLINK_MISCONFIGURED\nCANDIDATE_DIFFERS\nCERTIFICATE_EXPIRES\nMAXCLIENTS_NEARLY_REACHED\nCONFIG_NOT_SAVED\nREPLICA_EMPTY\nREPLICA_LAGS\nBACKLOG_SHORT\nFULL_COPIES\nSETTINGS_DIFFER\nFAILOVER_CAN_LOSE_WRITES\nNO_PASSWORD\nNAME_NOT_IN_DNS\nPOD_NOT_SCHEDULED\nINIT_CONTAINER_FAILED\nSIDECAR_NOT_RUNNING\nPOLICY_FORBIDS_LINK\nMIGRATION_DIVERGED\nMIGRATION_LINK_DOWN\nMIGRATION_CLIENTS_LEFT\nMIGRATION_UNDER_WAY\nMIGRATION_FINISHED\nHAPROXY_NO_BACKEND\nHAPROXY_NO_ROLE_CHECK\nHAPROXY_NOT_CHECKED\nHAPROXY_NO_AUTH\nHAPROXY_BARE_VARIABLE\nHAPROXY_CHECK_FAILS\nHAPROXY_NO_TLS\nHAPROXY_HTTP_MODE\nHAPROXY_SESSIONS_STAY\nHAPROXY_NO_RESOLVERS\nHAPROXY_INIT_ADDR\nHAPROXY_MISSING_NODE\nHAPROXY_UNKNOWN_SERVER\nHAPROXY_SLOW_CHECK\nHAPROXY_LONG_INTERVAL\nHAPROXY_TLS_TIMEOUT\nHAPROXY_PASSWORD_IN_FILE\nHAPROXY_TWO_MASTERS\nHAPROXY_SHORT_TIMEOUT\nHAPROXY_EXTERNAL_CHECK\nHAPROXY_STRANGE_ADDRESS\nHAPROXY_POD_IP\nHAPROXY_PASSWORD_UNREAD\nHAPROXY_PASSWORDS_DIFFER\nHAPROXY_PASSWORD_QUOTES\nHAPROXY_PLAIN_CLIENTS\nHAPROXY_UNVERIFIED\nCLIENTS_NO_MASTER\nCLIENTS_FOLLOW_NO_SWITCH\nCLIENTS_SERVICE_ASTRAY\nCLIENTS_CERTIFICATE_NAME\nCLIENTS_POD_IP\nCLIENTS_FEW_SENTINELS\nCLIENTS_SENTINEL_OPEN\nCLIENTS_SENTINEL_BLIND\nCLIENTS_PASSWORDS_DIFFER\nCLIENTS_MUST_RETRY\nCLIENTS_PROXY\nCLIENTS_INSIDE_ONLY\nCLIENTS_CANNOT_REACH\nCLIENTS_NO_REPLICA\nCLIENTS_NO_WAY_IN\nCLIENTS_SENTINELS_TELL_INSIDE\nBACKUP_NOT_COUNTED\nBACKUP_NO_CHECKSUM\nBACKUP_OF_NAMESAKE\nBACKUP_SHRUNK\nBACKUP_UNFINISHED\nSNAPSHOT_AS_AFTER_A_CRASH\nDELETE_WITHOUT_BACKUP\nDELETE_TAKES_OTHERS\nDELETE_LOSES_DATA\nDELETE_HAS_CLIENTS\nDRILL_LOST_WRITES\nDRILL_EMPTIED\nDRILL_TWO_MASTERS\nMANIFEST_REFUSED\nMANIFEST_SEVERAL_MASTERS\nMANIFEST_DROPS_PASSWORD\nMANIFEST_MOVES_SERVICE\nMANIFEST_REMOVES_MASTER\nMANIFEST_AUTOSCALES\nBUSY\nCLUSTERDOWN\nDENIED\nINPROG\nMASTERDOWN\nMISCONF\nMOVED\nNOAUTH\nNOGOODSLAVE\nNOMASTERLINK\nNOPERM\nNOQUORUM\nNOREPLICAS\nOOM\nREADONLY\nUNBLOCKED\nWRONGPASS'; fi
             ;;
         failover | redis-failover | force-failover)
             if [[ $cur == -* ]]; then _redisctl_words $'--promote\n--avoid\n--from\n--engine\n--hold\n--override\n--handover-timeout\n--settle\n--keep-services\n--no-probe\n--accept-data-loss\n--delete-old-pod\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
@@ -329,7 +333,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-finish | redis-migrate-finish)
-            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--override\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         migrate-relay | redis-migrate-relay)
             if [[ $cur == -* ]]; then _redisctl_words $'--to-host\n--to-namespace\n--to-instance\n--to-context\n--to-kubeconfig\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
@@ -347,7 +351,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--duration\n--max\n--master\n--values'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         password-rotate | redis-password-rotate)
-            if [[ $cur == -* ]]; then _redisctl_words $'--new-password-file\n--sentinels\n--finish\n--override\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--new-password-file\n--acl-user\n--sentinels\n--finish\n--trial\n--override\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         password-sync | redis-password-sync)
             if [[ $cur == -* ]]; then _redisctl_words $'--copy-user\n--like\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
@@ -380,16 +384,16 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words $'--container\n--wait\n--max-bytes\n--override\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_live; fi
             ;;
         restore-all | redis-restore-all | disaster-recovery)
-            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--wait\n--resume\n--passphrase-file\n--rewrite\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_file; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--passphrase-file\n--server\n--wait\n--resume\n--rewrite\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_file; fi
             ;;
         restore-aof | redis-restore-aof)
-            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--wait\n--server\n--work-dir\n--load-wait\n--truncated\n--replay\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_file; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--passphrase-file\n--server\n--wait\n--until\n--work-dir\n--load-wait\n--truncated\n--replay\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_file; fi
             ;;
         restore-config | redis-restore-config)
             if [[ $cur == -* ]]; then _redisctl_words $'--dir\n--passphrase-file\n--rewrite\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
             ;;
         restore-rdb | redis-restore-rdb | redis-restore)
-            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--wait\n--resume\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_file; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--passphrase-file\n--server\n--wait\n--resume\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else _redisctl_file; fi
             ;;
         resume | redis-resume)
             if [[ $cur == -* ]]; then _redisctl_words $'--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
@@ -443,7 +447,7 @@ _redisctl() {
             if [[ $cur == -* ]]; then _redisctl_words "$flags1"; else _redisctl_live; fi
             ;;
         snapshot-restore | redis-snapshot-restore | restore-from-pvc-snapshot)
-            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--wait\n--load-wait\n--storage-class\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
+            if [[ $cur == -* ]]; then _redisctl_words $'--merge\n--replace-all\n--dir\n--no-safety-backup\n--override\n--passphrase-file\n--server\n--wait\n--load-wait\n--storage-class\n--dry-run\n--yes\n--confirm\n--step'$'\n'"$flags1"; else :; fi
             ;;
         stats | redis-stats | top)
             if [[ $cur == -* ]]; then _redisctl_words $'--over\n--watch\n--duration'$'\n'"$flags1"; else _redisctl_live; fi

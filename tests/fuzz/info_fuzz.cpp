@@ -18,8 +18,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
 
     // The same text as a line of ACL LIST.
     for (const auto& [name, user] : read_acl_users({Value::Type::array, {}, 0, {text}}).value_or(AclUsers())) {
-        (void)user.may_run("config|get", {"@admin"});
-        (void)user.may_use_channel(name);
+        (void)user.lacks("config|get", {"@admin"});
+        (void)user.lacks("publish", {"@pubsub"}, {.keys = {name}, .channels = {name}});
     }
 
     // Or the bytes as they come over the wire.
