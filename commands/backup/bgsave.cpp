@@ -82,7 +82,11 @@ class BackgroundSave {
         changes::Change change(context_, &kind_ == &snapshot_saving ? "bgsave" : "aof-rewrite", console);
         change.examined(instance, picture);
         const changes::Proposal proposal{
-            .consent = {.is_implied = true}, .lock_is_optional = true, .writes_lock_key = false};
+            .consent = {.is_implied = true},
+            .lock_is_optional = true,
+            .writes_lock_key = false,
+            // A save changes no key, but lag may have hidden this difference from the first observation.
+            .expected_findings = {"REPLICA_DATA_DIFFERS"}};
         TRY_ASSIGN(const changes::Ended ended,
                    console.unless_refused(change.run(change.empty_plan(), proposal, tasks)));
         if (!ended) return {};

@@ -36,7 +36,7 @@ void unescape(std::string_view line, size_t& at, std::string& word) {
         return;
     }
     // Other combinations are no escapes, and keep their backslash.
-    if (std::string_view("rnt #\\'\"$").find(c) == std::string_view::npos) word += '\\';
+    if (std::string_view("rntx #\\'\"$").find(c) == std::string_view::npos) word += '\\';
     word += c == 'r' ? '\r' : c == 'n' ? '\n' : c == 't' ? '\t' : c;
 }
 

@@ -113,7 +113,7 @@ Result<void> TranslatedCopy::feed(std::string_view bytes, std::string& to_replic
 
 Result<void> NamelessReplica::feed(std::string_view bytes, std::string& to_master) {
     // The second connection of Valkey's dual-channel replication ends its handshake with an inline SYNC.
-    if (undecoded_ == 0 && !bytes.empty() && bytes.front() != '*') copies_ = true;
+    if (undecoded_ == 0 && bytes.starts_with('S')) copies_ = true;
     if (copies_) {
         to_master += bytes;
         return {};

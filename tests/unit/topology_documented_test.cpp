@@ -38,7 +38,8 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
     const std::set<std::string> others{"findings.cpp",          "findings_pods.cpp",     "findings_dns.cpp",
                                        "findings_operator.cpp", "findings_risks.cpp",    "answer.cpp",
                                        "left_changes.cpp",      "replica_lag.cpp",       "version.cpp",
-                                       "progress.cpp",          "findings_failover.cpp", "link_findings.cpp"};
+                                       "progress.cpp",          "findings_failover.cpp", "link_findings.cpp",
+                                       "explanation.cpp"};
     std::set<std::string> codes;
     for (const char* folder : {"lib", "commands"})
         for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {
