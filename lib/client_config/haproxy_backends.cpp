@@ -94,6 +94,9 @@ void read_options(const Words& words, size_t from, HaproxyServer& server) {
             count(server.fall);
         } else if (option == "rise") {
             count(server.rise);
+        } else if (option == "port") {
+            server.check_port = parse_port(value);
+            i++;
         } else if (option == "resolvers") {
             server.resolvers = value;
             i++;

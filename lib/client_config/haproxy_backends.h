@@ -19,6 +19,7 @@ struct HaproxyServer {
     size_t line = 0;
     std::string host;              // as it is written; a path or "${NAME}" where it is no host
     std::optional<uint16_t> port;  // nullopt: the frontend's own, or unknown
+    std::optional<uint16_t> check_port;  // `port`
     size_t count = 1;              // server-template: how many servers it makes of one name
     bool check = false, ssl = false, check_ssl = false, backup = false, disabled = false;
     bool shutdown_sessions = false;    // on-marked-down shutdown-sessions

@@ -148,6 +148,11 @@ class Judge {
                                 server.name, title()),
                     "the word check is missing, here and in default-server",
                     fmt::format("server {} … check", server.name), server.name);
+            else if (asks() && server.port && server.check_port.value_or(*server.port) != *server.port)
+                add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
+                    fmt::format("server {} of {} is judged by the role of another process", server.name, title()),
+                    fmt::format("its check goes to port {}", *server.check_port), "remove `port` from the server",
+                    server.name);
     }
 
     void password() {
@@ -197,9 +202,13 @@ class Judge {
     }
 
     void tls() {
-        if (!upstream_ || !upstream_->tls) return;
+        if (!upstream_) return;
         for (const HaproxyServer& server : backend_.servers)
-            if (server.check && !checked_by_tls(server))
+            if (server.check && !upstream_->tls && checked_by_tls(server))
+                add("HAPROXY_CHECK_FAILS", Severity::critical, server.line,
+                    fmt::format("the check of server {} of {} can never succeed", server.name, title()),
+                    "it uses TLS, but Redis does not", "remove ssl and check-ssl", server.name);
+            else if (server.check && upstream_->tls && !checked_by_tls(server))
                 add("HAPROXY_NO_TLS", Severity::critical, server.line,
                     fmt::format("server {} of {} is checked without TLS, but Redis uses TLS", server.name, title()),
                     "neither ssl nor check-ssl is set, so the check fails and the server counts as down",

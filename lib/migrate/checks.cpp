@@ -89,8 +89,14 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
     redis::Release writer = release_of(source);
     // To a replica that is no Valkey 9 it writes as its versions before did.
     if (writer.server == "valkey" && failover::at_least(writer.version, "9.0") == true &&
-        !(reader.server == "valkey" && failover::at_least(reader.version, "9.0") == true))
+        !(reader.server == "valkey" && failover::at_least(reader.version, "9.0") == true)) {
         writer.version = "8.1";
+        for (const auto& [database, keys] : redis::keys_by_database(source.info))
+            if (redis::statistic_of(source.info, database, "keys_with_volatile_items") > 0)
+                return format.hint("remove their expiry with HPERSIST, or choose Valkey 9")
+                    .block(
+                        fmt::format("{} has hashes with expiring fields, which only Valkey 9 can receive", database));
+    }
     const std::string both = fmt::format("{} from {}", release(target), release(source));
     const auto can = redis::can_load(reader, writer);
     if (can) return format.good_if(can, both);
@@ -293,7 +299,7 @@ void check_way_back(const failover::Facts& facts, const Sides& sides, std::vecto
 }
 
 Result<std::vector<Check>> finish_checks(const failover::Facts& facts, const std::vector<changes::Monitor>& sentinels,
-                                         const std::vector<std::string>& overrides) {
+                                         int64_t new_connections, const std::vector<std::string>& overrides) {
     constexpr std::string_view name = "sentinel-clients";
     Checks out;
     std::set<std::string> clients, unknown;
@@ -308,6 +314,7 @@ Result<std::vector<Check>> finish_checks(const failover::Facts& facts, const std
             if (client.is_application() && (client.type == "pubsub" || client.command.starts_with("sentinel")))
                 clients.insert(printable(client.name.empty() ? client.host() : client.name));
     }
+    if (new_connections > 0) clients.insert(fmt::format("{} short-lived connections", new_connections));
     if (!sentinels.empty()) {
         const Verdicts check(out, std::string(name), {}, "none asks the old Sentinels, which will name no master",
                              "give these clients the new system's address or Sentinels");

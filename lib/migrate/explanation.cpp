@@ -56,10 +56,12 @@ void explain_migrations(Context& context, Look& seen) {
         if (last == recorded.end() || !last->ended) continue;
         std::optional<Finding> finding = migration_finding(last->plan, picture);
         if (!finding) continue;
-        // A system that is to be shut down needs no repair.
+        // Only the nodes beside the master are to be repaired: the others are as the migration has set them.
+        const changes::Plan& plan = last->plan;
         for (Finding& other : picture.findings)
-            if (last->plan.command == finish_command || other.hint_command == "heal" ||
-                other.hint_command == "sentinel sync")
+            if (plan.command == finish_command || other.hint_command == "heal" ||
+                (other.node != plan.to && !(is_among(plan.others, other.node) &&
+                                            is_among(plan.new_nodes, other.node) == is_among(plan.new_nodes, plan.to))))
                 other.hint.clear();
         picture.findings.insert(picture.findings.begin(), std::move(*finding));
         topology::judge(picture);

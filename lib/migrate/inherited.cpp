@@ -1,10 +1,13 @@
 #include "migrate/inherited.h"
 
+#include "base/text.h"
 #include "changes/plan/steps.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <array>
+#include <set>
 #include <utility>
 
 namespace redisctl::migrate {
@@ -33,6 +36,10 @@ void add_users(Plan& plan, const Facts& facts, const Sides& sides, const std::ve
     add_step(plan, "copy-users", "Make the users that the new system lacks, with their passwords and rights.", "",
              std::move(copy))
         .undo = {std::move(undo)};
+    if (!dropped_rules.empty())
+        plan.notes.push_back(
+            printable(fmt::format("the new system has no use for these rules, so they are left out: {}",
+                                  fmt::join(std::set(dropped_rules.begin(), dropped_rules.end()), " "))));
     plan.notes.emplace_back(node_named(facts, sides.target).pod.empty()
                                 ? "a server with an aclfile keeps the users only after ACL SAVE"
                                 : "a new pod forgets the users: put them into the chart's values too");

@@ -479,6 +479,11 @@ class Watched(Migrating):
             client.command("CLIENT", "SETNAME", "shop")
             client.command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "orders")
             self.assert_says(self.change("migrate finish", *flags, code=6, outcome="refused"), "CHECK_FAILED", "sentinel-clients", "shop")
+        running = self.start("migrate finish", *flags, "--dry-run")
+        while running.process.poll() is None:
+            sentinels[1].command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "orders")
+            time.sleep(0.3)
+        self.assertIn("short-lived connections", running.finish().out)
         self.change("migrate finish", *flags)
         self.assertEqual(self.watching(sentinels), [])
 
@@ -525,6 +530,11 @@ class Refused(Migrating):
 
     def test_a_format_that_it_cannot_load(self):
         self.refuses(self.pair("valkey-8.1", INSTALLED), "format", "Redis 7.0.* from Valkey 8.1")
+
+    def test_expiring_fields_that_the_source_cannot_send(self):
+        source, _ = pair = self.pair("valkey-9", "8.8")
+        source.command("HSETEX", "hash", "EX", 999, "FIELDS", 1, "field", "value")
+        self.refuses(pair, "format", "db0 has hashes with expiring fields")
 
     def test_a_value_that_valkey_does_not_know(self):
         """The copy ends in front of it, as the target would at it, and all is undone."""

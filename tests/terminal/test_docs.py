@@ -22,7 +22,7 @@ LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
 # Words in capitals stand for something; so that they parse:
 STANDS_FOR = {"HOST:PORT": "127.0.0.1:1", "SIZE": "1MiB", "DURATION": "1s", "N": "1", "KIND": "Status", "CODE": "SPLIT_BRAIN", "COMMAND": "status"}
 # What examples read.
-FILES = dict.fromkeys(("before.json", "FILE"), '{"kind": "UpgradeCheck", "items": []}') | {"passphrase": "secret", ".orders": "secret", "haproxy.cfg": "frontend redis\n", "redis.yaml": '{"apiVersion": "v1", "kind": "ConfigMap"}', "ca.crt": ""}
+FILES = dict.fromkeys(("before.json", "FILE"), '{"kind": "UpgradeCheck", "items": []}') | {"passphrase": "secret", "NEW-FILE": "secret", ".orders": "secret", "haproxy.cfg": "frontend redis\n", "redis.yaml": '{"apiVersion": "v1", "kind": "ConfigMap"}', "ca.crt": ""}
 # Keeps the exit code, which a pipe would lose.
 PROGRAM = """#!/bin/sh
 "$REDISCTL" "$@"
@@ -90,6 +90,7 @@ class Examples(unittest.TestCase):
         # Nothing comes here, so nothing is waited for.
         command = re.sub(r"--timeout \w+", "--timeout 1s", command).replace("kubectl redisctl", "kubectl-redisctl")
         nowhere = environment(HOME=str(place), KUBECONFIG=str(self.folder / "kubeconfig"), REDISCTL_CONFIG=str(self.folder / "config.yaml"), REDISCTL=str(REDISCTL), CODES=str(codes))
+        nowhere |= {"AWS_ACCESS_KEY_ID": "nobody", "AWS_SECRET_ACCESS_KEY": "nothing", "AWS_ENDPOINT_URL": "http://127.0.0.1:1"}
         nowhere["PATH"] = f"{self.folder}:{nowhere['PATH']}"
         done = subprocess.run([*self.apart, "bash", "-c", command], env=nowhere, cwd=place, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
         return codes.read_text().split() if codes.exists() else [], done.stderr
