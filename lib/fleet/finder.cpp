@@ -57,6 +57,7 @@ std::vector<std::string> services_for_redis(const std::vector<kube::Service>& se
 Result<void> select_instance(Inventory& inventory, const Selection& selection,
                              const std::vector<std::string>& services) {
     std::vector<std::string> names;
+    names.reserve(inventory.instances.size());
     for (const Instance& instance : inventory.instances) names.push_back(instance.full_name());
     const std::string place = selection.ns.empty() ? "any namespace" : fmt::format("namespace {}", selection.ns);
     if (names.empty() && !services.empty())
