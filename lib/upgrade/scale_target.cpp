@@ -76,7 +76,7 @@ Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers)
     if (workloads.size() > 1)
         for (const char* role : {"-master", "-primary"})
             std::erase_if(workloads, [&](const auto& workload) { return workload.first.ends_with(role); });
-    const kube::OwnerReference workload = workloads.empty() ? kube::OwnerReference{} : workloads.begin()->second;
+    kube::OwnerReference workload = workloads.empty() ? kube::OwnerReference{} : workloads.begin()->second;
     if (workload.kind != "StatefulSet" && (servers || workload.kind != "Deployment"))
         return fail(no_owner(facts, "they belong to no StatefulSet", Hint("pods", "-o", "wide")));
     if (!servers && workloads_running(facts, facts.instance.nodes).contains(workload.name))

@@ -143,6 +143,7 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
 Result<void> read_again(kube::Client& client, std::vector<UpgradedSet>& sets) {
     const Deadline deadline = Deadline::after(target_round);
     std::vector<kube::Reading<kube::Rollout>> readings;
+    readings.reserve(sets.size());
     for (const UpgradedSet& set : sets)
         readings.push_back(kube::read_rollout(client, set.rollout.set.meta.ns, set.rollout.set.meta.name, deadline));
     for (size_t i = 0; i < sets.size(); i++) {
@@ -175,6 +176,7 @@ std::string image_of(const std::vector<UpgradedSet>& sets, const kube::Pod& pod)
 
 Result<void> hold_sets(kube::Client& client, std::vector<UpgradedSet>& sets, bool& held) {
     std::vector<std::string> images_before;
+    images_before.reserve(sets.size());
     for (const UpgradedSet& set : sets) images_before.push_back(set.rollout.find(set.container)->image);
     for (size_t i = 0; i < sets.size(); i++) {
         const UpgradedSet& set = sets[i];
