@@ -56,7 +56,7 @@ TEST_CASE("keys in variables come first, then a web identity, then the profile")
 TEST_CASE("any text as a configuration is read or refused") {
     constexpr std::array words{"[",  "]", "default", "[default]",    "=",   " ", "\n",
                                "\n", "#", "s3",      "endpoint_url", "\xff"};
-    std::mt19937 random(3);
+    std::mt19937 random(3);  // NOLINT(cert-msc32-c,cert-msc51-cpp,bugprone-random-generator-seed): repeatable
     for (int i = 0; i < 50; i++) {
         std::string text;
         for (int n = 0; n < 200; n++) text += words[random() % words.size()];

@@ -63,7 +63,7 @@ struct Files {
 TEST_CASE_FIXTURE(Files, "every encoding is read back in pieces of any size, and never when it is cut") {
     const auto key = passphrase("right");
     REQUIRE(key->new_key(SealVersion::data));
-    std::mt19937 random(7);
+    std::mt19937 random(7);  // NOLINT(cert-msc32-c,cert-msc51-cpp,bugprone-random-generator-seed): repeatable
     for (const size_t size : {0, 1, 65535, 65536, 65537, 262144, 600'000}) {
         std::string text(size, 'x');
         for (size_t i = 0; i < size / 2; i++) text[size - 1 - i] = static_cast<char>(random());
