@@ -126,7 +126,8 @@ class Ends(Drilled):
         council, flags = self.allowed()
         process = council.master.process.pid
         fault, undo = f"kill -STOP {process}; sleep 40", f"kill -CONT {process}; sleep 40"
-        answer = self.drill("kill", *flags, "--override", "backup", *BRIEFLY, "--fault-command", fault, "--undo-command", undo)
+        answer = self.drill("kill", *flags, "--override", "backup", *BRIEFLY, "--fault-command", fault, "--undo-command", undo,
+                            "--expect", "lost<=10000")  # a frozen master may be replaced, and then loses writes
         self.assertLess(answer.seconds, 30, answer)
         self.assertRegex(answer.err, r"the --undo-command still runs, as process \d+, and is left alone")
         self.assertIn("--undo-command 'COMMAND &'", answer.err)
