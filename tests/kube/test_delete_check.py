@@ -166,7 +166,7 @@ class Deleting(unittest.TestCase):
     def test_a_backup_of_another_cluster_does_not_count(self):
         self.pods(self.workload("redis"), {"app.kubernetes.io/name": "redis"}, ["", ""])
         self.assertEqual(redisctl("backup", "rdb", "--kubeconfig", API.kubeconfig, "--via", "direct", "-n", self.ns, "--dir", self.backups).code, 0)
-        self.assertNotIn("DELETE_WITHOUT_BACKUP", self.check("--instance", "redis")[1])
+        self.assertNotIn("DELETE_WITHOUT_BACKUP", self.check("--instance", "redis", code=0)[1])
         manifest, = Path(self.backups).glob("*.json")
         manifest.write_text(json.dumps(json.loads(manifest.read_text()) | {"context": "staging", "identity": ["uid-in-another-cluster"]}))
         self.assertIn("DELETE_WITHOUT_BACKUP", self.check("--instance", "redis")[1])
