@@ -18,108 +18,28 @@ namespace {
 // again.
 constexpr size_t max_line_bytes = 64u << 10;
 
-struct Building {
-    size_t elements = 0;  // of all levels
-    std::optional<Error> error;
-};
+// hiredis moves its unread bytes after every scalar, so it gets them in small pieces.
+constexpr size_t feed_bytes = 4096;
 
-Error too_large(std::string message, std::string cause) {
-    return Error{ErrorCode::protocol, std::move(message), std::move(cause),
-                 "check that the address is that of a Redis or Sentinel", "REPLY_TOO_LARGE"};
+// hiredis' callbacks store the scalar in the Value that privdata points to.
+Value* store(const redisReadTask* task, Value value) {
+    return &(*static_cast<Value*>(task->privdata) = std::move(value));
 }
 
-// hiredis' callbacks. Returning nullptr stops its reader; what was wrong is kept in Building.
-// A child is put into its parent here: hiredis keeps only the root. Elements are added as they come, so that a header
-// alone allocates nothing; a pointer to an element stays good because its siblings come only when it is complete.
-Building& building(const redisReadTask* task) {
-    return *static_cast<Building*>(task->privdata);
-}
-
-void* refuse(const redisReadTask* task, Error error) {
-    building(task).error = std::move(error);
-    return nullptr;
-}
-
-void* refuse_resp3(const redisReadTask* task) {
-    return refuse(task,
-                  Error{ErrorCode::protocol, "the server answered in RESP3, which was not requested", {}, {}, {}});
-}
-
-void* add(const redisReadTask* task, Value value) {
-    if (!task->parent) return new Value(std::move(value));
-    if (++building(task).elements > Decoder::max_elements)
-        return refuse(task, too_large("the reply has too many elements",
-                                      fmt::format("the limit is {} elements", Decoder::max_elements)));
-    auto& siblings = static_cast<Value*>(task->parent->obj)->elements;
-    siblings.push_back(std::move(value));
-    return &siblings.back();
-}
-
-void* create_string(const redisReadTask* task, char* text, size_t size) {
-    Value value;
-    switch (task->type) {
-        case REDIS_REPLY_STRING:
-            value.type = Value::Type::string;
-            break;
-        case REDIS_REPLY_STATUS:
-            value.type = Value::Type::status;
-            break;
-        case REDIS_REPLY_ERROR:
-            value.type = Value::Type::error;
-            break;
-        default:
-            return refuse_resp3(task);
-    }
-    value.text.assign(text, size);
-    return add(task, std::move(value));
-}
-
-// The count is an int in hiredis 0.14 and a size_t since 1.0.
-template <class Count>
-void* create_array(const redisReadTask* task, Count count) {
-    if (task->type != REDIS_REPLY_ARRAY) return refuse_resp3(task);
-    if (std::cmp_less(count, 0) || std::cmp_greater(count, Decoder::max_elements))
-        return refuse(task,
-                      too_large(fmt::format("the reply is too large: it announces an array of {} elements", count),
-                                fmt::format("the limit is {} elements", Decoder::max_elements)));
-    size_t depth = 1;
-    for (const redisReadTask* above = task->parent; above; above = above->parent) ++depth;
-    if (depth > Decoder::max_depth)
-        return refuse(task, too_large("the reply is nested too deeply",
-                                      fmt::format("the limit is {} levels", Decoder::max_depth)));
-    Value value;
-    value.type = Value::Type::array;
-    return add(task, std::move(value));
-}
-
-void* create_integer(const redisReadTask* task, long long number) {
-    Value value;
-    value.type = Value::Type::integer;
-    value.integer = number;
-    return add(task, std::move(value));
-}
-
-void* create_nil(const redisReadTask* task) {
-    return add(task, Value{});
-}
-
-void free_root(void* root) {
-    delete static_cast<Value*>(root);
-}
-
-// Functions are set by name: the struct grew in the middle between 0.14 and 1.0.
-template <class Functions>
-Functions make_functions() {
-    Functions functions{};
-    functions.createString = create_string;
-    functions.createArray = create_array;
-    functions.createInteger = create_integer;
-    functions.createNil = create_nil;
-    functions.freeObject = free_root;
-    if constexpr (requires { functions.createDouble; })
-        functions.createDouble = [](const redisReadTask* task, double, char*, size_t) { return refuse_resp3(task); };
-    if constexpr (requires { functions.createBool; })
-        functions.createBool = [](const redisReadTask* task, int) { return refuse_resp3(task); };
+// Set by name: the struct grew in the middle between 0.14 and 1.0.
+redisReplyObjectFunctions scalar_functions() {
+    redisReplyObjectFunctions functions{};
+    functions.createString = [](const redisReadTask* task, char* text, size_t size) -> void* {
+        const Value::Type type = task->type == REDIS_REPLY_STATUS  ? Value::Type::status
+                                 : task->type == REDIS_REPLY_ERROR ? Value::Type::error
+                                                                   : Value::Type::string;
+        return store(task, {type, {text, size}, 0, {}});
+    };
+    functions.createInteger = [](const redisReadTask* task, long long number) -> void* {
+        return store(task, {Value::Type::integer, {}, number, {}});
+    };
+    functions.createNil = [](const redisReadTask* task) -> void* { return store(task, {}); };
+    functions.freeObject = [](void*) {};
     return functions;
 }
 
@@ -164,63 +84,128 @@ std::string encode(const Request& request) {
 }
 
 struct Decoder::Impl {
-    struct FreeReader {
-        void operator()(redisReader* reader) const { redisReaderFree(reader); }
+    struct OpenArray {
+        Value value;
+        size_t size;
     };
 
     Impl() {
-        static auto functions = make_functions<redisReplyObjectFunctions>();
+        static auto functions = scalar_functions();
         reader.reset(redisReaderCreateWithFunctions(&functions));
-        if (reader) reader->privdata = &building;  // the setter is a macro with a cast that no longer compiles
+        if (reader) reader->privdata = &scalar;  // the setter is a macro with a cast that no longer compiles
     }
 
     std::string_view unread() const { return {reader->buf + reader->pos, reader->len - reader->pos}; }
 
-    // A reply begins with one of the five types of RESP2; nothing else reaches hiredis, whose newer versions know more
-    // types. True when more bytes are needed to tell who speaks.
-    bool wait_for_stranger() {
-        auto said = unread();
-        if (std::string_view("+-:$*").find(said.front()) != std::string_view::npos) return false;
-        if (!answered) {
-            if (may_be_stranger(said)) return true;
-            building.error = name_stranger(said);
-        }
-        if (!building.error)
-            building.error = Error{ErrorCode::protocol,
-                                   "the server does not speak the Redis protocol",
-                                   fmt::format("it sent \"{}\"", printable(said.substr(0, 60))),
-                                   {},
-                                   "NOT_REDIS"};
-        return false;
+    tl::unexpected<Error> too_large(std::string message, size_t limit, std::string_view unit) const {
+        return fail(Error{ErrorCode::protocol, std::move(message), fmt::format("the limit is {} {}", limit, unit),
+                          has_answered ? "request less at once, for example with SCAN, HSCAN, LRANGE or GETRANGE"
+                                       : "check that the address is that of a Redis or Sentinel",
+                          "REPLY_TOO_LARGE"});
     }
 
-    // hiredis calls back when a string is complete: its announced length must be looked at while it waits.
-    // Of all types only a string can be waited for behind a whole line.
-    void check_incomplete() {
-        if (reply_bytes > max_reply_bytes) {
-            building.error = too_large("the reply is too large", fmt::format("the limit is {} bytes", max_reply_bytes));
-            return;
-        }
-        auto line = unread().substr(0, max_line_bytes);
-        auto end = line.find("\r\n");
-        if (end == std::string_view::npos) {
-            if (line.size() == max_line_bytes)
-                building.error = too_large("the reply has a line that is too long",
-                                           fmt::format("the limit is {} bytes", max_line_bytes));
-            return;
-        }
-        auto announced = parse_int(line.substr(0, end));
-        if (!announced || *announced > static_cast<int64_t>(max_reply_bytes))
-            building.error = too_large(fmt::format("the reply is too large: it announces a string of {} bytes",
-                                                   printable(line.substr(0, std::min<size_t>(end, 30)))),
-                                       fmt::format("the limit is {} bytes", max_reply_bytes));
+    static tl::unexpected<Error> violation(std::string cause) {
+        return fail(ErrorCode::protocol, "the reply violates the Redis protocol", std::move(cause));
     }
 
-    std::unique_ptr<redisReader, FreeReader> reader;
-    Building building;
-    bool inside = false;     // a reply has begun and is not complete
-    bool answered = false;   // a whole reply has come: it is a Redis
-    size_t reply_bytes = 0;  // fed since the last complete reply
+    // The next bytes are not RESP2. No error yet while more bytes could tell which protocol they are.
+    Result<void> check_other_protocol() const {
+        const std::string_view bytes = unread();
+        const std::string cause = fmt::format("it sent \"{}\"", printable(bytes.substr(0, 60)));
+        if (!open.empty()) return violation(cause);
+        if (!has_answered && may_be_stranger(bytes)) return {};
+        if (const std::optional<Error> known = name_stranger(bytes); known && !has_answered) return fail(*known);
+        return fail(Error{ErrorCode::protocol, "the server does not speak the Redis protocol", cause, {}, "NOT_REDIS"});
+    }
+
+    // The unread bytes up to the line's end; nullopt if that has not arrived.
+    Result<std::optional<std::string_view>> line() const {
+        const std::string_view bytes = unread().substr(0, max_line_bytes);
+        if (const size_t end = bytes.find("\r\n"); end != std::string_view::npos) return bytes.substr(0, end);
+        if (bytes.size() < max_line_bytes) return std::nullopt;
+        return too_large("the reply has a line that is too long", max_line_bytes, "bytes");
+    }
+
+    // Adds a complete value to its array, and closes the arrays that it fills.
+    Result<bool> complete(Value value) {
+        for (; !open.empty(); open.pop_back()) {
+            if (++elements > max_elements)
+                return too_large("the reply has too many elements", max_elements, "elements");
+            open.back().value.elements.push_back(std::move(value));
+            if (open.back().value.elements.size() < open.back().size) return true;
+            value = std::move(open.back().value);
+        }
+        reply = std::move(value);
+        return true;
+    }
+
+    Result<bool> read_array_header() {
+        TRY_ASSIGN(const std::optional<std::string_view> header, line());
+        if (!header) return false;
+        const std::optional<int64_t> size = parse_int(header->substr(1));
+        if (!size || *size < -1) return violation("an array has an invalid length");
+        if (std::cmp_greater(*size, max_elements))
+            return too_large(fmt::format("the reply is too large: it announces an array of {} elements", *size),
+                             max_elements, "elements");
+        if (open.size() == max_depth) return too_large("the reply is nested too deeply", max_depth, "levels");
+        reader->pos += header->size() + 2;
+        Value array{*size < 0 ? Value::Type::nil : Value::Type::array, {}, 0, {}};
+        if (*size <= 0) return complete(std::move(array));
+        open.push_back({std::move(array), static_cast<size_t>(*size)});
+        return true;
+    }
+
+    Result<bool> read_scalar() {
+        void* read = nullptr;
+        if (redisReaderGetReply(reader.get(), &read) != REDIS_OK) return violation(printable(reader->errstr));
+        in_scalar = read == nullptr;
+        if (!in_scalar) return complete(std::move(scalar));
+        // Only a string can be incomplete after a whole line, which then has its length.
+        TRY_ASSIGN(const std::optional<std::string_view> length, line());
+        if (!length || std::cmp_less_equal(parse_int(*length).value_or(INT64_MAX), max_reply_bytes)) return false;
+        return too_large(
+            fmt::format("the reply is too large: it announces a string of {} bytes", printable(length->substr(0, 30))),
+            max_reply_bytes, "bytes");
+    }
+
+    // False if hiredis needs more bytes.
+    Result<bool> read_item() {
+        if (in_scalar) return read_scalar();
+        if (unread().empty()) return false;
+        const char type = unread().front();
+        if (type == '*') return read_array_header();
+        if (type == '$' || type == '+' || type == '-' || type == ':') return read_scalar();
+        return check_other_protocol().map([] { return false; });
+    }
+
+    Result<std::optional<Value>> next() {
+        if (!reader) return fail(ErrorCode::internal, "out of memory for a reply");
+        while (!reply) {
+            TRY_ASSIGN(const bool has_read, read_item());
+            if (has_read) continue;
+            if (reply_bytes > max_reply_bytes) return too_large("the reply is too large", max_reply_bytes, "bytes");
+            const std::string_view piece = std::string_view(input).substr(fed, feed_bytes);
+            if (piece.empty()) return std::nullopt;
+            if (redisReaderFeed(reader.get(), piece.data(), piece.size()) != REDIS_OK)
+                return fail(ErrorCode::internal, "out of memory for a reply");
+            fed += piece.size();
+            reply_bytes += piece.size();
+        }
+        elements = 0;
+        has_answered = true;
+        reply_bytes = unread().size();
+        return std::exchange(reply, std::nullopt);
+    }
+
+    std::unique_ptr<redisReader, void (*)(redisReader*)> reader{nullptr, redisReaderFree};
+    std::string input;
+    size_t fed = 0;  // bytes of `input` that hiredis has
+    Value scalar;
+    std::vector<OpenArray> open;  // the outermost first
+    std::optional<Value> reply;
+    std::optional<Error> error;
+    size_t elements = 0, reply_bytes = 0;  // of the current reply
+    bool in_scalar = false, has_answered = false;
 };
 
 Decoder::Decoder() : impl_(std::make_unique<Impl>()) {}
@@ -229,32 +214,16 @@ Decoder::Decoder(Decoder&&) noexcept = default;
 Decoder& Decoder::operator=(Decoder&&) noexcept = default;
 
 void Decoder::feed(std::string_view bytes) {
-    auto& me = *impl_;
-    if (me.building.error || bytes.empty()) return;
-    me.reply_bytes += bytes.size();
-    if (!me.reader || redisReaderFeed(me.reader.get(), bytes.data(), bytes.size()) != REDIS_OK)
-        me.building.error = Error{ErrorCode::internal, "out of memory for a reply", {}, {}, {}};
+    if (impl_->error) return;
+    if (impl_->fed >= impl_->input.size() / 2) impl_->input.erase(0, std::exchange(impl_->fed, 0));
+    impl_->input += bytes;
 }
 
 Result<std::optional<Value>> Decoder::next() {
-    auto& me = *impl_;
-    if (me.building.error) return fail(*me.building.error);
-    if (!me.reader || (!me.inside && me.unread().empty())) return std::nullopt;
-    if (!me.inside && me.wait_for_stranger()) return std::nullopt;
-
-    void* root = nullptr;
-    if (!me.building.error && redisReaderGetReply(me.reader.get(), &root) != REDIS_OK && !me.building.error)
-        me.building.error =
-            Error{ErrorCode::protocol, "the reply violates the Redis protocol", printable(me.reader->errstr), {}, {}};
-    std::unique_ptr<Value> reply(static_cast<Value*>(root));
-    if (!me.building.error && !reply) me.check_incomplete();
-    if (me.building.error) return fail(*me.building.error);
-    me.inside = !reply;
-    if (!reply) return std::nullopt;
-    me.building.elements = 0;
-    me.answered = true;
-    me.reply_bytes = me.unread().size();
-    return std::move(*reply);
+    if (impl_->error) return fail(*impl_->error);
+    Result<std::optional<Value>> reply = impl_->next();
+    if (!reply) impl_->error = reply.error();
+    return reply;
 }
 
 }  // namespace redisctl::redis

@@ -1,4 +1,5 @@
-// RESP2 on bytes: no I/O. hiredis does the reading, with our caps, because its own reader trusts every size that the peer names.
+// RESP2 on bytes: no I/O. hiredis reads the scalars. Arrays are assembled here, because hiredis 0.14 stops at 7 levels
+// and trusts every size that the peer announces.
 #pragma once
 
 #include "base/result.h"
@@ -23,7 +24,7 @@ class Decoder {
     // No reply may hold more: elements of all levels together, bytes while it is incomplete (also announced ones), levels of nesting.
     static constexpr size_t max_elements = 1'000'000;
     static constexpr size_t max_reply_bytes = 64u << 20;
-    static constexpr size_t max_depth = 7;  // hiredis 0.14's own limit; newer ones allow 9
+    static constexpr size_t max_depth = 64;
 
     Decoder();
     ~Decoder();

@@ -129,13 +129,14 @@ TEST_CASE("sizes that the peer announces are refused before anything is kept") {
 }
 
 TEST_CASE("nesting has a limit") {
-    std::string seven, eight;
-    for (int i = 0; i < 7; ++i) seven += "*1\r\n";
-    for (int i = 0; i < 8; ++i) eight += "*1\r\n";
-    check_decode(seven + ":1\r\n", {"[[[[[[[:1]]]]]]]", "…"});
-    CHECK(error_of(eight) ==
-          "REPLY_TOO_LARGE: the reply is nested too deeply | the limit is 7 levels | check that the address is that of "
-          "a Redis or Sentinel");
+    std::string deepest;
+    for (size_t i = 0; i < Decoder::max_depth; ++i) deepest += "*1\r\n";
+    check_decode(deepest + ":1\r\n", {std::string(64, '[') + ":1" + std::string(64, ']'), "…"});
+    CHECK(
+        error_of(deepest + "*1\r\n") ==
+        "REPLY_TOO_LARGE: the reply is nested too deeply | the limit is 64 levels | check that the address is that of "
+        "a Redis or Sentinel");
+    CHECK(error_of("+OK\r\n" + deepest + "*1\r\n").ends_with("HSCAN, LRANGE or GETRANGE"));
 }
 
 TEST_CASE("the elements of all levels together have a limit") {
@@ -212,7 +213,9 @@ TEST_CASE("types of RESP3 and broken framing are errors") {
         CHECK(error_of(bytes).starts_with("NOT_REDIS: the server does not speak the Redis protocol"));
         CHECK(error_of("*2\r\n:1\r\n%1\r\n+a\r\n+b\r\n").starts_with("PROTOCOL: "));
     }
-    CHECK(error_of("*1\r\nx\r\n").starts_with("PROTOCOL: the reply violates the Redis protocol | Protocol error"));
+    CHECK(error_of("*1\r\nx\r\n").starts_with("PROTOCOL: the reply violates the Redis protocol | it sent \"x"));
+    CHECK(error_of("*x\r\n").starts_with("PROTOCOL: "));
+    CHECK(error_of("*-2\r\n").starts_with("PROTOCOL: "));
 }
 
 TEST_CASE("after an error nothing comes any more") {
