@@ -11,12 +11,6 @@ Sha256::Sha256() : context_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
     EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr);
 }
 
-Sha256 Sha256::copy() const {
-    Sha256 other;
-    EVP_MD_CTX_copy_ex(other.context_.get(), context_.get());
-    return other;
-}
-
 void Sha256::add(std::string_view bytes) {
     EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size());
 }

@@ -12,7 +12,6 @@ namespace redisctl {
 class Sha256 {
   public:
     Sha256();
-    Sha256 copy() const;  // of what was added so far, to go on with by itself
 
     void add(std::string_view bytes);
     // In hexadecimal, as sha256sum prints it. Ends it.

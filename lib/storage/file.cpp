@@ -47,10 +47,27 @@ std::string Encoding::ending() const {
     return std::string(compressed ? ".zst" : "") + (passphrase ? ".sealed" : "");
 }
 
+void Digester::add(std::string_view bytes) {
+    constexpr size_t batch_bytes = 2u << 20;
+    bytes_ += bytes.size();
+    filling_ += bytes;
+    if (filling_.size() < batch_bytes) return;
+    if (job_.valid()) job_.get();
+    filling_.swap(hashing_);
+    filling_.clear();
+    // If no thread can be started, get() runs the job.
+    job_ = std::async(std::launch::async | std::launch::deferred, [this] { sha256_.add(hashing_); });
+}
+
+Digest Digester::finish() {
+    if (job_.valid()) job_.get();
+    sha256_.add(filling_);
+    return {bytes_, sha256_.hex()};
+}
+
 FileWriter::FileWriter(std::unique_ptr<Upload> upload, const Encoding& encoding) : upload_(std::move(upload)) {
     input_ = [this](std::string_view bytes) {
-        sha256_.add(bytes);
-        bytes_ += bytes.size();
+        digester_.add(bytes);
         return upload_->write(bytes);
     };
     const auto prepend = [this](std::unique_ptr<Stage> stage) {
@@ -65,7 +82,7 @@ Result<Digest> FileWriter::finish() {
     for (const std::unique_ptr<Stage>& stage : stages_) TRY(stage->finish());
     stages_.clear();
     TRY(upload_->finish());
-    return Digest{bytes_, sha256_.hex()};
+    return digester_.finish();
 }
 
 Result<FileRead> read_file(Storage& storage, const std::string& path, Passphrase& passphrase, const Consumer& consume) {
@@ -77,17 +94,16 @@ Result<FileRead> read_file(Storage& storage, const std::string& path, Passphrase
         return file.encrypted ? passphrase.decryptor(out) : nullptr;
     };
     DetectingStage decrypt(decryptor_for, std::bind_front(&Stage::write, &decompress));
-    Sha256 sha256;
+    Digester digester;
     TRY(storage.read(path, [&](std::string_view bytes) {
-        sha256.add(bytes);
-        file.stored.bytes += bytes.size();
+        digester.add(bytes);
         if (decoded) decoded = decrypt.write(bytes);
         return consumed;
     }));
     if (decoded) decoded = decrypt.finish();
     if (decoded) decoded = decompress.finish();
     TRY(consumed);
-    file.stored.sha256 = sha256.hex();
+    file.stored = digester.finish();
     if (!decoded) file.undecoded = std::move(decoded).error();
     return file;
 }

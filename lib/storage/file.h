@@ -8,6 +8,7 @@
 #include "storage/storage.h"
 
 #include <cstdint>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -30,6 +31,19 @@ struct Digest {
     bool operator==(const Digest&) const = default;
 };
 
+// Hashes on a second thread, because without SHA instructions hashing takes longer than the transfer itself.
+class Digester {
+  public:
+    void add(std::string_view bytes);
+    Digest finish();
+
+  private:
+    Sha256 sha256_;
+    uint64_t bytes_ = 0;
+    std::string filling_, hashing_;
+    std::future<void> job_;  // uses sha256_ and hashing_; its destructor waits, so it is the last member
+};
+
 // Errors: those of the Upload.
 class FileWriter {
   public:
@@ -45,8 +59,7 @@ class FileWriter {
     std::unique_ptr<Upload> upload_;
     std::vector<std::unique_ptr<Stage>> stages_;  // in the order of the data
     Consumer input_;
-    Sha256 sha256_;
-    uint64_t bytes_ = 0;
+    Digester digester_;
 };
 
 struct FileRead {
