@@ -183,6 +183,19 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
     }
 }
 
+std::vector<std::string> wrap_words(std::string_view text, size_t width) {
+    std::vector<std::string> lines;
+    size_t used = 0;
+    for (const std::string_view word : split(text, ' ')) {
+        const size_t taken = display_width(word);
+        const bool fits = !lines.empty() && used + 1 + taken <= width;
+        if (fits) lines.back().append(1, ' ').append(word);
+        if (!fits) lines.emplace_back(word);
+        used = fits ? used + 1 + taken : taken;
+    }
+    return lines.empty() ? std::vector<std::string>(1) : lines;
+}
+
 std::string_view trim(std::string_view text) {
     constexpr std::string_view blanks = " \t\r\n\v\f";
     size_t first = text.find_first_not_of(blanks);

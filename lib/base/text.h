@@ -48,6 +48,9 @@ std::string as_utf8(std::string text);
 // Display columns that the text takes in a terminal (wide and combining characters counted).
 size_t display_width(std::string_view text);
 
+// Breaks the text at blanks into lines of at most `width` columns. A longer word stays whole.
+std::vector<std::string> wrap_words(std::string_view text, size_t width);
+
 std::vector<std::string_view> split(std::string_view text, char separator);
 std::string_view trim(std::string_view text);
 std::string lower(std::string_view text);

@@ -18,8 +18,8 @@ namespace {
 Result<Fd> open_terminal(const std::string& flag) {
     Fd terminal(::open("/dev/tty", O_RDWR | O_CLOEXEC));
     if (terminal) return terminal;
-    return fail(Error{ErrorCode::refused, "not confirmed: there is no terminal to ask on",
-                      "this change needs a confirmation", flag, "NOT_CONFIRMED"});
+    return fail(Error{ErrorCode::refused, "not confirmed: stdin is not a terminal", "this change needs a confirmation",
+                      flag, "NOT_CONFIRMED"});
 }
 
 }  // namespace

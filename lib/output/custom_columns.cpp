@@ -30,7 +30,7 @@ Table custom_table(const std::vector<CustomColumn>& columns, const nlohmann::ord
         for (const CustomColumn& column : columns) {
             std::string text;
             for (const nlohmann::ordered_json* value : column.path.find(item))
-                text += (text.empty() ? "" : ",") + value_text(*value);
+                if (!value->is_null()) text += (text.empty() ? "" : ",") + value_text(*value);
             row.emplace_back(text.empty() ? std::string("<none>") : std::move(text));
         }
     };

@@ -1,12 +1,14 @@
 #include "output/json_path.h"
 
 #include "base/text.h"
+#include "base/unicode.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cctype>
+#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -21,7 +23,7 @@ struct Step;
 using Path = std::vector<Step>;
 
 struct Step {
-    enum class What { root, field, all, descend, slice, one_of, where } what = What::field;
+    enum class What { field, all, descend, slice, one_of, where } what = What::field;
     std::string name = {};                      // field
     std::optional<int64_t> from = {}, to = {};  // slice; negative: from the end
     int64_t every = 1;
@@ -52,7 +54,7 @@ class Parser {
   public:
     explicit Parser(std::string_view text) : text_(text) {}
 
-    // Up to the end of the text, or of the range that it is in.
+    // Up to the end of the text, or to the {end} of the enclosing range.
     Result<Parts> parts(int depth = 0) {
         Parts parts;
         while (at_ < text_.size()) {
@@ -70,7 +72,7 @@ class Parser {
                 return parts;
             }
             if (take("range ")) {
-                if (depth == deepest) return wrong("there are too many ranges inside one another");
+                if (depth == deepest) return wrong("ranges are nested too deeply");
                 blanks();
                 TRY_ASSIGN(Path path, this->path(depth));
                 blanks();
@@ -81,14 +83,13 @@ class Parser {
             }
             TRY(in_braces(parts, depth));
         }
-        if (depth > 0) return wrong("{range} has no {end}");
         return parts;
     }
 
     // Without braces, and nothing else.
     Result<Parts> path_alone() {
         TRY_ASSIGN(Path path, this->path(0));
-        if (at_ < text_.size()) return wrong("this belongs to no path");
+        if (at_ < text_.size()) return wrong("unexpected text");
         return Parts{{Part::What::path, {}, std::move(path), {}}};
     }
 
@@ -108,13 +109,10 @@ class Parser {
     }
 
     Result<Path> path(int depth) {
-        if (depth >= deepest) return wrong("there are too many filters inside one another");
+        if (depth >= deepest) return wrong("filters are nested too deeply");
         Path path;
         const size_t begin = at_;
-        if (take("$"))
-            path.push_back({Step::What::root});
-        else
-            take("@");
+        if (!take("$")) take("@");  // in kubectl both are the current value, also inside a range
         while (at_ < text_.size()) {
             if (take("..")) {
                 path.push_back({Step::What::descend});
@@ -179,7 +177,8 @@ class Parser {
         Step step{Step::What::slice};
         TRY_ASSIGN(step.from, number());
         if (!take(":")) {
-            if (!step.from) return wrong("a number, a name in quotes or * is missing");
+            if (!step.from && !peek(']')) return wrong("a number, a name in quotes or * is missing");
+            step.from = step.from.value_or(0);
             if (*step.from != -1) step.to = *step.from + 1;
             return step;
         }
@@ -187,7 +186,7 @@ class Parser {
         if (!take(":")) return step;
         TRY_ASSIGN(const std::optional<int64_t> every, number());
         step.every = every.value_or(1);
-        if (step.every < 1) return wrong("a step is at least 1");
+        if (step.every < 1) return wrong("the step must be at least 1");
         return step;
     }
 
@@ -197,7 +196,7 @@ class Parser {
         while (at_ < text_.size() && std::isdigit(static_cast<unsigned char>(text_[at_]))) at_++;
         if (at_ == begin) return std::optional<int64_t>();
         const std::optional<int64_t> value = parse_int(text_.substr(begin, at_ - begin));
-        if (!value || std::abs(*value) > most_items) return wrong("this is no number of an item");
+        if (!value || std::abs(*value) > most_items) return wrong("the index is invalid");
         return value;
     }
 
@@ -232,15 +231,35 @@ class Parser {
         const char quote = text_[at_++];
         std::string out;
         while (at_ < text_.size() && !peek(quote)) {
-            char c = text_[at_++];
-            if (c == '\\' && at_ < text_.size()) {
-                c = text_[at_++];
-                c = c == 'n' ? '\n' : c == 't' ? '\t' : c == 'r' ? '\r' : c;
+            const char c = text_[at_++];
+            if (c != '\\' || at_ == text_.size()) {
+                out += c;
+                continue;
             }
-            out += c;
+            TRY_ASSIGN(const std::string unescaped, escape());
+            out += unescaped;
         }
         TRY(close(quote));
         return out;
+    }
+
+    // What follows a backslash, as in a Go string.
+    Result<std::string> escape() {
+        constexpr std::string_view letters = "abfnrtv", controls = "\a\b\f\n\r\t\v";
+        const char kind = text_[at_++];
+        if (const size_t at = letters.find(kind); at != letters.npos) return std::string(1, controls[at]);
+        const bool is_octal = kind >= '0' && kind <= '3';
+        const size_t digits = is_octal ? 3 : kind == 'x' ? 2 : kind == 'u' ? 4 : kind == 'U' ? 8 : 0;
+        if (digits == 0) return std::string(1, kind);
+        const std::string_view number = text_.substr(at_ - (is_octal ? 1 : 0), digits);
+        uint32_t value = 0;
+        const char* end = std::from_chars(number.data(), number.data() + number.size(), value, is_octal ? 8 : 16).ptr;
+        if (end != number.data() + digits || value > 0x10ffff) return wrong("the escape sequence is invalid");
+        at_ += digits - (is_octal ? 1 : 0);
+        if (digits < 4) return std::string(1, static_cast<char>(value));
+        std::string utf8;
+        append_utf8(utf8, value);
+        return utf8;
     }
 
     bool peek(char c) const { return at_ < text_.size() && text_[at_] == c; }
@@ -268,7 +287,7 @@ class Parser {
     size_t at_ = 0;
 };
 
-Found follow(const Path& path, Found found, const Json& root);
+Result<Found> follow(const Path& path, Found found);
 
 bool holds(const std::string& compare, const Json& left, const Json& right) {
     const bool same_kind = left.type() == right.type() || (left.is_number() && right.is_number());
@@ -280,10 +299,10 @@ bool holds(const std::string& compare, const Json& left, const Json& right) {
     return compare == "<=" ? left <= right : left >= right;
 }
 
-bool passes(const Step& step, const Json& item, const Json& root) {
-    const Found left = follow(step.left, {&item}, root);
+bool passes(const Step& step, const Json& item) {
+    const Found left = follow(step.left, {&item}).value_or(Found{});
     if (step.compare.empty()) return !left.empty();
-    const Found right = step.right.empty() ? Found{&step.literal} : follow(step.right, {&item}, root);
+    const Found right = step.right.empty() ? Found{&step.literal} : follow(step.right, {&item}).value_or(Found{});
     return left.size() == 1 && right.size() == 1 && holds(step.compare, *left.front(), *right.front());
 }
 
@@ -294,23 +313,26 @@ void descend(const Json& value, Found& out) {
     for (const Json& inner : value) descend(inner, out);
 }
 
-void slice(const Step& step, const Json& array, Found& out) {
+Result<void> slice(const Step& step, const Json& array, Found& out) {
     const auto size = static_cast<int64_t>(array.size());
-    const auto place = [&](int64_t at) { return std::clamp<int64_t>(at < 0 ? at + size : at, 0, size); };
-    const int64_t end = step.to ? place(*step.to) : size;
-    for (int64_t at = place(step.from.value_or(0)); at < end; at += step.every)
-        out.push_back(&array[static_cast<size_t>(at)]);
+    const auto index = [&](int64_t at) { return at < 0 ? at + size : at; };
+    const int64_t begin = index(step.from.value_or(0)), end = index(step.to.value_or(size));
+    if (begin != end && (begin < 0 || begin > end || end > size))
+        return fail(ErrorCode::io, "the jsonpath template cannot be printed",
+                    fmt::format("array index out of bounds: index {}, length {}",
+                                begin < 0 || begin >= size ? begin : end - 1, size),
+                    "use -o json to see the document");
+    for (int64_t at = begin; at < end; at += step.every) out.push_back(&array[static_cast<size_t>(at)]);
+    return {};
 }
 
-Found follow(const Path& path, Found found, const Json& root) {
+Result<Found> follow(const Path& path, Found found) {
     for (const Step& step : path) {
         Found next;
-        if (step.what == Step::What::root) next = {&root};
-        if (step.what == Step::What::one_of)
-            for (const Path& choice : step.choices) {
-                const Found some = follow(choice, found, root);
-                next.insert(next.end(), some.begin(), some.end());
-            }
+        for (const Path& choice : step.choices) {
+            TRY_ASSIGN(const Found some, follow(choice, found));
+            next.insert(next.end(), some.begin(), some.end());
+        }
         for (const Json* value : found) {
             if (step.what == Step::What::field && value->is_object() && value->contains(step.name))
                 next.push_back(&(*value)[step.name]);
@@ -319,39 +341,36 @@ Found follow(const Path& path, Found found, const Json& root) {
             else if (step.what == Step::What::descend)
                 descend(*value, next);
             else if (step.what == Step::What::slice && value->is_array())
-                slice(step, *value, next);
+                TRY(slice(step, *value, next));
             else if (step.what == Step::What::where && value->is_array())
                 for (const Json& item : *value)
-                    if (passes(step, item, root)) next.push_back(&item);
+                    if (passes(step, item)) next.push_back(&item);
         }
         found = std::move(next);
     }
     return found;
 }
 
-void write(const Parts& parts, const Json& here, const Json& root, std::string& out) {
+Result<void> write(const Parts& parts, const Json& here, std::string& out) {
     for (const Part& part : parts) {
-        if (part.what == Part::What::text) {
-            out += part.text;
-            continue;
-        }
-        const Found found = follow(part.path, {&here}, root);
-        for (const Json* value : found) {
-            if (part.what == Part::What::range) {
-                write(part.inner, *value, root, out);
-                continue;
-            }
-            if (value != found.front()) out += ' ';
-            out += value_text(*value);
+        out += part.text;
+        if (part.what == Part::What::text) continue;
+        TRY_ASSIGN(const Found found, follow(part.path, {&here}));
+        for (size_t i = 0; i < found.size(); i++) {
+            if (part.what == Part::What::range)
+                TRY(write(part.inner, *found[i], out));
+            else
+                out += (i > 0 ? " " : "") + value_text(*found[i]);
         }
     }
+    return {};
 }
 
 }  // namespace
 
 std::string value_text(const Json& value) {
-    if (value.is_null()) return {};
-    return value.is_string() ? value.get<std::string>() : value.dump(-1, ' ', false, Json::error_handler_t::replace);
+    return value.is_string() ? value.get<std::string>()
+                             : nlohmann::json(value).dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
 Result<JsonPath> JsonPath::parse(std::string_view text) {
@@ -360,16 +379,16 @@ Result<JsonPath> JsonPath::parse(std::string_view text) {
     return JsonPath(std::make_shared<const Parts>(std::move(parts)));
 }
 
-std::string JsonPath::text(const Json& document) const {
+Result<std::string> JsonPath::text(const Json& document) const {
     std::string out;
-    write(*parts_, document, document, out);
+    TRY(write(*parts_, document, out));
     return out;
 }
 
 Found JsonPath::find(const Json& document) const {
     Found found;
     for (const Part& part : *parts_)
-        for (const Json* value : follow(part.path, {&document}, document)) found.push_back(value);
+        for (const Json* value : follow(part.path, {&document}).value_or(Found{})) found.push_back(value);
     return found;
 }
 

@@ -17,8 +17,9 @@ class JsonPath {
     // A path alone needs no braces. Errors (usage): what is wrong, and where.
     static Result<JsonPath> parse(std::string_view text);
 
-    // Several values of one path are separated by a blank. What is missing leaves no trace; an object or array is JSON.
-    std::string text(const nlohmann::ordered_json& document) const;
+    // Several values of one path are separated by a blank. A missing field prints nothing.
+    // Errors: io, for an index out of range.
+    Result<std::string> text(const nlohmann::ordered_json& document) const;
     // All that its paths lead to.
     std::vector<const nlohmann::ordered_json*> find(const nlohmann::ordered_json& document) const;
 
@@ -30,7 +31,7 @@ class JsonPath {
     std::shared_ptr<const std::vector<Part>> parts_;
 };
 
-// "production", "6379", "true"; nothing for null; an object or array as JSON on one line.
+// A string as it is; all else as JSON on one line, with sorted keys as in kubectl.
 std::string value_text(const nlohmann::ordered_json& value);
 
 }  // namespace redisctl::output

@@ -26,9 +26,9 @@ bool told_by(const std::vector<Finding>& findings, const ErrorItem& item) {
 }  // namespace
 
 Result<void> Output::print(Document& document) {
-    std::string text = is_template(settings_.format)
-                           ? by_template(document.json())
-                           : render(document, settings_.format, settings_.headers, settings_.out);
+    TRY_ASSIGN(std::string text, is_template(settings_.format)
+                                     ? by_template(document.json())
+                                     : render(document, settings_.format, settings_.headers, settings_.out));
     if (is_whole_document(settings_.format)) return write(text);
 
     bool beside = settings_.headers == Headers::shown && settings_.format != Format::name &&
@@ -50,7 +50,8 @@ Result<void> Output::print(Document& document) {
 }
 
 Result<void> Output::print_line(const nlohmann::ordered_json& document) {
-    if (is_template(settings_.format)) return write(by_template(document));
+    if (is_template(settings_.format))
+        return by_template(document).and_then([&](const std::string& text) { return write(text); });
     return write(json_text(document, Layout::line));
 }
 
@@ -75,7 +76,7 @@ Result<void> Output::clear_screen() {
     return write("\x1b[H\x1b[J");  // ECMA-48: the cursor to the top, and nothing on the screen
 }
 
-std::string Output::by_template(const nlohmann::ordered_json& document) const {
+Result<std::string> Output::by_template(const nlohmann::ordered_json& document) const {
     if (settings_.path) return settings_.path->text(document);
     const Headers headers = printed_ ? Headers::hidden : settings_.headers;
     return render_table(custom_table(settings_.columns, document), Detail::wide, headers, settings_.out);

@@ -30,7 +30,7 @@ class Output : public Messages {
     bool closed() const { return closed_; }    // nobody reads any more: a follower may stop
 
   private:
-    std::string by_template(const nlohmann::ordered_json& document) const;
+    Result<std::string> by_template(const nlohmann::ordered_json& document) const;
 
     bool printed_ = false, closed_ = false;
 };

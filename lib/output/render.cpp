@@ -76,10 +76,15 @@ std::string render_findings(const std::vector<Finding>& findings, const Terminal
             nodes.empty() || (nodes.size() == 1 && finding.message.find(finding.node) != std::string::npos);
         out +=
             paint(padded(severity_name(finding.severity), severity_width), tone_of(finding.severity), terminal) + "  ";
-        out += padded(printable(finding.code), code_width) + "  ";
-        if (several && !finding.instance.empty()) out += printable(finding.instance) + ": ";
-        if (!named) out += fmt::format("{}: ", fmt::join(nodes, ", "));
-        out += printable(finding.message) + '\n';
+        std::string text;
+        if (several && !finding.instance.empty()) text += printable(finding.instance) + ": ";
+        if (!named) text += fmt::format("{}: ", fmt::join(nodes, ", "));
+        text += printable(finding.message);
+        // A message that would wrap starts on its own line.
+        if (terminal.columns > 0 && severity_width + code_width + 4 + display_width(text) > terminal.columns)
+            out += printable(finding.code) + "\n  " + paragraph(text, Tone::plain, terminal, 2);
+        else
+            out += padded(printable(finding.code), code_width) + "  " + text + '\n';
         std::string_view before = "  hint: ";
         if (finding.hint.empty()) continue;
         for (std::string_view line : split(finding.hint, '\n')) {

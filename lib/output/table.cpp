@@ -3,147 +3,193 @@
 #include "base/text.h"
 #include "base/unicode.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
-#include <numeric>
+#include <limits>
+#include <span>
 #include <utility>
 
 namespace redisctl::output {
 
 namespace {
 
-constexpr size_t kGap = 3;
-constexpr size_t kNarrowestText = 12;
-constexpr std::string_view kEllipsis = "\xe2\x80\xa6";
+constexpr size_t column_gap = 3, min_sentence_width = 24;
 
-struct Shown {
-    std::string text;
-    Tone tone = Tone::plain;
+struct Field {
+    const Column* column;
+    std::vector<Cell> cells;  // printable; the title is the first
+    size_t width = 0;
+    size_t min_width = 0;  // with its sentences wrapped
+    bool has_commands = false;
 };
+using Fields = std::vector<Field>;
 
-using Row = std::vector<Shown>;
+// A wrapped command could not be pasted.
+bool is_command(std::string_view text) {
+    return text.starts_with("redisctl ") || text.starts_with("kubectl ") || text.starts_with("helm ");
+}
 
-struct Grid {
-    std::vector<const Column*> columns;
-    std::vector<size_t> widths;
-    std::vector<Row> rows;  // the titles are the first
-
-    size_t width() const { return std::accumulate(widths.begin(), widths.end(), kGap * (widths.size() - 1)); }
-    void measure(size_t column) {
-        widths[column] = 0;
-        for (const Row& row : rows) widths[column] = std::max(widths[column], display_width(row[column].text));
-    }
-};
-
-// Names, IDs, paths and times have no blanks. Before those of a tree stand its branches.
-bool is_prose(std::string_view text) {
+// The branches of a tree do not count as words.
+bool is_sentence(std::string_view text) {
     const size_t begin = text.find_first_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/");
-    return begin != text.npos && text.find(' ', begin) != text.npos;
+    return begin != std::string_view::npos && text.find(' ', begin) != std::string_view::npos && !is_command(text);
 }
 
-// The first `width` columns of printable text, the last of them an ellipsis.
-std::string cut(const std::string& text, size_t width) {
-    size_t taken = 0, at = 0;
-    while (at < text.size()) {
-        CodePoint point = decode_utf8(text, at);
-        size_t wide = column_width(point.value);
-        if (taken + wide + 1 > width) break;
-        taken += wide;
-        at += point.length;
+Field measure(const Table& table, size_t index, Headers headers) {
+    Field field{&table.columns[index], {}};
+    field.cells.emplace_back(headers == Headers::shown ? printable(field.column->title) : "", Tone::strong);
+    for (const std::vector<Cell>& row : table.rows)
+        field.cells.emplace_back(row.at(index).text.empty() ? "-" : printable(row[index].text), row[index].tone);
+    for (const Cell& cell : field.cells) {
+        size_t width = display_width(cell.text);
+        field.width = std::max(field.width, width);
+        field.has_commands = field.has_commands || is_command(cell.text);
+        if (width > min_sentence_width && is_sentence(cell.text)) {
+            width = min_sentence_width;
+            for (const std::string_view word : split(cell.text, ' ')) width = std::max(width, display_width(word));
+        }
+        field.min_width = std::max(field.min_width, width);
     }
-    return text.substr(0, at).append(kEllipsis);
+    return field;
 }
 
-// The end of what all names of the column begin with, where they have parts: "shop-redis-" of shop-redis-0 and -1.
-size_t common_beginning(const Grid& grid, size_t column) {
-    if (grid.rows.size() < 3 || grid.columns[column]->align == Align::right) return 0;
-    std::string_view first = grid.rows[1][column].text;
-    for (size_t i = 1; i < grid.rows.size(); i++) {
-        const std::string_view text = grid.rows[i][column].text;
-        if (is_prose(text)) return 0;
-        size_t same = 0;
-        while (same < std::min(first.size(), text.size()) && first[same] == text[same]) same++;
-        first = first.substr(0, same);
-    }
-    const size_t sign = first.find_last_of("-./:_");
-    return sign == first.npos ? 0 : sign + 1;
+size_t total(const Fields& fields, size_t Field::*width) {
+    size_t sum = column_gap * (fields.size() - 1);
+    for (const Field& field : fields) sum += field.*width;
+    return sum;
 }
 
-// Names give up their common beginning, prose its end; then the last columns go. No name is cut.
-void fit(Grid& grid, size_t limit) {
-    for (size_t column = 0; column < grid.columns.size() && grid.width() > limit; column++) {
-        const size_t begin = common_beginning(grid, column);
-        if (begin < kEllipsis.size()) continue;
-        for (size_t i = 1; i < grid.rows.size(); i++) grid.rows[i][column].text.replace(0, begin, kEllipsis);
-        grid.measure(column);
+// Wraps at blanks, and breaks a word only if it is wider than the column.
+std::vector<std::string> lines_of_cell(const std::string& text, size_t width) {
+    if (display_width(text) <= width) return {text};
+    std::vector<std::string> lines;
+    for (const std::string& line : wrap_words(text, width)) {
+        lines.emplace_back();
+        for (size_t at = 0, used = 0; at < line.size();) {
+            const CodePoint point = decode_utf8(line, at);
+            used += column_width(point.value);
+            if (used > width) {
+                lines.emplace_back();
+                used = column_width(point.value);
+            }
+            lines.back().append(line, at, point.length);
+            at += point.length;
+        }
     }
-    std::vector<size_t> least;
-    for (size_t column = 0; column < grid.columns.size(); column++) {
-        size_t width = grid.columns[column]->align == Align::left ? kNarrowestText : grid.widths[column];
-        for (const Row& row : grid.rows)
-            if (&row == &grid.rows.front() || !is_prose(row[column].text))
-                width = std::max(width, display_width(row[column].text));
-        least.push_back(width);
-    }
-    while (grid.width() > limit) {
-        size_t widest = grid.widths.size();
-        for (size_t i = 0; i < grid.widths.size(); i++)
-            if (grid.widths[i] > least[i] && (widest == grid.widths.size() || grid.widths[i] > grid.widths[widest]))
-                widest = i;
-        if (widest == grid.widths.size()) break;
-        grid.widths[widest]--;
-    }
-    while (grid.width() > limit && grid.columns.size() > 2) {
-        grid.columns.pop_back();
-        grid.widths.pop_back();
-        for (Row& row : grid.rows) row.pop_back();
-    }
+    return lines;
 }
 
-void append_row(std::string& out, const Row& row, const std::vector<const Column*>& columns,
-                const std::vector<size_t>& widths, const Terminal& terminal) {
-    for (size_t i = 0; i < row.size(); ++i) {
-        std::string text = display_width(row[i].text) > widths[i] ? cut(row[i].text, widths[i]) : row[i].text;
-        std::string blanks(widths[i] - display_width(text), ' ');
-        bool last = i + 1 == row.size();
-        if (columns[i]->align == Align::right) out += blanks;
-        out += paint(text, row[i].tone, terminal);
-        if (columns[i]->align == Align::left && !last) out += blanks;
-        if (!last) out.append(kGap, ' ');
+// Narrows the widest columns that can wrap until the table is within `limit`, and draws it.
+std::string draw(Fields fields, size_t limit, Headers headers, const Terminal& terminal) {
+    const auto width_if_wrappable = [](const Field& field) { return field.width > field.min_width ? field.width : 0; };
+    for (Field& field : fields) field.width = std::min(field.width, std::max(limit, field.min_width));
+    while (total(fields, &Field::width) > limit) std::ranges::max_element(fields, {}, width_if_wrappable)->width--;
+    std::string out;
+    std::vector<std::vector<std::string>> lines(fields.size());
+    for (size_t row = headers == Headers::shown ? 0 : 1; row < fields.front().cells.size(); row++) {
+        size_t height = 0;
+        for (size_t i = 0; i < fields.size(); i++) {
+            lines[i] = lines_of_cell(fields[i].cells[row].text, fields[i].width);
+            height = std::max(height, lines[i].size());
+        }
+        for (size_t line = 0; line < height; line++) {
+            size_t blanks = 0;
+            for (size_t i = 0; i < fields.size(); i++) {
+                const std::string_view text = line < lines[i].size() ? lines[i][line] : std::string_view();
+                const size_t padding = fields[i].width - display_width(text);
+                const bool is_right = fields[i].column->align == Align::right;
+                blanks += is_right ? padding : 0;
+                if (!text.empty())
+                    out.append(std::exchange(blanks, 0), ' ').append(paint(text, fields[i].cells[row].tone, terminal));
+                blanks += column_gap + (is_right ? 0 : padding);
+            }
+            out += '\n';
+        }
     }
-    out += '\n';
+    return out;
+}
+
+// A line for each cell, and a blank line between rows. The terminal itself wraps long commands and paths.
+std::string draw_as_list(const Fields& fields, const Terminal& terminal) {
+    size_t indent = 0;
+    for (const Field& field : fields) indent = std::max(indent, display_width(field.cells.front().text) + 2);
+    const size_t width = std::max(min_sentence_width, terminal.columns - std::min(indent, terminal.columns));
+    std::string out;
+    for (size_t row = 1; row < fields.front().cells.size(); row++) {
+        out += row > 1 ? "\n" : "";
+        for (const Field& field : fields) {
+            const Cell &title = field.cells.front(), &cell = field.cells[row];
+            const std::vector<std::string> lines =
+                is_command(cell.text) ? std::vector{cell.text} : wrap_words(cell.text, width);
+            out += paint(title.text, title.tone, terminal) + std::string(indent - display_width(title.text), ' ');
+            out += paint(fmt::to_string(fmt::join(lines, '\n' + std::string(indent, ' '))), cell.tone, terminal) + '\n';
+        }
+    }
+    return out;
+}
+
+// Several tables that each repeat the first column.
+std::string draw_in_parts(const Fields& fields, const Terminal& terminal) {
+    const size_t limit = terminal.columns;
+    std::string out;
+    Fields part{fields.front()};
+    for (Field field : std::span(fields).subspan(1)) {
+        field.min_width = std::min(field.min_width, limit - column_gap - fields.front().min_width);
+        if (total(part, &Field::min_width) + column_gap + field.min_width > limit)
+            out += draw(std::exchange(part, {fields.front()}), limit, Headers::shown, terminal) + '\n';
+        part.push_back(std::move(field));
+    }
+    return out + draw(part, limit, Headers::shown, terminal);
+}
+
+std::string draw_fitted(const Fields& fields, const Terminal& terminal) {
+    const size_t limit = terminal.columns;
+    Fields kept = fields;
+    std::vector<std::string> hidden;
+    for (size_t i = kept.size(); i-- > 1 && total(kept, &Field::min_width) > limit;) {
+        if (kept[i].column->show != Show::if_room) continue;
+        hidden.insert(hidden.begin(), kept[i].column->title);
+        kept.erase(kept.begin() + static_cast<std::ptrdiff_t>(i));
+    }
+    if (total(kept, &Field::min_width) <= limit) {
+        const std::string note = fmt::format("hidden: {} (use -o wide)", fmt::join(hidden, ", "));
+        return draw(kept, limit, Headers::shown, terminal) +
+               (hidden.empty() ? "" : paragraph(note, Tone::dim, terminal));
+    }
+    const size_t first = fields.front().min_width;
+    const bool would_break_command = std::ranges::any_of(
+        fields, [&](const Field& field) { return field.has_commands && first + column_gap + field.min_width > limit; });
+    if (fields.size() == 1)
+        return draw(fields, std::max(limit, total(fields, &Field::min_width)), Headers::shown, terminal);
+    const bool is_list = fields.front().cells.size() == 2 || would_break_command || first + min_sentence_width > limit;
+    return is_list ? draw_as_list(fields, terminal) : draw_in_parts(fields, terminal);
 }
 
 }  // namespace
 
+std::string paragraph(std::string_view text, Tone tone, const Terminal& terminal, size_t indent) {
+    const bool wraps = terminal.tty && terminal.columns >= indent + min_sentence_width;
+    if (!wraps || is_command(text)) return paint(text, tone, terminal) + '\n';
+    const std::vector<std::string> lines = wrap_words(text, terminal.columns - indent);
+    return paint(fmt::to_string(fmt::join(lines, '\n' + std::string(indent, ' '))), tone, terminal) + '\n';
+}
+
 std::string render_table(const Table& table, Detail detail, Headers headers, const Terminal& terminal) {
-    std::vector<size_t> picked;
-    for (size_t i = 0; i < table.columns.size(); ++i)
-        if (detail == Detail::wide || table.columns[i].show == Show::always) picked.push_back(i);
-    if (picked.empty()) return {};
-
-    Grid grid;
-    Row& titles = grid.rows.emplace_back();
-    for (size_t i : picked) {
-        grid.columns.push_back(&table.columns[i]);
-        titles.push_back({headers == Headers::shown ? table.columns[i].title : std::string(), Tone::strong});
-    }
-    for (const auto& cells : table.rows) {
-        Row& row = grid.rows.emplace_back();
-        for (size_t i : picked)
-            row.push_back({cells.at(i).text.empty() ? "-" : printable(cells.at(i).text), cells.at(i).tone});
-    }
-    grid.widths.resize(picked.size());
-    for (size_t i = 0; i < picked.size(); i++) grid.measure(i);
-    if (terminal.tty && terminal.columns > 0 && detail == Detail::normal) fit(grid, terminal.columns);
-
+    Fields fields;
+    for (size_t i = 0; i < table.columns.size(); i++)
+        if (detail == Detail::wide || table.columns[i].show != Show::wide_only)
+            fields.push_back(measure(table, i, headers));
+    if (fields.empty()) return {};
     std::string out;
     Tone tone = table.tone;
     if (headers == Headers::shown && !table.heading.empty())
-        for (std::string_view line : split(table.heading, '\n'))
-            out += paint(printable(line), std::exchange(tone, Tone::plain), terminal) + '\n';
-    for (size_t i = headers == Headers::shown ? 0 : 1; i < grid.rows.size(); i++)
-        append_row(out, grid.rows[i], grid.columns, grid.widths, terminal);
-    return out;
+        for (const std::string_view line : split(table.heading, '\n'))
+            out += paragraph(printable(line), std::exchange(tone, Tone::plain), terminal);
+    if (terminal.tty && terminal.columns > 0 && detail == Detail::normal && headers == Headers::shown)
+        return out + draw_fitted(fields, terminal);
+    return out + draw(std::move(fields), std::numeric_limits<size_t>::max(), headers, terminal);
 }
 
 }  // namespace redisctl::output

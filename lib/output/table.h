@@ -14,7 +14,8 @@
 namespace redisctl::output {
 
 enum class Align { left, right };
-enum class Show { always, wide_only };
+// if_room: hidden on a terminal if the table then fits.
+enum class Show { always, if_room, wide_only };
 
 struct Column {
     std::string title;  // upper case, like kubectl's
@@ -55,8 +56,11 @@ struct Table {
 enum class Detail { normal, wide };
 enum class Headers { shown, hidden };
 
-// Every line ends with a newline, none with blanks. On a terminal that is too narrow names lose their common beginning,
-// sentences their end, and then the last columns go, save with Detail::wide. No name is cut, and in a pipe nothing is.
+// Printable text as whole lines, wrapped at blanks on a terminal. `indent` is the column in which it starts.
+std::string paragraph(std::string_view text, Tone tone, const Terminal& terminal, size_t indent = 0);
+
+// On a narrow terminal sentences wrap, and Show::if_room columns are hidden and named. If that is not enough, the
+// remaining columns follow below, or each row becomes a list. No text is cut. Pipes and Detail::wide get whole rows.
 std::string render_table(const Table& table, Detail detail, Headers headers, const Terminal& terminal);
 
 }  // namespace redisctl::output

@@ -20,7 +20,7 @@ const auto document = nlohmann::ordered_json::parse(R"({
 std::string printed(std::string_view text) {
     const auto path = JsonPath::parse(text);
     REQUIRE_MESSAGE(path, text);
-    return path->text(document);
+    return path->text(document).value_or("FAILS");
 }
 
 }  // namespace
@@ -45,10 +45,15 @@ TEST_CASE("jsonpath: what the paths lead to") {
         {"{range .items[*]}{.name}{\"\\t\"}{.master}{\"\\n\"}{end}", "orders\torders-0\nqueue\tqueue-1\n"},
         {"{range .items[*]}{range .nodes[*]}{.name},{end};{end}", "orders-0,orders-1,;;"},
         {"{.items[0].labels}", R"({"app.io/part":"db"})"},
-        {"{.nothing}{.items[7].name}", ""},
+        {"{.nothing}", ""},
+        {"{.items[7].name}", "FAILS"},
+        {"{.items[].name}", "orders"},
+        {"{.items[0,0].name}", "orders orders"},
+        {"{range .items[*]}{$.name},", "orders,queue,"},
+        {R"({"\x20\u00e9\101"})", " \u00e9A"},
         {"{.items[*].name}{'\\n'}", "orders queue\n"},
-        {".items[0].name", "orders"},                             // there: the template itself
-        {"{.context}{.items[0].nodes[*].lag}", " 12"},            // there: <nil>
+        {".items[0].name", "orders"},  // there: the template itself
+        {"{.context}{.items[0].nodes[*].lag}", "nullnull 12"},
         {"{.items[0].nodes[?(@.port==6380)].name}", "orders-1"},  // there: "incompatible types"
     };
     for (const auto& one : cases) {
@@ -66,13 +71,13 @@ TEST_CASE("jsonpath: what is wrong is named, and where") {
     };
     CHECK(cause("{.items[0") == "] is missing at the end");
     CHECK(cause("{.items") == "} is missing at the end");
-    CHECK(cause("{range .items[*]}{.name}") == "{range} has no {end} at the end");
+    CHECK(cause(R"({"\x2"})").starts_with("the escape sequence is invalid"));
     CHECK(cause("{end}") == "{end} has no {range} at the end");
     CHECK(cause("{.items[?(@.role==master)]}") == "text must be in quotes: 'master' before 'master)]}'");
     CHECK(cause("") == "a path is missing at the end");
     std::string deep;
     for (int i = 0; i < 100'000; i++) deep += "{range .a}";
-    CHECK(cause(deep).starts_with("there are too many ranges"));
+    CHECK(cause(deep).starts_with("ranges are nested too deeply"));
 }
 
 TEST_CASE("custom-columns: a row for each item") {

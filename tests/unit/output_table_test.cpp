@@ -1,6 +1,10 @@
+#include "base/text.h"
 #include "output/table.h"
 
 #include <doctest/doctest.h>
+
+#include <algorithm>
+#include <random>
 
 using namespace redisctl;
 using namespace redisctl::output;
@@ -59,39 +63,61 @@ TEST_CASE("colours are around the text, not around the blanks") {
           "\x1b[32mup\x1b[0m     \x1b[31mno\x1b[0m\n");
 }
 
-TEST_CASE("on a narrow terminal sentences are cut, in a pipe and with wide nothing is") {
-    Table table{"",
-                {{"NODE"}, {"MESSAGE"}, {"N", Show::always, Align::right}},
-                {{"redis-0", "the link to the master is down", 123456789012}}};
-    std::string whole =
-        "NODE      MESSAGE                                     N\n"
-        "redis-0   the link to the master is down   123456789012\n";
+TEST_CASE("on a narrow terminal sentences wrap; in a pipe and with wide they do not") {
+    const Table table{"", {{"NODE"}, {"MESSAGE"}, numbers("N")}, {{"redis-0", "the link to the master is down", 12}}};
+    const std::string whole =
+        "NODE      MESSAGE                           N\n"
+        "redis-0   the link to the master is down   12\n";
     CHECK(render_table(table, Detail::normal, Headers::shown, {true, false, 40}) ==
           "NODE      MESSAGE                      N\n"
-          "redis-0   the link to th\xe2\x80\xa6   123456789012\n");
-    CHECK(render_table(table, Detail::normal, Headers::shown, {true, false, 55}) == whole);
+          "redis-0   the link to the master is   12\n"
+          "          down\n");
+    CHECK(render_table(table, Detail::normal, Headers::shown, {true, false, 45}) == whole);
     CHECK(render_table(table, Detail::wide, Headers::shown, {true, false, 40}) == whole);
     CHECK(render_table(table, Detail::normal, Headers::shown, {false, false, 40}) == whole);
 }
 
-TEST_CASE("on a narrow terminal names are never cut: their common beginning goes, then the last columns") {
-    Table table{
-        "",
-        {{"POD"}, {"VOLUME"}, {"LAST"}},
-        {{"shop-redis-node-0", "data-shop-redis-node-0", "x"}, {"shop-redis-node-1", "data-shop-redis-node-1", "y"}}};
-    CHECK(render_table(table, Detail::normal, Headers::shown, {true, false, 40}) ==
-          "POD   VOLUME                   LAST\n"
-          "\xe2\x80\xa6"
-          "0    data-shop-redis-node-0   x\n"
-          "\xe2\x80\xa6"
-          "1    data-shop-redis-node-1   y\n");
-    table.rows = {{"redis", "a-name-that-is-long", "x"}, {"valkey", "another-name", "y"}};
-    CHECK(render_table(table, Detail::normal, Headers::shown, {true, false, 30}) ==
-          "POD      VOLUME\n"
-          "redis    a-name-that-is-long\n"
-          "valkey   another-name\n");
-    // There is an end to giving way: below it the terminal wraps.
-    CHECK(render_table(table, Detail::normal, Headers::hidden, {true, false, 5}) ==
-          "redis    a-name-that-is-long\n"
-          "valkey   another-name\n");
+TEST_CASE("only unimportant columns are hidden, and they are named; others continue below or as a list") {
+    Table table{"",
+                {{"POD"}, {"VOLUME", Show::if_room}, {"STATE"}},
+                {{"redis-0", "data-shop-redis-node-0", "unfinished"}, {"redis-1", "data-shop-redis-node-1", "ok"}}};
+    const auto narrow = [&] { return render_table(table, Detail::normal, Headers::shown, {true, false, 36}); };
+    CHECK(narrow() == "POD       STATE\nredis-0   unfinished\nredis-1   ok\nhidden: VOLUME (use -o wide)\n");
+    table.columns[1].show = Show::always;
+    CHECK(narrow() ==
+          "POD       VOLUME\nredis-0   data-shop-redis-node-0\nredis-1   data-shop-redis-node-1\n\n"
+          "POD       STATE\nredis-0   unfinished\nredis-1   ok\n");
+    table.rows.pop_back();
+    CHECK(narrow() == "POD     redis-0\nVOLUME  data-shop-redis-node-0\nSTATE   unfinished\n");
+}
+
+TEST_CASE("a command is never wrapped") {
+    const std::string command = "redisctl migrate switch --host old:6379 --to-host new:6379";
+    const Table table{"", {{"WHY"}, {"NEXT"}}, {{"a", command}, {"b", command}}};
+    CHECK(render_table(table, Detail::normal, Headers::shown, {true, false, 40}).find(command) != std::string::npos);
+}
+
+TEST_CASE("any table fits 80 columns, and loses no character") {
+    std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed)
+    const auto upto = [&](size_t most) { return 1 + random() % most; };
+    for (int round = 0; round < 300; round++) {
+        Table table;
+        size_t characters = 0;
+        table.rows.resize(upto(4));
+        for (size_t column = upto(12); column > 0; column--) {
+            table.columns.push_back({"TITLE", Show::always, upto(3) == 1 ? Align::right : Align::left});
+            const size_t longest = upto(4) == 1 ? 70 : 10, words = upto(3) == 1 ? 20 : 1;
+            for (std::vector<Cell>& row : table.rows) {
+                // The first column may be repeated, so its characters are not counted.
+                std::string text(upto(longest), row.empty() ? 'k' : 'x');
+                for (size_t more = upto(words); more > 1; more--) text += ' ' + text.substr(0, text.find(' '));
+                characters += static_cast<size_t>(std::ranges::count(text, 'x'));
+                row.emplace_back(text);
+            }
+        }
+        const std::string text = render_table(table, Detail::normal, Headers::shown, {true, false, 80});
+        CAPTURE(text);
+        CHECK(static_cast<size_t>(std::ranges::count(text, 'x')) == characters);
+        for (const std::string_view line : split(text, '\n')) CHECK(line.size() <= 80);
+    }
 }
