@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 project(redisctl VERSION 0.1.0 LANGUAGES CXX
-        DESCRIPTION "See and change Redis and Valkey master/replica systems on Kubernetes and plain hosts")
+        DESCRIPTION "Inspect and change Redis and Valkey replication on Kubernetes and plain hosts")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
@@ -15,8 +15,16 @@ redisctl_unit(changes  OPTIMIZE -Og FOLDERS changes session health failover heal
 redisctl_unit(commands OPTIMIZE -Og FOLDERS commands cli)
 redisctl_unit(rollouts OPTIMIZE -Og FOLDERS upgrade migrate config drill client_config)
 redisctl_unit(streams  OPTIMIZE -O2 FOLDERS net redis storage backup data_diff)
+
+set(commit_command ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${CMAKE_BINARY_DIR}/generated/commit.h -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
+execute_process(COMMAND ${commit_command})
+add_custom_target(redisctl_commit COMMAND ${commit_command} BYPRODUCTS generated/commit.h VERBATIM)
+add_library(redisctl_main OBJECT cli/main.cpp)
+add_dependencies(redisctl_main redisctl_commit)
+target_include_directories(redisctl_main PRIVATE ${CMAKE_BINARY_DIR})
+target_link_libraries(redisctl_main PRIVATE redisctl_libraries redisctl_settings)
 # Of a template that several units instantiate, the linker keeps the first copy: that should be an optimized one.
-set(REDISCTL_MAIN cli/main.cpp $<TARGET_OBJECTS:redisctl_streams> $<TARGET_OBJECTS:redisctl_core>)
+set(REDISCTL_MAIN $<TARGET_OBJECTS:redisctl_main> $<TARGET_OBJECTS:redisctl_streams> $<TARGET_OBJECTS:redisctl_core>)
 
 add_executable(redisctl ${REDISCTL_MAIN})
 target_link_libraries(redisctl PRIVATE redisctl_code redisctl_settings)

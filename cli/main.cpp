@@ -1,5 +1,8 @@
+#include "base/version.h"
 #include "cli/run.h"
+#include "generated/commit.h"
 
 int main(int argc, char** argv) {
+    redisctl::build_commit = REDISCTL_COMMIT;
     return redisctl::cli::run_process({argv, static_cast<size_t>(argc)});
 }

@@ -6,16 +6,14 @@ set(REDISCTL_MAINTAINER "redisctl maintainers <maintainers@redisctl.invalid>" CA
 set(CPACK_PACKAGE_NAME redisctl)
 set(CPACK_PACKAGE_VENDOR redisctl)
 set(CPACK_PACKAGE_CONTACT "${REDISCTL_MAINTAINER}")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "see and change Redis and Valkey masters and replicas")
-set(CPACK_PACKAGE_DESCRIPTION "redisctl looks at all nodes of a Redis or Valkey system at once, on
-Kubernetes or on plain hosts, and joins what they say into one picture: who
-is the master, who follows whom, how far behind, what is wrong. It switches
-the master without losing an acknowledged write and proves it, repairs split
-brains, orphans and stale Sentinels, and undoes or resumes what was
-interrupted.
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "inspect and change Redis and Valkey replication")
+set(CPACK_PACKAGE_DESCRIPTION "redisctl shows the master, the replicas, their lag and any problems of a
+Redis or Valkey instance, on Kubernetes or on plain hosts. It switches the
+master without losing an acknowledged write, repairs split brains and stale
+Sentinels, and resumes or rolls back interrupted changes.
 .
-It replaces scripts around kubectl exec and redis-cli. The exit codes and
-the JSON documents are made for scripts.")
+It replaces scripts around kubectl exec and redis-cli. Its exit codes and
+JSON output are stable.")
 set(CPACK_STRIP_FILES ON)
 set(CPACK_VERBATIM_VARIABLES ON)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)

@@ -7,4 +7,7 @@ namespace redisctl {
 
 inline constexpr std::string_view kVersion = "0.1.0";
 
+// Set by main(), so that a new commit recompiles only cli/main.cpp.
+inline std::string_view build_commit = "unknown";
+
 }  // namespace redisctl

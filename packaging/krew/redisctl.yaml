@@ -1,5 +1,5 @@
 # Manifest of the kubectl plugin for krew: a template. Before it is of use, a release has to be published somewhere, and here
-# come for each platform RELEASE_URL (of the tarball that `cpack -G TGZ` makes) and RELEASE_SHA256 (of its bytes; sha256sum).
+# come for each platform RELEASE_URL (of the tarball that packaging/release builds) and RELEASE_SHA256 (from SHA256SUMS).
 # Try it with: kubectl krew install --manifest=redisctl.yaml --archive=redisctl-VERSION-linux-amd64.tar.gz
 apiVersion: krew.googlecontainertools.github.com/v1alpha2
 kind: Plugin
@@ -7,12 +7,12 @@ metadata:
   name: redisctl
 spec:
   version: v0.1.0
-  shortDescription: See and change Redis masters and replicas
+  shortDescription: Inspect and change Redis replication
   description: |
-    Looks at all nodes of a Redis or Valkey system at once and joins what they say: who is the master, who follows, how
-    far behind, what is wrong. Switches the master without losing an acknowledged write, and repairs what went wrong.
+    Shows the master, the replicas, their lag and any problems of a Redis or Valkey instance. Switches the master without
+    losing an acknowledged write, and repairs broken replication.
   caveats: |
-    Needs libcurl and OpenSSL 3 of the system (Debian, Ubuntu: libcurl4). For completion put kubectl_complete-redisctl,
+    Needs glibc 2.36 or later. For completion put kubectl_complete-redisctl,
     which is in the tarball's bin/, in your PATH.
   platforms:
   - selector:

@@ -32,7 +32,7 @@ class Install(unittest.TestCase):
             tool("cmake", "--install", BUILD, "--prefix", place)
             done = subprocess.run([place / "bin" / "redisctl", "--version"], env={}, capture_output=True, text=True, timeout=30)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
-            self.assertRegex(done.stdout, r"^redisctl \d+\.\d+\.\d+\n$")
+            self.assertRegex(done.stdout, r"^redisctl \d+\.\d+\.\d+ \(\S+\)\n$")
 
 
 if __name__ == "__main__":

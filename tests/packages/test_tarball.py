@@ -16,8 +16,8 @@ SUITES = ["bookworm", "trixie"]
 
 def setUpModule():
     global archive, top
-    tool("cmake", "--build", BUILD, "--target", "redisctl_portable")
     place = unittest.enterModuleContext(folder())
+    tool("cmake", "--build", BUILD, "--target", "redisctl_portable")
     tool("cpack", "-G", "TGZ", "-B", place)
     archive, = place.glob("*.tar.gz")
     tool("tar", "-xf", archive, cwd=place)
@@ -30,11 +30,11 @@ class Tarball(unittest.TestCase):
     def test_it_has_the_program_and_all_that_belongs_to_it(self):
         self.assertRegex(archive.name, r"^redisctl-\d+\.\d+\.\d+-linux-(amd64|arm64)\.tar\.gz$")
         found = files_below(top)
-        expected = ["bin/redisctl", "bin/kubectl_complete-redisctl", "lib/redisctl/libwslay.so.1", "share/doc/redisctl/README.md",
+        expected = ["bin/redisctl", "bin/kubectl_complete-redisctl", "share/doc/redisctl/README.md",
                     "share/bash-completion/completions/redisctl", "share/zsh/site-functions/_redisctl", "share/fish/vendor_completions.d/redisctl.fish"]
         expected += [f"share/doc/redisctl/docs/{name}" for name in committed("docs")] + [f"share/man/man{name[-1]}/{name}" for name in committed("man")]
-        expected += [f"share/doc/redisctl/licenses/{name}" for name in ("fmt", "hiredis", "pugixml", "sodium", "wslay", "yaml-cpp", "zlib", "zstd")]
-        self.assertEqual(sorted(found), sorted(expected))
+        self.assertEqual(sorted(name for name in found if not name.startswith(("lib/", "share/doc/redisctl/licenses/"))), sorted(expected))
+        self.assertLessEqual({"lib/redisctl/libcurl.so.4", "share/doc/redisctl/licenses/libcurl4"}, set(found))
 
     def test_krew_can_unpack_it(self):
         """It takes files and folders alone (krew 0.4 pkg/download/downloader.go), and makes the link that kubectl looks for by itself."""
@@ -46,10 +46,9 @@ class Tarball(unittest.TestCase):
         self.assertIn(re.search(r"(?m)^    bin: (\S+)$", manifest)[1], [f"{target}/{Path(name).name}" for target, names in taken.items() for name in names])
         self.assertEqual({target for target, names in taken.items() if names}, {"bin", "lib"})
 
-    def test_of_the_system_it_needs_libcurl_openssl_and_glibc(self):
-        needed = re.findall(r"NEEDED.*\[(.*)\]", tool("readelf", "-d", top / "bin" / "redisctl"))
-        own = {"libwslay.so.1"}
-        self.assertEqual({name.split(".so")[0] for name in needed if name not in own and not name.startswith("ld-")}, {"libcurl", "libssl", "libcrypto", "libm", "libc"})
+    def test_of_the_system_it_needs_only_glibc(self):
+        loaded = re.findall(r"(\S+)\.so\S* => (\S+)", tool("ldd", top / "bin" / "redisctl"))
+        self.assertEqual({name for name, path in loaded if not path.startswith(str(top))}, {"libc", "libm", "libresolv"})
 
     def test_it_runs_on_bare_debians(self):
         suites = SUITES[SUITES.index(this_suite()):] if this_suite() in SUITES else []
@@ -59,10 +58,6 @@ class Tarball(unittest.TestCase):
             for suite in suites:
                 with self.subTest(suite), Root(suite) as root:
                     shutil.copytree(top, root.folder / "opt" / "redisctl", symlinks=True)
-                    missing = root.run("/opt/redisctl/bin/redisctl", "--version", check=False)
-                    if missing.returncode != 0:
-                        self.assertIn("libcurl.so.4", missing.stderr)
-                    root.run("apt-get", "install", "-y", "-qq", "--no-install-recommends", "libcurl4")
                     self.assertRegex(root.run("/opt/redisctl/bin/redisctl", "version", "--client").stdout, "libcurl")
                     told = root.run("/opt/redisctl/bin/redisctl", "replication-info", "--host", master.address, REDISCLI_AUTH="pa55").stdout
                     self.assertIn(replica.address, told)

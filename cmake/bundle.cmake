@@ -1,0 +1,14 @@
+# Installs the libraries that `program` needs, except glibc, and the copyright file of each one's Debian package.
+file(GET_RUNTIME_DEPENDENCIES EXECUTABLES ${program} RESOLVED_DEPENDENCIES_VAR libraries
+     PRE_EXCLUDE_REGEXES "^ld-" "^lib(c|m|dl|rt|pthread|resolv)\\.so")
+foreach(library ${libraries})
+  get_filename_component(soname ${library} NAME)
+  file(REAL_PATH ${library} file)
+  # As a file under its soname, because krew unpacks no links.
+  file(INSTALL ${file} DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/redisctl RENAME ${soname})
+  get_filename_component(name ${file} NAME)
+  execute_process(COMMAND dpkg-query --search *-linux-*/${name} OUTPUT_VARIABLE owner COMMAND_ERROR_IS_FATAL ANY)
+  string(REGEX MATCH "^[^:]+" package "${owner}")
+  file(REAL_PATH /usr/share/doc/${package}/copyright copyright)
+  file(INSTALL ${copyright} DESTINATION ${CMAKE_INSTALL_PREFIX}/${licenses} RENAME ${package})
+endforeach()

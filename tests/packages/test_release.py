@@ -1,0 +1,26 @@
+"""packaging/release in a clone from a git URL: its files, their checksums, and the commit that the installed program reports."""
+import subprocess
+import unittest
+
+from packing import SOURCE, folder, tool
+from roots import Root, this_suite
+
+
+class Release(unittest.TestCase):
+    def test_from_a_git_url_to_an_installed_program(self):
+        place = self.enterContext(folder())
+        tool("git", "clone", "--quiet", f"file://{SOURCE}", place / "clone")
+        subprocess.run([place / "clone/packaging/release", "files"], cwd=place, check=True, stdout=subprocess.DEVNULL, timeout=3600)
+        commit = tool("git", "rev-parse", "--short", "HEAD", cwd=place / "clone").strip()
+        (place / "clone").rename(place / "moved")
+        self.assertEqual(tool("sha256sum", "--check", "SHA256SUMS", cwd=place / "files").count(": OK"), 2)
+        (package,), (archive,) = (place / "files").glob("*.deb"), (place / "files").glob("*.tar.gz")
+        with Root(this_suite()) as root:
+            root.run("tar", "-xf", root.put(archive, "/tmp/redisctl.tar.gz"), "--strip-components=1", "-C", "/usr/local")
+            self.assertIn(f"({commit})", root.run("/usr/local/bin/redisctl", "--version").stdout)
+            root.run("apt-get", "install", "-y", "-qq", root.put(package, f"/tmp/{package.name}"))
+            self.assertIn(f"({commit})", root.run("/usr/bin/redisctl", "--version").stdout)
+
+
+if __name__ == "__main__":
+    unittest.main()
