@@ -71,10 +71,11 @@ constexpr std::array schemes{Scheme{"redis://", false}, Scheme{"rediss://", true
 
 // "redis://db1:6379/0", as applications have it, is db1:6379. `tls` becomes true for rediss://.
 Result<std::string_view> without_url(std::string_view text, std::string_view flag, bool& tls) {
-    // Its password is not repeated in the error either.
-    if (text.find('@') != text.npos)
-        return fail(ErrorCode::usage, fmt::format("{}: an address has no user and no password", flag),
-                    "everybody on this machine can read the arguments of a program",
+    if (text.starts_with("unix://")) text.remove_prefix(std::string_view("unix://").size());
+    // The error must not repeat the password. StackExchange.Redis writes "HOST,password=…".
+    if (!text.starts_with('/') && (text.find('@') != text.npos || lower(text).starts_with("password=")))
+        return fail(ErrorCode::usage, fmt::format("{}: the address must not contain a user or password", flag),
+                    "other users of this machine can read command-line arguments",
                     fmt::format("{} HOST:PORT, and the password in REDISCLI_AUTH or --password-file FILE", flag));
     for (const Scheme& scheme : schemes) {
         if (!text.starts_with(scheme.begin)) continue;
@@ -202,6 +203,7 @@ Result<CheckedFlags> check(const TypedFlags& typed) {
                         "it must be more than 0 and at most a year", "--timeout 10s");
         globals.timeout = *duration;
     }
+    globals.config_file = typed.config;
     globals.typed = typed.words;
     globals.own_typed = typed.own_words;
     globals.fail_on_warning = typed.fail_on == "warning";

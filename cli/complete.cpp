@@ -6,6 +6,7 @@
 
 #include <sys/time.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <string>
@@ -65,14 +66,15 @@ void complete(std::span<const char* const> words, CompletionFor whom, const Envi
     lead_nowhere(STDIN_FILENO, O_RDONLY);
     lead_nowhere(STDERR_FILENO, O_WRONLY);
     end_in_time();
-    Offers found = offers(words, commands);
+    Offers found = offers(words, commands, environment);
     std::string text;
     for (const Offer& offer : found.known) text += offer.text + (offer.help.empty() ? "" : '\t' + offer.help) + '\n';
     if (!found.live.empty())
         if (Result<CheckedFlags> checked = check(found.flags))
             if (auto names = live_names(found.live, std::move(checked->globals), environment, kAsk))
                 for (const std::string& name : *names)
-                    if (name.starts_with(found.begun)) text += name + '\n';
+                    if (name.starts_with(found.begun) && std::ranges::count(found.known, name, &Offer::text) == 0)
+                        text += name + '\n';
     if (whom == CompletionFor::kubectl) text += found.files ? kFiles : kNoFiles;
     print(text);
 }

@@ -16,52 +16,34 @@ std::vector<std::string> names_of_systems() {
 
 std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
     std::vector<FlagGroup> groups;
+    const Option config{"--config", "FILE", "File of named systems (default: ~/.config/redisctl/config.yaml)",
+                        &typed.config};
     if (uses == Uses::target) {
         groups.push_back(
             {"Target",
-             {{"-n,--namespace",
-               "NAMESPACE",
-               "Namespace to search (default: the current context's)",
-               &typed.ns,
-               {},
-               "namespace"},
-              {"-A,--all-namespaces", "", "Search all namespaces", &typed.all_namespaces},
+             {{"-n,--namespace", "NAMESPACE", "Namespace to search (default: the current context's)", &typed.ns},
+              {"-A,--all-namespaces", "", "Search all namespaces; status also includes the named systems",
+               &typed.all_namespaces},
               {"-l,--selector", "SELECTOR", "Select pods by labels, as in kubectl: key=value,key2!=value",
                &typed.selector},
-              {"--instance",
-               "NAME",
-               "Select the instance of this name; with --host, the name to give it",
-               &typed.instance,
-               {},
-               "instance"},
-              {"--node", "NAME", "Select this node (repeatable)", &typed.nodes, {}, "node"},
+              {"--instance", "INSTANCE", "Select this instance or named system; with --host, give it this name",
+               &typed.instance},
+              {"--node", "NODE", "Select this node (repeatable)", &typed.nodes},
               {"--host", "HOST[:PORT]",
-               "Redis server, without Kubernetes (repeatable); includes the master and replicas that it reports",
-               &typed.hosts},
+               "Redis server or Unix socket (repeatable); its master and replicas are discovered", &typed.hosts},
               {"--sentinel", "HOST[:PORT]",
-               "Sentinel, without Kubernetes (repeatable); includes the nodes and Sentinels that it knows",
-               &typed.sentinels},
+               "Sentinel (repeatable); the nodes and Sentinels that it knows are discovered", &typed.sentinels},
               {"--master-name", "NAME", "Name of the master in Sentinel, if it monitors several", &typed.master_name},
-              {"--ignore", "CODE", "Leave out findings of this code, which the system is meant to have (repeatable)",
-               &typed.ignored},
-              {"--system", "SYSTEM", "Skip detection and treat the instance as this system", &typed.system,
+              {"--ignore", "CODE", "Ignore findings with this code (repeatable)", &typed.ignored},
+              {"--system", "SYSTEM", "Skip detection, and assume this chart or operator", &typed.system,
                names_of_systems()},
-              {"--config",
-               "FILE",
-               "Names of systems and the flags of each (default: ~/.config/redisctl/config.yaml)",
-               &typed.config,
-               {},
-               "file"},
+              config,
               {"--read-only", "", "Refuse every change, as $REDISCTL_READ_ONLY does", &typed.read_only}}});
         groups.push_back(
             {"Kubernetes",
-             {{"--context", "NAME", "Context of the kubeconfig to use", &typed.context, {}, "context"},
-              {"--kubeconfig",
-               "FILE",
-               "Kubeconfig to read (default: $KUBECONFIG or ~/.kube/config)",
-               &typed.kubeconfig,
-               {},
-               "file"},
+             {{"--context", "CONTEXT", "Context of the kubeconfig to use", &typed.context},
+              {"--kubeconfig", "FILE", "Kubeconfig to read (default: $KUBECONFIG or ~/.kube/config)",
+               &typed.kubeconfig},
               {"--as", "USER", "User to impersonate", &typed.as},
               {"--as-group", "GROUP", "Group to impersonate, with --as (repeatable)", &typed.as_groups},
               {"--request-timeout", "DURATION",
@@ -78,9 +60,9 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
         groups.push_back(
             {"Connection",
              {{"--tls", "", "Use TLS to Redis (default: detected from the pod)", &typed.tls},
-              {"--cacert", "FILE", "CA certificates to verify Redis with", &typed.cacert, {}, "file"},
-              {"--cert", "FILE", "Client certificate, with --key", &typed.cert, {}, "file"},
-              {"--key", "FILE", "Key of the client certificate, with --cert", &typed.key, {}, "file"},
+              {"--cacert", "FILE", "CA certificates to verify Redis with", &typed.cacert},
+              {"--cert", "FILE", "Client certificate, with --key", &typed.cert},
+              {"--key", "FILE", "Key of the client certificate, with --cert", &typed.key},
               {"--sni", "NAME", "Server name to send (SNI) and to verify in Redis' certificate", &typed.sni},
               {"--insecure", "", "Do not verify Redis' certificate", &typed.insecure},
               {"--timeout", "DURATION", "Timeout of the whole command: 500ms, 5s, 2m (default: 10s)",
@@ -88,27 +70,20 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
         groups.push_back(
             {"Passwords (default: the Secret that the pod names, else $REDISCLI_AUTH)",
              {{"--user", "NAME", "ACL user of Redis", &typed.redis.user},
-              {"--password-file", "FILE", "Read Redis' password from a file", &typed.redis.file, {}, "file"},
-              {"--to-password-file",
-               "FILE",
-               "Password of servers that refuse the first one, as those of a migration's new system may",
-               &typed.to_password_file,
-               {},
-               "file"},
+              {"--password-file", "FILE", "Read Redis' password from a file", &typed.redis.file},
+              {"--to-password-file", "FILE",
+               "Second password, for nodes that refuse the first (a migration's new instance)",
+               &typed.to_password_file},
               {"--password-stdin", "", "Read Redis' password from stdin", &typed.redis.from_stdin},
               {"--password-secret", "NAME:KEY", "Read Redis' password from this Secret", &typed.redis.secret},
               {"--sentinel-user", "NAME", "ACL user of Sentinel", &typed.sentinel.user},
-              {"--sentinel-password-file",
-               "FILE",
-               "Read Sentinel's password from a file",
-               &typed.sentinel.file,
-               {},
-               "file"},
+              {"--sentinel-password-file", "FILE", "Read Sentinel's password from a file", &typed.sentinel.file},
               {"--sentinel-password-stdin", "", "Read Sentinel's password from stdin", &typed.sentinel.from_stdin},
               {"--sentinel-password-secret", "NAME:KEY", "Read Sentinel's password from this Secret",
                &typed.sentinel.secret}}});
     }
     std::vector<Option> answer;
+    if (uses != Uses::target) answer.push_back(config);
     if (uses != Uses::nothing) {
         answer.push_back({"-o,--output",
                           "FORMAT",
@@ -126,7 +101,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
                           {"warning", "critical"}});
     answer.push_back({"--color",
                       "WHEN",
-                      "Use colours; auto: on a terminal, unless $NO_COLOR is set",
+                      "Use colors; auto: on a terminal, unless $NO_COLOR is set",
                       &typed.color,
                       {"auto", "always", "never"}});
     answer.push_back({"-q,--quiet", "", "Print only errors on stderr, no notes", &typed.quiet});
@@ -134,6 +109,12 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
     answer.push_back({"-h,--help", "", "Show this help", &typed.help});
     groups.push_back({kOutputFlags, std::move(answer)});
     return groups;
+}
+
+std::vector<Option> all_options(std::vector<Option> own, TypedFlags& typed, Uses uses, Group group) {
+    for (const FlagGroup& shared : shared_flags(typed, uses, group))
+        own.insert(own.end(), shared.options.begin(), shared.options.end());
+    return own;
 }
 
 }  // namespace redisctl::cli

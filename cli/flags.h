@@ -3,10 +3,10 @@
 #pragma once
 
 #include "base/result.h"
+#include "commands/command.h"
 #include "output/format.h"
 #include "output/output.h"
 #include "output/terminal.h"
-#include "session/command.h"
 #include "session/globals.h"
 
 #include <optional>
@@ -43,6 +43,10 @@ struct FlagGroup {
 
 // Those that the command takes, in the order of the help. `typed` must outlive what is returned.
 std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group);
+
+// A command's own options, then the shared ones. By default, all that may precede a command's name.
+std::vector<Option> all_options(std::vector<Option> own, TypedFlags& typed, Uses uses = Uses::target,
+                                Group group = Group::judge);
 
 // Everything checked, except what needs a file or the network.
 struct CheckedFlags {

@@ -14,38 +14,29 @@ namespace redisctl::cli {
 
 namespace {
 
-constexpr size_t kLabelLimit = 40;  // labels that are longer get a line of their own
+constexpr size_t max_label_width = 28;  // a longer label gets a line of its own
+constexpr size_t max_choices_width = 24;
+constexpr std::ptrdiff_t max_help_lines = 40;
 
 struct Entry {
     std::string label, text;
 };
 
 std::string wrapped(std::string_view text, size_t indent, size_t width) {
-    std::string out;
-    size_t column = indent;
-    for (std::string_view word : split(text, ' ')) {
-        size_t taken = display_width(word);
-        if (column > indent && column + 1 + taken > width) {
-            out += '\n' + std::string(indent, ' ');
-            column = indent;
-        } else if (column > indent) {
-            out += ' ';
-            ++column;
-        }
-        out += word;
-        column += taken;
-    }
-    return out + '\n';
+    std::vector<std::string> lines;
+    for (const std::string_view paragraph : split(text, '\n'))
+        for (std::string& line : wrap_words(paragraph, width - indent)) lines.push_back(std::move(line));
+    return fmt::format("{}\n", fmt::join(lines, '\n' + std::string(indent, ' ')));
 }
 
-// Labels in one column of at least `label_width`, texts wrapped in the next.
-std::string listed(const std::vector<Entry>& entries, size_t width, size_t label_width = 0) {
+std::string section(std::string_view title, const std::vector<Entry>& entries, size_t width, size_t label_width = 0) {
     for (const Entry& entry : entries)
-        if (size_t taken = display_width(entry.label); taken <= kLabelLimit) label_width = std::max(label_width, taken);
-    size_t indent = 2 + label_width + 2;
-    std::string out;
+        if (const size_t taken = display_width(entry.label); taken <= max_label_width)
+            label_width = std::max(label_width, taken);
+    const size_t indent = 2 + label_width + 2;
+    std::string out = entries.empty() ? "" : fmt::format("\n{}:\n", title);
     for (const Entry& entry : entries) {
-        size_t taken = display_width(entry.label);
+        const size_t taken = display_width(entry.label);
         out += "  " + entry.label;
         out += taken > label_width ? '\n' + std::string(indent, ' ') : std::string(indent - 2 - taken, ' ');
         out += wrapped(entry.text, indent, width);
@@ -53,29 +44,57 @@ std::string listed(const std::vector<Entry>& entries, size_t width, size_t label
     return out;
 }
 
-std::string section(std::string_view title, const std::vector<Entry>& entries, size_t width, size_t label_width = 0) {
-    return entries.empty() ? std::string() : fmt::format("\n{}:\n{}", title, listed(entries, width, label_width));
-}
-
 std::vector<Entry> entries_of(const std::vector<Option>& options) {
     std::vector<Entry> entries;
-    for (const Option& option : options) {
-        // Short names stand in a column of their own.
-        std::string label = option_label(option);
-        entries.push_back({label.starts_with("--") ? "    " + label : label, option.help});
-    }
+    entries.reserve(options.size());
+    for (const Option& option : options) entries.push_back({option_label(option), option_help(option)});
     return entries;
 }
 
 std::vector<Entry> entries_of(const Family& family) {
     std::vector<Entry> entries;
+    entries.reserve(family.members.size());
     for (const Command* command : family.members)
         entries.push_back({std::string(Family::member_name(*command)), std::string(command->summary)});
     return entries;
 }
 
-std::string lines(std::string_view title, const std::vector<std::string>& texts) {
-    return texts.empty() ? std::string() : fmt::format("\n{}:\n  {}\n", title, fmt::join(texts, "\n  "));
+// "table|wide", or empty if the choices are too many for a label. "jsonpath=" is explained by the flag's help.
+std::string choices_label(const Option& option) {
+    std::vector<std::string> choices = option.choices;
+    std::erase_if(choices, [](const std::string& choice) { return choice.ends_with('='); });
+    const std::string label = fmt::format("{}", fmt::join(choices, "|"));
+    return label.size() <= max_choices_width ? label : "";
+}
+
+// The main command and its variants, without `command` itself.
+std::vector<std::string_view> related_names(const Command& command, const Commands& commands) {
+    const std::string_view main = command.variant_of.empty() ? command.name : command.variant_of;
+    std::vector<std::string_view> names;
+    for (const Command* other : commands)
+        if (other != &command && (other->name == main || other->variant_of == main)) names.push_back(other->name);
+    return names;
+}
+
+std::string all_commands_help(const Commands& commands, size_t width) {
+    constexpr size_t label_width = 16;
+    std::string out = wrapped(kTagline, 0, width) + "\nUsage: redisctl COMMAND [flags]\n";
+    for (const std::string_view topic : command_topics(commands)) {
+        std::vector<Entry> entries;
+        for (const Command* command : commands) {
+            if (command->topic != topic || !command->variant_of.empty()) continue;
+            std::vector<std::string_view> also = related_names(*command, commands);
+            also.insert(also.end(), command->aliases.begin(), command->aliases.end());
+            entries.push_back({std::string(command->name), std::string(command->summary)});
+            if (!also.empty()) entries.back().text += fmt::format("\nalso: {}", fmt::join(also, ", "));
+        }
+        out += section(topic, entries, width, label_width);
+    }
+    return out + '\n' +
+           wrapped(
+               "Each make target works as a command too: redisctl redis-status. For details, run redisctl COMMAND "
+               "--help, or redisctl help with flags, systems or exit-codes.",
+               0, width);
 }
 
 std::string exit_codes_help(size_t width) {
@@ -83,17 +102,13 @@ std::string exit_codes_help(size_t width) {
     for (const ExitMeaning& meaning : exit_meanings())
         entries.push_back({fmt::format("{:>3}  {:<8}", static_cast<int>(meaning.code), meaning.changed),
                            std::string(meaning.meaning)});
-    return "Exit codes, and whether anything was changed:\n\n" + listed(entries, width) + "\n" +
-           wrapped(
-               "If several codes apply, the first in this order is used: 9, 8, 6, 2, 3, 1, 7. Commands that only show "
-               "data exit 0 if every node answered. Commands that check exit 1 on any critical finding (an unreachable "
-               "node is one), and on warnings only with --fail-on warning.",
-               0, width);
+    return section("Exit codes, and whether anything was changed", entries, width).substr(1) + '\n' +
+           wrapped(exit_code_rules, 0, width);
 }
 
 std::string flags_help(size_t width) {
     TypedFlags typed;
-    std::string out = "Flags of every command that connects to Redis. They can go before or after the command name.\n";
+    std::string out = wrapped("Flags of every command that connects to Redis, before or after its name.", 0, width);
     for (const FlagGroup& group : shared_flags(typed, Uses::target, Group::judge))
         out += section(group.title, entries_of(group.options), width);
     return out;
@@ -101,12 +116,10 @@ std::string flags_help(size_t width) {
 
 }  // namespace
 
-const std::vector<GroupTitle>& group_titles() {
-    static const std::vector<GroupTitle> titles{{Group::look, "Show (exit 0 if every node answered)"},
-                                                {Group::judge, "Check (exit 1 if something is wrong)"},
-                                                {Group::inspect, "Inspect (what each node holds and does)"},
-                                                {Group::change, "Change (shows a plan, asks, verifies)"},
-                                                {Group::tool, "Tools (connect to nothing)"}};
+std::vector<std::string_view> command_topics(const Commands& commands) {
+    std::vector<std::string_view> titles;
+    for (const Command* command : commands)
+        if (titles.empty() || titles.back() != command->topic) titles.push_back(command->topic);
     return titles;
 }
 
@@ -129,113 +142,99 @@ std::vector<std::string> other_names(const Command& command) {
     return names;
 }
 
-std::vector<std::string> whole_choices(const Option& option) {
-    std::vector<std::string> words = option.choices;
-    std::erase_if(words, [](const std::string& word) { return word.ends_with('='); });
-    return words;
+std::string option_label(const Option& option) {
+    const std::string names = fmt::format("{}", fmt::join(shown_flag_names(option), ", "));
+    const std::string choices = choices_label(option);
+    return option.value.empty() ? names : names + ' ' + (choices.empty() ? option.value : choices);
 }
 
-std::string option_label(const Option& option) {
-    std::string label = fmt::format("{}", fmt::join(flag_names(option), ", "));
-    if (option.value.empty()) return label;
-    const std::vector<std::string> choices = whole_choices(option);
-    const bool few = !choices.empty() && choices.size() <= few_choices;
-    return label + ' ' + (few ? fmt::format("{}", fmt::join(choices, "|")) : option.value);
+std::string option_help(const Option& option) {
+    if (option.choices.empty() || !choices_label(option).empty()) return option.help;
+    return fmt::format("{}. One of {}", option.help, fmt::join(option.choices, ", "));
 }
 
 std::string first_help(const Commands& commands, size_t width) {
-    struct Task {
-        std::string_view title;
-        std::vector<std::string_view> names;
-    };
-    static const std::vector<Task> tasks{{"See", {"status", "replication-info", "doctor", "watch"}},
-                                         {"Switch and repair", {"failover", "heal", "resume"}},
-                                         {"Data", {"backup all", "restore all", "upgrade run"}},
-                                         {"Clients", {"uri", "haproxy generate"}}};
-    constexpr size_t label_width = 16;  // of the longest name
-    std::string out = wrapped(kTagline, 0, width) + "\nUsage:\n  redisctl COMMAND [flags]\n";
+    constexpr size_t label_width = 24;
+    std::string out = wrapped(kTagline, 0, width) + "\nUsage: redisctl COMMAND [flags]\n";
     out += section("Start with",
-                   {{"redisctl status", "show the systems in your current namespace"},
-                    {"redisctl status --host H", "show a system without Kubernetes"},
-                    {"redisctl failover", "switch to another master: shows a plan and asks first"}},
+                   {{"redisctl status", "Show the instances in your current namespace"},
+                    {"redisctl status --host H", "Show an instance without Kubernetes"}},
                    width);
-    for (const Task& task : tasks) {
-        std::vector<Entry> entries;
-        for (const std::string_view name : task.names)
-            if (const Command* command = find_command(commands, name))
-                entries.push_back({std::string(name), std::string(command->summary)});
-        out += section(task.title, entries, width, label_width);
-    }
-    return out + section("More",
-                         {{"redisctl help all", "all commands"}, {"redisctl COMMAND --help", "help for a command"}},
-                         width);
-}
-
-std::string tool_help(const Commands& commands, size_t width) {
-    std::string out = wrapped(kTagline, 0, width) + "\nUsage:\n  redisctl COMMAND [flags]\n";
-    size_t longest = 0;
-    for (const Command* command : commands) longest = std::max(longest, command->name.size());
-    for (const GroupTitle& group : group_titles()) {
-        std::vector<Entry> entries;
-        for (const Command* command : commands)
-            if (command->group == group.group)
-                entries.push_back({std::string(command->name), std::string(command->summary)});
-        out += section(group.title, entries, width, longest);
-    }
-    out += section("Flags used most",
-                   {{"-n, --namespace NAMESPACE", "Namespace to search (default: the current context's)"},
-                    {"-A, --all-namespaces", "Search all namespaces"},
-                    {"    --host HOST[:PORT]", "Redis server, without Kubernetes (repeatable)"},
-                    {"-o, --output FORMAT", "table, wide, json, yaml or name"},
-                    {"-h, --help", "Help for a command: redisctl status --help"},
-                    {"    --version", "Show the version of redisctl"}},
-                   width);
-    out += lines("Examples", {"redisctl status", "redisctl replication-info -A --json",
-                              "redisctl replica-lag --host db1:6379 --max-bytes 1MiB"});
-    out += section("More",
-                   {{"redisctl help flags", "flags that all commands share"},
-                    {"redisctl help exit-codes", "what each exit code means"},
-                    {"redisctl COMMAND --help", "help for a command"}},
-                   width);
-    return out;
+    std::vector<Entry> entries;
+    for (const char* name : {"status", "doctor", "watch", "logs", "failover", "heal", "resume", "cli", "exec",
+                             "backup all", "restore all", "upgrade run", "migrate start", "drill kill", "uri"})
+        if (const Command* command = find_command(commands, name))
+            entries.push_back({name, std::string(command->summary)});
+    return out + section("Common commands", entries, width) +
+           section("More",
+                   {{"redisctl help all", "All commands, by task"},
+                    {"redisctl help flags", "The flags that all commands share"},
+                    {"redisctl help systems", "Your named systems"},
+                    {"redisctl COMMAND --help", "Help for a command"}},
+                   width, label_width);
 }
 
 std::string command_help(const Command& command, const Commands& commands, size_t width) {
     const Spec spec = shown_spec(command, commands);
     std::string out = wrapped(std::string(command.summary) + '.', 0, width);
-    out += "\nUsage:\n  " + usage_line(command, spec) + '\n';
-    const std::optional<Family> family = find_family(commands, command.name);
-    if (family) out += fmt::format("  redisctl {} COMMAND [flags]\n", family->name);
-    if (auto names = other_names(command); !names.empty())
-        out += fmt::format("\nOther names: {}\n", fmt::join(names, ", "));
-    out += lines("Examples", spec.examples);
-    std::vector<Entry> arguments;
-    for (const Positional& place : spec.positionals) arguments.push_back({place.name, place.help});
-    out += section("Arguments", arguments, width);
-    if (family) out += section("Commands", entries_of(*family), width);
-    out += section("Flags of this command", entries_of(spec.options), width);
+    out += "\nUsage: " + usage_line(command, spec) + '\n';
+    std::vector<Entry> entries;
+    for (const Positional& place : spec.positionals)
+        if (place.target != nullptr) entries.push_back({place.name, place.help});
+    out += section("Arguments", entries, width);
+    if (const auto family = find_family(commands, command.name)) out += section("Commands", entries_of(*family), width);
     TypedFlags typed;
-    for (const FlagGroup& group : shared_flags(typed, command.uses, command.group))
-        out += section(group.title, entries_of(group.options), width);
-    return out;
+    std::vector<Option> options = spec.options;
+    const std::vector<Option> shared = all_options({}, typed, command.uses, command.group);
+    if (const Option* fail_on = option_named(shared, "--fail-on")) options.push_back(*fail_on);
+    out += section("Flags", entries_of(options), width);
+
+    std::string footer = "\n";
+    if (const auto names = related_names(command, commands); !names.empty())
+        footer += wrapped(fmt::format("See also: {}", fmt::join(names, ", ")), 2, width);
+    if (const auto names = other_names(command); !names.empty())
+        footer += wrapped(fmt::format("Other names: {}", fmt::join(names, ", ")), 2, width);
+    if (command.uses == Uses::target)
+        footer += "Shared flags: -n, --host, --sentinel, -o and more; see redisctl help flags\n";
+    if (command.uses == Uses::answer) footer += "Shared flags: -o, --json and more; see redisctl help flags\n";
+    // The man page has all examples.
+    out += "\nExamples:\n";
+    for (const std::string& example : spec.examples)
+        if (&example == &spec.examples.front() ||
+            (std::ranges::count(out + footer, '\n') < max_help_lines && example.size() + 2 <= width))
+            out += "  " + example + '\n';
+    return footer.size() > 1 ? out + footer : out;
 }
 
 std::string family_help(const Family& family, size_t width) {
-    std::string out = fmt::format("Usage:\n  redisctl {} COMMAND [flags]\n", family.name);
-    out += section("Commands", entries_of(family), width);
-    return out +
-           section("More", {{fmt::format("redisctl {} COMMAND --help", family.name), "help for a command"}}, width);
+    return fmt::format("Usage: redisctl {0} COMMAND [flags]\n{1}\nFor details, run redisctl {0} COMMAND --help.\n",
+                       family.name, section("Commands", entries_of(family), width));
 }
 
 std::string topic_help(std::string_view topic, size_t width) {
-    if (topic == "all") return tool_help(all_commands(), width);
+    if (topic == "all") return all_commands_help(all_commands(), width);
     if (topic == "exit-codes") return exit_codes_help(width);
     if (topic == "flags") return flags_help(width);
     return {};
 }
 
+std::string systems_help(const NamedSystems& named, size_t width) {
+    std::vector<Entry> entries;
+    for (const NamedSystem& system : named.systems) {
+        std::vector<std::string> words;
+        for (const Word& flag : system.flags) words.push_back(flag.name + (flag.value ? ' ' + *flag.value : ""));
+        if (!system.dir.empty()) words.push_back("--dir " + system.dir);
+        entries.push_back({printable(system.name) + (system.name == named.default_name ? " (default)" : ""),
+                           printable(fmt::format("{}", fmt::join(words, " ")))});
+    }
+    return fmt::format(
+        "Name your systems in {}:\n\n{}\nThen type only the name: redisctl status orders\n{}",
+        named.path.empty() ? "~/.config/redisctl/config.yaml" : printable(named.path), named_systems_example,
+        entries.empty() ? "\nYou have no named systems yet.\n" : section("Your systems", entries, width));
+}
+
 const std::vector<std::string>& topics() {
-    static const std::vector<std::string> names{"all", "exit-codes", "flags"};
+    static const std::vector<std::string> names{"all", "exit-codes", "flags", "systems"};
     return names;
 }
 

@@ -3,6 +3,7 @@
 #include "cli/called_as.h"
 #include "cli/help.h"
 #include "cli/registry.h"
+#include "commands/command.h"
 #include "session/context.h"
 
 #include <fmt/format.h>
@@ -26,6 +27,9 @@ Result<ExitCode> run(Context& context, const HelpOptions& options) {
     std::string text;
     if (options.about.empty()) {
         text = first_help(all_commands(), width);
+    } else if (about == "systems") {
+        TRY_ASSIGN(const NamedSystems named, read_named_systems(context.globals().config_file, context.environment()));
+        text = systems_help(named, width);
     } else if (const Command* command = find_command(all_commands(), about)) {
         text = command_help(*command, all_commands(), width);
     } else if (const std::optional<Family> family = find_family(all_commands(), about)) {
@@ -43,17 +47,14 @@ Result<ExitCode> run(Context& context, const HelpOptions& options) {
     return ExitCode::ok;
 }
 
+}  // namespace
+
 void bind_help(Spec& spec) {
     auto options = std::make_shared<HelpOptions>();
     spec.positionals = {
-        {"COMMAND", "Command or topic (all, exit-codes, flags)", &options->about, false, true, "command"}};
+        {"TOPIC", "A command, or one of all, exit-codes, flags, systems", &options->about, false, true}};
     spec.examples = {"redisctl help all", "redisctl help status", "redisctl help exit-codes"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command help_command{
-    "help", Group::tool, "Show help for a command, the shared flags or the exit codes", Uses::nothing, {}, bind_help};
 
 }  // namespace redisctl

@@ -3,6 +3,7 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "cli/flags.h"
+#include "cli/named_systems.h"
 #include "cli/words.h"
 
 #include <algorithm>
@@ -89,14 +90,35 @@ Hint::Words missing_flags(const std::vector<TargetFlag>& flags, const Hint::Word
     return words;
 }
 
-std::vector<Option> all_options(const Command& command) {
+// Only to be read: their targets are gone.
+std::vector<Option> options_of(const Command& command) {
     Spec spec;
     bind_command(command, spec);
     TypedFlags typed;
-    std::vector<Option> options = spec.options;
-    for (FlagGroup& group : shared_flags(typed, command.uses, command.group))
-        std::ranges::move(group.options, std::back_inserter(options));
-    return options;
+    return all_options(spec.options, typed, command.uses, command.group);
+}
+
+// Replaces the flags that config.yaml supplied by the system's name, unless the hint is for another target.
+void use_system_name(const Globals& globals, Hint::Words& words, std::vector<TargetFlag>& flags) {
+    Hint::Words rest;
+    const auto end = std::ranges::find(words, "--");
+    for (auto word = words.begin(); word != end; ++word) {
+        if (!selects_target(*word) && *word != "--instance") {
+            rest.push_back(*word);
+            continue;
+        }
+        const std::string* same = *word == "--instance"                     ? &globals.instance
+                                  : *word == "-n" || *word == "--namespace" ? &globals.ns
+                                                                            : nullptr;
+        if (same == nullptr || ++word == end || *word != *same) return;
+    }
+    rest.insert(rest.end(), end, words.end());
+    words = std::move(rest);
+    std::erase_if(flags, [&](const TargetFlag& flag) {
+        return selects_target(flag.name) || flag.name == "--instance" ||
+               std::ranges::count(globals.system_flags, flag.name) > 0;
+    });
+    flags.push_back({"--instance", globals.system_name});
 }
 
 std::string render_kubernetes_tool(const Hint& hint, const Globals& globals) {
@@ -122,7 +144,7 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
     const Command* command = find_command(all_commands(), hint.command());
     std::vector<TargetFlag> flags;
     if (const auto dir = std::ranges::find(globals.own_typed, "--dir");
-        command != nullptr && globals.own_typed.end() - dir > 1 && option_named(all_options(*command), "--dir"))
+        command != nullptr && globals.own_typed.end() - dir > 1 && option_named(options_of(*command), "--dir"))
         flags.push_back({"--dir", dir[1]});
     if (command != nullptr && command->uses == Uses::target)
         std::ranges::move(target_flags(globals), std::back_inserter(flags));
@@ -135,6 +157,10 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
     Hint::Words words = hint.arguments();
     if (std::erase(words, not_repeatable) > 0)
         return words.empty() ? "run it again" : "run it again with " + shell_line(words);
+    if (command != nullptr && command->uses == Uses::target) {
+        if (!globals.system_name.empty()) use_system_name(globals, words, flags);
+        if (!globals.config_file.empty()) flags.push_back({"--config", globals.config_file});
+    }
     const Hint::Words added = missing_flags(flags, words);
     words.insert(std::ranges::find(words, "--"), added.begin(), added.end());
     return fmt::format("{} {}{}{}", program, hint.command(), words.empty() ? "" : " ", shell_line(words));
@@ -142,7 +168,7 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
 
 std::string render_again(const Hint& hint, const Command& running, const Globals& globals, std::string_view program) {
     const Hint::Words& typed = globals.own_typed;
-    const std::vector<Option> options = all_options(running);
+    const std::vector<Option> options = options_of(running);
     const Option* option = option_named(options, hint.arguments().front());
     // The change that has this flag is a step of the running command.
     if (option == nullptr) return shell_line(hint.arguments());

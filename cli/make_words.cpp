@@ -33,18 +33,14 @@ class Places {
         if (name == "BACKUP_DIR") return has("--dir") && flag("--dir", value, words);
         if (name != "CMD" || !spec_.rest_is_argv) return false;
         const std::optional<Texts> command = words_of_line(value);
-        if (!command) return fail(ErrorCode::usage, "a quote in CMD has no end", {}, "redisctl exec -- GET 'a key'");
+        if (!command)
+            return fail(ErrorCode::usage, "CMD has an unterminated quote", {}, "redisctl exec -- GET 'a key'");
         rest.insert(rest.end(), command->begin(), command->end());
         return true;
     }
 
   private:
-    bool has(std::string_view flag) const {
-        return std::ranges::any_of(spec_.options, [&](const Option& option) {
-            const Texts names = flag_names(option);
-            return std::ranges::find(names, flag) != names.end();
-        });
-    }
+    bool has(std::string_view flag) const { return option_named(spec_.options, flag) != nullptr; }
 
     // make takes an empty variable for one that is not set.
     bool flag(const char* name, const std::string& value, Texts& words) const {
@@ -84,7 +80,7 @@ Texts unsaid(std::string_view target, const Texts& typed) {
 std::optional<size_t> target_in(std::span<const char* const> args) {
     TypedFlags unused;
     KnownFlags shared;
-    for (const FlagGroup& group : shared_flags(unused, Uses::target, Group::judge)) shared.add(group.options);
+    shared.add(all_options({}, unused));
     const Result<Words> before = tell_apart(args, shared, Until::first_argument);
     if (!before || before->words.empty() || before->words.back().kind != Word::Kind::argument) return std::nullopt;
     return before->words.back().name.starts_with("redis-") ? std::optional(before->taken - 1) : std::nullopt;

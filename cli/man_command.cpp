@@ -1,5 +1,6 @@
 #include "base/text.h"
 #include "cli/manual.h"
+#include "commands/command.h"
 #include "session/context.h"
 
 #include <fmt/format.h>
@@ -29,15 +30,13 @@ Result<ExitCode> run(Context& context, const ManOptions& options) {
     return ExitCode::ok;
 }
 
+}  // namespace
+
 void bind_man(Spec& spec) {
     auto options = std::make_shared<ManOptions>();
-    spec.positionals = {{"PAGE", "Page or command (default: list the pages)", &options->page, false, false, "page"}};
+    spec.positionals = {{"PAGE", "Page or command (default: list the pages)", &options->page}};
     spec.examples = {"redisctl man", "redisctl man status"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command man_command{"man", Group::tool, "Print a manual page, for man(1)", Uses::nothing, {}, bind_man};
 
 }  // namespace redisctl

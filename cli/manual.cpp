@@ -37,10 +37,8 @@ std::string roff(std::string_view text) {
 }
 
 std::string head(std::string_view name, int chapter, std::string_view what) {
-    std::string title;
-    for (char c : name) title += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
     return fmt::format(".TH {} {} \"\" \"redisctl {}\" \"redisctl manual\"\n.nh\n.ad l\n.SH NAME\n{} \\- {}\n",
-                       roff(title), chapter, kVersion, roff(name), roff(what));
+                       roff(upper(name)), chapter, kVersion, roff(name), roff(what));
 }
 
 std::string tagged(std::string_view label, std::string_view text) {
@@ -49,12 +47,7 @@ std::string tagged(std::string_view label, std::string_view text) {
 
 std::string options_of(const std::vector<Option>& options) {
     std::string out;
-    for (const Option& option : options) {
-        std::string help = option.help + '.';
-        if (whole_choices(option).size() > few_choices)
-            help += fmt::format(" One of {}.", fmt::join(option.choices, ", "));
-        out += tagged(option_label(option), help);
-    }
+    for (const Option& option : options) out += tagged(option_label(option), option_help(option) + '.');
     return out;
 }
 
@@ -84,16 +77,15 @@ std::string lower_first(std::string_view text) {
 }
 
 std::string tool_page(const Commands& commands) {
-    std::string out = head("redisctl", 1, "see and change Redis and Valkey master/replica systems");
+    std::string out = head("redisctl", 1, "inspect and change Redis and Valkey replication");
     out += ".SH SYNOPSIS\n.B redisctl\n.I COMMAND\n[flags]\n.SH DESCRIPTION\n" + roff(kTagline) +
            "\nBy default, a command works on every instance in the namespace of the kubeconfig's current "
            "context.\nWith \\-\\-host or \\-\\-sentinel it needs no Kubernetes.\nWhat cannot be determined is shown as "
            "unknown, and the exit code reports it.\n";
-    for (const GroupTitle& group : group_titles()) {
-        std::string entries;
+    for (const std::string_view topic : command_topics(commands)) {
+        out += fmt::format(".SH \"{}\"\n", roff(topic));
         for (const Command* command : commands)
-            if (command->group == group.group) entries += tagged(command->name, std::string(command->summary) + '.');
-        if (!entries.empty()) out += fmt::format(".SH \"{}\"\n", roff(group.title)) + entries;
+            if (command->topic == topic) out += tagged(command->name, std::string(command->summary) + '.');
     }
     TypedFlags typed;
     for (const FlagGroup& group : shared_flags(typed, Uses::target, Group::judge))
@@ -136,11 +128,7 @@ std::string exit_codes_page() {
         if (!meaning.changed.empty()) text += fmt::format(". Anything changed: {}", meaning.changed);
         out += tagged(std::to_string(static_cast<int>(meaning.code)), text + '.');
     }
-    out +=
-        ".PP\nIf several codes apply, the first in this order is used: 9, 8, 6, 2, 3, 1, 7.\nCommands that only show "
-        "data exit 0 if every node answered.\nCommands that check exit 1 on any critical finding (an unreachable node "
-        "is one), and on warnings only with \\-\\-fail\\-on warning.\n";
-    return out + see_also({"redisctl.1"});
+    return out + ".PP\n" + roff(exit_code_rules) + '\n' + see_also({"redisctl.1"});
 }
 
 }  // namespace

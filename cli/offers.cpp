@@ -1,170 +1,174 @@
 #include "cli/offers.h"
 
-#include "cli/completion.h"
+#include "cli/help.h"
+#include "cli/manual.h"
+#include "cli/named_systems.h"
 #include "cli/words.h"
+#include "report/schema.h"
+#include "topology/error_words.h"
 
 #include <algorithm>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 namespace redisctl::cli {
 
 namespace {
 
-// What was typed before the word in question.
-struct Typed {
-    const Completable* command = nullptr;
-    std::string first;  // the first argument, whether it is a command or not
-    size_t arguments = 0;
-    std::optional<std::string> waiting;  // the flag whose value comes next
-    bool over = false;                   // behind "--"
-};
-
-const Completable* command_named(const std::vector<Completable>& all, const std::string& name) {
-    auto found = std::find_if(all.begin(), all.end(), [&](const Completable& each) {
-        return std::find(each.names.begin(), each.names.end(), name) != each.names.end();
-    });
-    return found == all.end() ? nullptr : &*found;
-}
-
-void fill(const Option& option, const std::string& value) {
-    if (auto* flag = std::get_if<bool*>(&option.target))
-        **flag = true;
-    else if (auto* text = std::get_if<std::string*>(&option.target))
-        **text = value;
-    else
-        std::get<std::vector<std::string>*>(option.target)->push_back(value);
-}
-
-class Reader {
+// Reads the words before the cursor. Unlike the parser it accepts anything.
+class Completer {
   public:
-    Reader(const Commands& commands, TypedFlags& flags) : commands_(commands), all_(completables(commands)) {
-        for (const FlagGroup& group : shared_flags(flags, Uses::target, Group::judge))
-            shared_.insert(shared_.end(), group.options.begin(), group.options.end());
-    }
+    Completer(const Commands& commands, const Environment& environment)
+        : commands_(commands), environment_(environment), options_(all_options({}, result_.flags)) {}
 
-    Typed read(std::span<const char* const> words) {
-        for (const std::string_view word : words) {
-            if (typed_.waiting)
-                take_value(*std::exchange(typed_.waiting, std::nullopt), std::string(word));
+    Offers complete(std::span<const char* const> words) {
+        for (const std::string_view word : words.first(words.size() - 1)) {
+            if (!waiting_.empty())
+                take_value(std::exchange(waiting_, {}), std::string(word));
             else if (word == "--")
-                typed_.over = true;
+                return {};
             else if (word.starts_with('-') && word.size() > 1)
                 take_flag(word);
             else
                 take_argument(std::string(word));
         }
-        return typed_;
-    }
-
-    const std::vector<Option>& shared() const { return shared_; }
-    const Option* option(std::string_view name) const {
-        const Option* own = typed_.command ? option_named(typed_.command->options, name) : nullptr;
-        return own ? own : option_named(shared_, name);
+        result_.begun = words.back();
+        offer_last_word();
+        return result_;
     }
 
   private:
     void take_flag(std::string_view word) {
-        const size_t equals = word.starts_with("--") ? word.find('=') : std::string_view::npos;
-        std::string name(word.substr(0, equals));
-        std::string attached(equals == std::string_view::npos ? "" : word.substr(equals + 1));
-        bool has_value = equals != std::string_view::npos;
-        if (!word.starts_with("--") && word.size() > 2) {  // -nshop, -n=shop
-            name = word.substr(0, 2);
-            attached = word.substr(word[2] == '=' ? 3 : 2);
-            has_value = true;
-        }
-        const Option* found = option(name);
-        if (!found) return;
-        if (std::holds_alternative<bool*>(found->target))
-            take_value(name, "");
-        else if (has_value)
-            take_value(name, attached);
+        const bool is_long = word.starts_with("--");
+        const size_t end = is_long ? std::min(word.find('='), word.size()) : 2;
+        const std::string name(word.substr(0, end));
+        const Option* option = option_named(options_, name);
+        if (option == nullptr) return;
+        if (end == word.size() && !option->value.empty())
+            waiting_ = name;
         else
-            typed_.waiting = name;
+            take_value(name, std::string(word.substr(end + (word.substr(end).starts_with('=') ? 1 : 0))));
     }
 
-    // Only the shared flags have a place for it: a command's own belong to nobody here.
     void take_value(const std::string& name, const std::string& value) {
-        if (const Option* found = option_named(shared_, name)) fill(*found, value);
+        const Option::Target target = option_named(options_, name)->target;
+        if (auto* const* flag = std::get_if<bool*>(&target))
+            **flag = true;
+        else if (auto* const* text = std::get_if<std::string*>(&target))
+            **text = value;
+        else
+            std::get<std::vector<std::string>*>(target)->push_back(value);
     }
 
     void take_argument(const std::string& word) {
-        if (typed_.first.empty()) {
-            typed_.first = word;
-            const Command* command = find_command(commands_, word);
-            typed_.command = command ? command_named(all_, one_word(command->name)) : nullptr;
+        const Command* command = arguments_ > 0 ? nullptr : find_command(commands_, name_ + word);
+        if (command == nullptr && !name_.empty()) {
+            if (arguments_ > 0 || !take_system(word)) arguments_++;
             return;
         }
-        if (typed_.arguments == 0)
-            if (const Completable* member = command_named(all_, typed_.first + '-' + word);
-                member && member->first_word == typed_.first && typed_.command != member) {
-                typed_.command = member;
-                return;
-            }
-        ++typed_.arguments;
+        name_ = (command == nullptr ? word : std::string(command->name)) + ' ';
+        if (command == nullptr) return;
+        command_ = command;
+        spec_ = shown_spec(*command, commands_);
+        options_ = all_options(spec_.options, result_.flags, command->uses, command->group);
+    }
+
+    // A named system stands for its flags, so that its nodes can be completed.
+    bool take_system(const std::string& word) {
+        const Result<NamedSystems> file = read_named_systems(result_.flags.config, environment_);
+        const NamedSystem* system = file ? file->find(word) : nullptr;
+        if (system == nullptr) return false;
+        for (const Word& flag : system->flags)
+            if (option_named(options_, flag.name) != nullptr) take_value(flag.name, flag.value.value_or(""));
+        has_system_ = true;
+        return true;
+    }
+
+    void offer(std::string_view text, std::string_view help = {}) {
+        const bool is_new = std::ranges::count(result_.known, text, &Offer::text) == 0;
+        if (is_new && text.starts_with(result_.begun)) result_.known.push_back({std::string(text), std::string(help)});
+    }
+
+    void offer_commands() {
+        for (const Command* command : commands_)
+            if (command->name.find(' ') == std::string_view::npos) offer(command->name, command->summary);
+        for (const Command* command : commands_) offer(command->name.substr(0, command->name.find(' ')));
+        std::ranges::sort(result_.known, {}, &Offer::text);
+    }
+
+    void offer_systems() {
+        if (const Result<NamedSystems> file = read_named_systems(result_.flags.config, environment_))
+            for (const NamedSystem& system : file->systems) offer(system.name);
+    }
+
+    void offer_values(const std::string& placeholder, const std::vector<std::string>& choices) {
+        for (const std::string& choice : choices) offer(choice);
+        if (!choices.empty()) return;
+        if (placeholder == "FILE" || placeholder == "DIR" || placeholder == "PATH" || placeholder == "BACKUP") {
+            result_.files = true;
+        } else if (placeholder == "TOPIC") {
+            for (const std::string& topic : topics()) offer(topic);
+            offer_commands();
+        } else if (placeholder == "KIND") {
+            for (const std::string_view kind : schema::kinds()) offer(kind);
+        } else if (placeholder == "CODE") {
+            for (const topology::FindingCode& code : topology::explanations()) offer(code.code);
+        } else if (placeholder == "PAGE") {
+            for (const std::string& page : page_names(commands_)) offer(page);
+        } else {
+            if (placeholder == "INSTANCE") offer_systems();
+            result_.live = placeholder == "SENTINEL" ? "node" : lower(placeholder);
+        }
+    }
+
+    void offer_arguments() {
+        const std::vector<Positional>& places = spec_.positionals;
+        if (!places.empty() && (arguments_ < places.size() || places.back().repeatable)) {
+            const Positional& place = places[std::min(arguments_, places.size() - 1)];
+            if (place.name != "INSTANCE" || !has_system_) offer_values(place.name, place.choices);
+        }
+        if (arguments_ > 0 || has_system_) return;
+        if (const std::optional<Family> family = find_family(commands_, trim(name_)))
+            for (const Command* member : family->members) offer(Family::member_name(*member), member->summary);
+        if (command_ != nullptr && (command_->uses == Uses::target || option_named(options_, "--dir") != nullptr))
+            offer_systems();
+    }
+
+    void offer_last_word() {
+        std::string& begun = result_.begun;
+        if (const size_t equals = begun.find('=');
+            waiting_.empty() && begun.starts_with("--") && equals != begun.npos) {
+            waiting_ = begun.substr(0, equals);
+            begun.erase(0, equals + 1);
+        }
+        if (!waiting_.empty()) {
+            if (const Option* option = option_named(options_, waiting_)) offer_values(option->value, option->choices);
+        } else if (begun.starts_with('-')) {
+            for (const Option& option : options_) offer(shown_flag_names(option).back(), option.help);
+        } else if (name_.empty()) {
+            offer_commands();
+        } else {
+            offer_arguments();
+        }
     }
 
     const Commands& commands_;
-    const std::vector<Completable> all_;
-    std::vector<Option> shared_;
-    Typed typed_;
+    const Environment& environment_;
+    Offers result_;
+    std::vector<Option> options_;
+    const Command* command_ = nullptr;
+    Spec spec_;
+    std::string name_;     // the words of the command's name so far, each followed by a blank
+    std::string waiting_;  // the flag whose value comes next
+    size_t arguments_ = 0;
+    bool has_system_ = false;
 };
-
-void offer(Offers& result, std::string text, std::string help = {}) {
-    if (text.starts_with(result.begun)) result.known.push_back({std::move(text), std::move(help)});
-}
-
-void offer_values(Offers& result, const std::vector<std::string>& words, const std::string& completes) {
-    for (const std::string& word : words) offer(result, word);
-    if (!words.empty()) return;
-    result.files = completes == "file";
-    if (!result.files) result.live = completes;
-}
-
-void offer_arguments(Offers& result, const Typed& typed, const Commands& commands) {
-    if (!typed.command) {
-        if (auto family = find_family(commands, typed.first))
-            for (const Command* member : family->members)
-                offer(result, std::string(Family::member_name(*member)), std::string(member->summary));
-        return;
-    }
-    const std::vector<Positional>& places = typed.command->positionals;
-    if (places.empty() || (typed.arguments >= places.size() && !places.back().repeatable)) return;
-    const Positional& place = places[std::min(typed.arguments, places.size() - 1)];
-    const std::vector<std::string> words = known_words(place, commands);
-    offer_values(result, words, place.completes);
-}
 
 }  // namespace
 
-Offers offers(std::span<const char* const> words, const Commands& commands) {
-    Offers result;
-    if (words.empty()) return result;
-    Reader reader(commands, result.flags);
-    const Typed typed = reader.read(words.first(words.size() - 1));
-    result.begun = words.back();
-    if (typed.over) return result;
-
-    const Option* valued = typed.waiting ? reader.option(*typed.waiting) : nullptr;
-    if (const size_t equals = result.begun.find('=');
-        !valued && result.begun.starts_with("--") && equals != std::string::npos) {
-        valued = reader.option(result.begun.substr(0, equals));
-        if (!valued) return result;
-        result.begun.erase(0, equals + 1);
-    }
-    if (valued) {
-        offer_values(result, valued->choices, valued->completes);
-    } else if (result.begun.starts_with('-')) {
-        for (const Option& option : typed.command ? typed.command->options : reader.shared())
-            for (std::string& name : flag_names(option))
-                if (name.starts_with("--")) offer(result, std::move(name), option.help);
-    } else if (typed.first.empty()) {
-        for (FirstWord& word : first_words(commands)) offer(result, std::move(word.name), std::move(word.summary));
-    } else {
-        offer_arguments(result, typed, commands);
-    }
-    return result;
+Offers offers(std::span<const char* const> words, const Commands& commands, const Environment& environment) {
+    return words.empty() ? Offers{} : Completer(commands, environment).complete(words);
 }
 
 }  // namespace redisctl::cli

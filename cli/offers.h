@@ -24,6 +24,6 @@ struct Offers {
 
 // words: what stands behind the program's name, the last one being typed (perhaps empty). Never fails: what makes no
 // sense gets no offer.
-Offers offers(std::span<const char* const> words, const Commands& commands);
+Offers offers(std::span<const char* const> words, const Commands& commands, const Environment& environment);
 
 }  // namespace redisctl::cli

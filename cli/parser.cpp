@@ -3,7 +3,6 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "cli/hints.h"
-#include "cli/systems_file.h"
 #include "cli/words.h"
 #include "redis/sensitive.h"
 
@@ -12,7 +11,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <initializer_list>
 #include <iterator>
 #include <optional>
@@ -65,15 +63,15 @@ tl::unexpected<Error> unknown_flag(const std::string& name, const KnownFlags& kn
 
 // Answers redis-cli's -h HOST, -p PORT and -a PASSWORD with the flags that redisctl has. A lone -h asks for help.
 Result<void> check_redis_cli_flags(const std::vector<Word>& words, const KnownFlags& known) {
-    const auto value_of = [&](std::string_view flag) -> std::optional<std::string> {
+    const auto argument_after = [&](std::string_view flag) -> std::optional<std::string> {
         const auto found = std::ranges::adjacent_find(words, [&](const Word& word, const Word& next) {
             return word.kind == Word::Kind::flag && word.name == flag && next.kind == Word::Kind::argument;
         });
         return found == words.end() ? std::nullopt : std::optional(std::next(found)->name);
     };
-    const auto host = value_of("-h");
-    const auto port = known.has("-p") ? std::nullopt : value_of("-p");
-    const auto password = known.has("-a") ? std::nullopt : value_of("-a");
+    const auto host = argument_after("-h");
+    const auto port = known.has("-p") ? std::nullopt : argument_after("-p");
+    const auto password = known.has("-a") ? std::nullopt : argument_after("-a");
     const std::string password_flag = "--password-file FILE";
     if (host || port)
         return misuse(host ? "-h shows the help; to name a server, use --host HOST:PORT"
@@ -114,7 +112,7 @@ Result<void> check_choices(const Option& option) {
     for (const std::string& choice : option.choices)
         if (choice.ends_with('=') ? (*text)->starts_with(choice) : **text == choice) return {};
     auto meant = nearest(**text, option.choices);
-    std::string flag = flag_names(option).back();
+    std::string flag = shown_flag_names(option).back();
     return fail(ErrorCode::usage, fmt::format("invalid value '{}' for {}", printable(**text), flag),
                 fmt::format("allowed: {}", fmt::join(option.choices, ", ")),
                 meant ? fmt::format("{} {}", flag, *meant) : std::string());
@@ -176,49 +174,57 @@ Result<void> fill_flags(const std::vector<Word>& words, const std::vector<Option
     return {};
 }
 
-// "status orders" is "status --instance orders", "status db1:6379" is "status --host db1:6379", and where the user's
-// configuration names a system so, it is reached by the flags that stand there: also in front of a command's own
-// arguments. Who names another target as well means an instance there.
-Result<void> aim_by_name(std::vector<Word>& words, bool argument_is_instance, const KnownFlags& target,
-                         const Environment& environment) {
-    const auto value_of = [&](std::string_view name) {
-        const auto word = std::ranges::find_if(
-            words, [&](const Word& one) { return one.kind == Word::Kind::flag && one.name == name; });
-        return word == words.end() ? std::string() : word->value.value_or("");
+std::string value_of(const std::vector<Word>& words, std::string_view flag) {
+    const auto word =
+        std::ranges::find_if(words, [&](const Word& one) { return one.kind == Word::Kind::flag && one.name == flag; });
+    return word == words.end() ? std::string() : word->value.value_or("");
+}
+
+// Replaces the name of a system, as the first argument or as --instance, by its flags; without any target the default
+// system applies. Otherwise "status orders" is "status --instance orders", and "status db1:6379" has that --host.
+Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, const KnownFlags& known,
+                            const Commands& commands, const Environment& environment) {
+    const Command& command = *invocation.command;
+    const auto has_flag = [&](const auto& matches) {
+        return std::ranges::any_of(words, [&](const Word& w) { return w.kind == Word::Kind::flag && matches(w.name); });
     };
-    const bool elsewhere = std::ranges::any_of(words, [](const Word& word) {
-        constexpr std::array<std::string_view, 8> places{"--host", "--sentinel",       "-n",        "--namespace",
-                                                         "-A",     "--all-namespaces", "--context", "--kubeconfig"};
-        return word.kind == Word::Kind::flag && std::ranges::find(places, word.name) != places.end();
-    });
+    const auto has = [&](std::string_view flag) { return has_flag([&](const std::string& n) { return n == flag; }); };
+    if (has("-h") || has("--help")) return {};
+    TRY_ASSIGN(invocation.named, read_named_systems(value_of(words, "--config"), environment));
+    const NamedSystems& named = invocation.named;
+    const bool is_explicit = has_flag(selects_target);
+
     const auto first = std::ranges::find(words, Word::Kind::argument, &Word::kind);
-    std::string name = value_of("--instance");
-    const bool by_argument = name.empty() && first != words.end();
-    if (by_argument) name = first->name;
-    std::optional<std::vector<std::string>> flags;
-    if (!name.empty() && !elsewhere) {
-        Result<std::optional<std::vector<std::string>>> known =
-            flags_of_system(name, value_of("--config"), target, environment);
-        if (known)
-            flags = std::move(*known);
-        else if (!by_argument || argument_is_instance)  // else it may be a word that needs no file
-            return fail(std::move(known).error());
+    std::string name = value_of(words, "--instance");
+    const bool is_name =
+        name.empty() && first != words.end() &&
+        (takes_instance(command, invocation.spec, commands) || (!is_explicit && named.find(first->name) != nullptr));
+    if (is_name) {
+        name = first->name;
+        const bool is_address =
+            named.find(name) == nullptr && (name.find(':') != std::string::npos || name.starts_with('/'));
+        *first = {Word::Kind::flag, is_address ? "--host" : "--instance", name};
     }
-    if (by_argument && (flags || argument_is_instance)) {
-        // No instance has a colon in its name.
-        const bool address = !flags && name.find(':') != std::string::npos;
-        *first = {Word::Kind::flag, address ? "--host" : "--instance", name};
+    if (is_explicit) return {};
+    const bool is_named = !name.empty();
+    if (!is_named && invocation.spec.uses_default_system && !has("-l") && !has("--selector")) name = named.default_name;
+    const NamedSystem* system = named.find(name);
+    if (system == nullptr) {
+        invocation.unknown_name = name.empty() && first != words.end() ? first->name : name;
+        return {};
     }
-    if (!flags) return {};
-    std::vector<const char*> typed;
-    for (const std::string& flag : *flags) typed.push_back(flag.c_str());
-    TRY_ASSIGN(Words instead, tell_apart(typed, target, Until::end));
-    // Hosts are given the system's name; in Kubernetes its instance may have another one, or none is needed.
-    const bool named_by_us = std::ranges::any_of(
-        instead.words, [](const Word& word) { return word.name == "--host" || word.name == "--sentinel"; });
-    if (!named_by_us) std::erase_if(words, [](const Word& word) { return word.name == "--instance"; });
-    words.insert(words.begin(), std::make_move_iterator(instead.words.begin()),
-                 std::make_move_iterator(instead.words.end()));
+    std::erase_if(words, [](const Word& word) { return word.kind == Word::Kind::flag && word.name == "--instance"; });
+    std::vector<Word> added;
+    for (const Word& flag : system->flags) {
+        // A command that only reads backups has no target, but may filter by --instance.
+        if (!known.has(flag.name) || (command.uses != Uses::target && !is_named)) continue;
+        added.push_back(flag);
+        if (!has(flag.name)) invocation.flags.globals.system_flags.push_back(flag.name);
+    }
+    if (known.has("--dir") && !system->dir.empty() && !has("--dir") && !has("--stdout"))
+        added.push_back({Word::Kind::flag, "--dir", system->dir});
+    words.insert(words.begin(), added.begin(), added.end());
+    invocation.flags.globals.system_name = name;
     return {};
 }
 
@@ -229,19 +235,19 @@ Result<TypedFlags> fill(Invocation& invocation, std::span<const char* const> arg
     Spec& spec = invocation.spec;
     TypedFlags typed;
     bind_command(command, spec, typed.change);
-    std::vector<Option> options = spec.options;
+    const std::vector<Option> options = all_options(spec.options, typed, command.uses, command.group);
     KnownFlags known, target;
-    for (const FlagGroup& group : shared_flags(typed, command.uses, command.group)) {
-        options.insert(options.end(), group.options.begin(), group.options.end());
+    for (const FlagGroup& group : shared_flags(typed, command.uses, command.group))
         if (group.title != kOutputFlags) target.add(group.options);
-    }
     known.add(options);
 
     TRY_ASSIGN(Words words, tell_apart(args, known, Until::end));
-    if (command.uses == Uses::target) {
-        TRY(check_redis_cli_flags(words.words, known));
-        TRY(aim_by_name(words.words, takes_instance(command, spec, commands), target, environment));
-    }
+    for (Word& word : words.words)
+        if (const Option* option = option_named(options, word.name); option && word.name.starts_with("--"))
+            word.name = shown_flag_names(*option).back();
+    if (command.uses == Uses::target) TRY(check_redis_cli_flags(words.words, known));
+    if (command.uses == Uses::target || known.has("--dir"))
+        TRY(resolve_target(words.words, invocation, known, commands, environment));
     TRY(fill_flags(words.words, options, known, command));
     if (typed.help) return typed;
     KnownFlags own;
@@ -282,7 +288,10 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
         invocation.asked = Asked::help;
         return invocation;
     }
+    const Globals named = invocation.flags.globals;
     TRY_ASSIGN(invocation.flags, check(typed));
+    invocation.flags.globals.system_name = named.system_name;
+    invocation.flags.globals.system_flags = named.system_flags;
     invocation.flags.globals.change = typed.change;
     if (command.group == Group::change && !invocation.spec.obeys_node && !invocation.flags.globals.nodes.empty())
         return fail(ErrorCode::usage, fmt::format("--node cannot be used with {}", command.name),
@@ -331,7 +340,7 @@ Result<Invocation> parse_member(const Command* bare, Family family, std::vector<
 Result<Invocation> parse(std::span<const char* const> args, const Commands& commands, const Environment& environment) {
     TypedFlags unused;
     KnownFlags shared;
-    for (const FlagGroup& group : shared_flags(unused, Uses::target, Group::judge)) shared.add(group.options);
+    shared.add(all_options({}, unused));
 
     auto before = tell_apart(args, shared, Until::first_argument);
     if (!before) return fail(std::move(before).error().with_hint(help_hint(nullptr)));

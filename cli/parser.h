@@ -4,8 +4,9 @@
 #include "base/environment.h"
 #include "base/result.h"
 #include "cli/flags.h"
+#include "cli/named_systems.h"
 #include "cli/registry.h"
-#include "session/command.h"
+#include "commands/command.h"
 
 #include <memory>
 #include <span>
@@ -23,6 +24,8 @@ struct Invocation {
     std::optional<Family> family;      // with help: its first word alone was typed
     Spec spec;                         // bound and filled
     CheckedFlags flags;
+    NamedSystems named;
+    std::string unknown_name;  // the word that may be a mistyped name of a system
 };
 
 // args: what stands behind the program's name. Shared flags may stand before or behind the command's name; only that

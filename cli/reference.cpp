@@ -39,12 +39,7 @@ std::string as_code(std::string_view text) {
 
 std::string flag_rows(const std::vector<Option>& options) {
     std::string out;
-    for (const Option& option : options) {
-        std::string help = option.help;
-        if (whole_choices(option).size() > few_choices)
-            help += fmt::format(". One of {}", fmt::join(option.choices, ", "));
-        out += table_row({as_code(option_label(option)), help});
-    }
+    for (const Option& option : options) out += table_row({as_code(option_label(option)), option_help(option)});
     return out;
 }
 
@@ -65,17 +60,18 @@ std::string commands_reference(const Commands& commands) {
     std::string
         index = "# Commands\n\nEvery command, with its own flags. The [shared flags](#shared-flags) are at the end.\n",
         sections;
-    for (const GroupTitle& group : group_titles()) {
-        index += fmt::format("\n**{}**\n\n{}", group.title, table_head({"command", "what it does"}));
+    for (const std::string_view topic : command_topics(commands)) {
+        index += fmt::format("\n**{}**\n\n{}", topic, table_head({"command", "what it does"}));
         for (const Command* command : commands) {
-            if (command->group != group.group) continue;
+            if (command->topic != topic) continue;
             index += table_row(
                 {fmt::format("[{}](#{})", command->name, one_word(command->name)), std::string(command->summary)});
         }
     }
     for (const Command* command : commands) sections += command_section(*command, commands);
-    std::string out = index + "\n## Each command\n" + sections +
-                      "\n## Shared flags\n\nEvery command that asks servers takes them, before or after its name.\n";
+    std::string out =
+        index + "\n## Each command\n" + sections +
+        "\n## Shared flags\n\nEvery command that connects to Redis takes them, before or after its name.\n";
     TypedFlags typed;
     for (const FlagGroup& group : shared_flags(typed, Uses::target, Group::judge))
         out += fmt::format("\n**{}**\n\n{}{}", group.title, table_head({"flag", "meaning"}), flag_rows(group.options));
@@ -88,13 +84,12 @@ std::string findings_reference(const Commands&) {
         "`redisctl status` and `redisctl doctor` end with findings. Each has a code, which stays the same in every "
         "version. "
         "`redisctl explain CODE` prints its row.\n\n"
-        "Replace words in capitals. The hint below a finding names the node and the instance by itself.\n";
+        "Replace words in capitals. The hint below a finding already names the node and the instance.\n";
     std::string_view about;
     for (const topology::FindingCode& one : topology::explanations()) {
         if (one.about != about)
-            out += fmt::format(
-                "\n## {}\n\n{}", one.about,
-                table_head({"code", "severity", "what it means", "what to look at or to do", "what to type"}));
+            out += fmt::format("\n## {}\n\n{}", one.about,
+                               table_head({"code", "severity", "meaning", "what to check", "what to run"}));
         about = one.about;
         std::string severity(severity_name(one.severity));
         if (!one.except.empty()) severity += fmt::format("; {}", one.except);
@@ -109,30 +104,26 @@ std::string findings_reference(const Commands&) {
 
 std::string exit_codes_reference(const Commands& commands) {
     std::string out = "# Exit codes\n\nScripts may rely on them: they stay the same in every version.\n\n" +
-                      table_head({"code", "meaning", "changed something?"});
+                      table_head({"code", "meaning", "anything changed?"});
     for (const ExitMeaning& meaning : exit_meanings())
         out += table_row({std::to_string(static_cast<int>(meaning.code)), std::string(meaning.meaning),
                           std::string(meaning.changed)});
     std::vector<std::string> judges;
     for (const Command* command : commands)
         if (command->group == Group::judge) judges.push_back(as_code(command->name));
-    return out + fmt::format(
-                     "\nIf several apply, 9, 8, 6, 2 and 3 come first, in this order; then 1 before 7.\n\n"
-                     "These commands exit with 1 on a critical finding, and with `--fail-on warning` also on a "
-                     "warning: {}.\n",
-                     fmt::join(judges, ", "));
+    return fmt::format("{}\n{}\n\nThe commands that check: {}.\n", out, exit_code_rules, fmt::join(judges, ", "));
 }
 
 std::string settings_reference(const Commands&) {
-    std::string out =
-        "# Settings\n\n## Names of systems\n\n"
-        "Name a system once in `~/.config/redisctl/config.yaml`. Then its name is all you type. Each field is one of "
-        "the [shared flags](commands.md#shared-flags):\n\n"
-        "    systems:\n"
-        "      orders: {host: [db1:6379, db2:6379], password-file: ~/.orders}\n"
-        "      payments: {context: production, namespace: shop, instance: payments}\n\n"
-        "    redisctl status orders\n    redisctl config get orders maxmemory\n\n## Environment variables\n\n" +
-        table_head({"variable", "meaning"});
+    std::string out = fmt::format(
+        "# Settings\n\n## Named systems\n\n"
+        "Name a system in `~/.config/redisctl/config.yaml`, and use the name instead of its flags. Each field is one "
+        "of "
+        "the [shared flags](commands.md#shared-flags), or `dir`, the default of `--dir`.\n\n{}\n"
+        "    redisctl status orders\n    redisctl config get orders maxmemory\n\n"
+        "The `default` applies when a command names no target. `redisctl help systems` lists the systems, and "
+        "`redisctl status -A` shows them all. An invalid file is always an error.\n\n## Environment variables\n\n{}",
+        named_systems_example, table_head({"variable", "meaning"}));
     for (const Setting& setting : environment_settings())
         out += table_row({as_code(setting.name), std::string(setting.text)});
     out += "\n## Files\n\n" + table_head({"file", "what it holds"});

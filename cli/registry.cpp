@@ -2,20 +2,29 @@
 
 #include <algorithm>
 
-namespace redisctl {
-
-#define COMMAND(name) extern const Command name##_command;
-#include "commands/commands.def"
-#undef COMMAND
-
-namespace cli {
+namespace redisctl::cli {
 
 const Commands& all_commands() {
-    static const Commands commands{
-#define COMMAND(name) &name##_command,
+    static const std::vector<Command> table = [] {
+        std::vector<Command> rows;
+        std::string_view topic, main;
+#define TOPIC(title) topic = title;
+#define VARIANT(id, name, group, uses, kind, summary, ...) \
+    rows.push_back({name, Group::group, summary, Uses::uses, {__VA_ARGS__}, bind_##id, kind, topic, main});
+#define COMMAND(id, name, ...) \
+    main = {};                 \
+    VARIANT(id, name, __VA_ARGS__) main = name;
 #include "commands/commands.def"
+#undef TOPIC
+#undef VARIANT
 #undef COMMAND
-    };
+        return rows;
+    }();
+    static const Commands commands = [] {
+        Commands pointers;
+        for (const Command& command : table) pointers.push_back(&command);
+        return pointers;
+    }();
     return commands;
 }
 
@@ -29,22 +38,12 @@ std::string_view Family::member_name(const Command& command) {
     return command.name.substr(command.name.find(' ') + 1);
 }
 
-std::vector<Family> families(const Commands& commands) {
-    std::vector<Family> result;
-    for (const Command* command : commands) {
-        const size_t blank = command->name.find(' ');
-        if (blank == std::string_view::npos) continue;
-        const std::string_view name = command->name.substr(0, blank);
-        if (result.empty() || result.back().name != name) result.push_back({std::string(name), {}});
-        result.back().members.push_back(command);
-    }
-    return result;
-}
-
 std::optional<Family> find_family(const Commands& commands, std::string_view name) {
-    for (Family& family : families(commands))
-        if (family.name == name) return std::move(family);
-    return std::nullopt;
+    Family family{std::string(name), {}};
+    const std::string prefix = family.name + ' ';
+    for (const Command* command : commands)
+        if (command->name.starts_with(prefix)) family.members.push_back(command);
+    return family.members.empty() ? std::nullopt : std::optional(std::move(family));
 }
 
 const Command* find_command(const Commands& commands, std::string_view word) {
@@ -68,12 +67,11 @@ bool takes_instance(const Command& command, const Spec& spec, const Commands& co
 void bind_command(const Command& command, Spec& spec, ChangeFlags& change) {
     command.bind(spec);
     if (command.group != Group::change) return;
-    spec.options.insert(
-        spec.options.end(),
-        {{"--dry-run", "", "Show the plan, and change nothing", &change.dry_run},
-         {"-y,--yes", "", "Do not ask for confirmation, unless the change can lose data", &change.yes},
-         {"--confirm", "NAME", "Instance name; confirms a change that can lose data", &change.confirm, {}, "instance"},
-         {"--step", "", "Ask before every step", &change.step}});
+    spec.options.insert(spec.options.end(),
+                        {{"--dry-run", "", "Show the plan, and change nothing", &change.dry_run},
+                         {"-y,--yes", "", "Do not ask, unless the change can lose data", &change.yes},
+                         {"--confirm", "INSTANCE", "Confirm a change that can lose data", &change.confirm},
+                         {"--step", "", "Ask before every step", &change.step}});
 }
 
 void bind_command(const Command& command, Spec& spec) {
@@ -85,10 +83,8 @@ Spec shown_spec(const Command& command, const Commands& commands) {
     Spec spec;
     bind_command(command, spec);
     if (takes_instance(command, spec, commands))
-        spec.positionals.push_back(
-            {"INSTANCE", "Name of an instance, or of a system in config.yaml", nullptr, false, false, "instance"});
+        spec.positionals.push_back({"INSTANCE", "An instance, or a system in config.yaml", nullptr});
     return spec;
 }
 
-}  // namespace cli
-}  // namespace redisctl
+}  // namespace redisctl::cli

@@ -1,7 +1,7 @@
 // The table of commands.
 #pragma once
 
-#include "session/command.h"
+#include "commands/command.h"
 #include "session/globals.h"
 
 #include <optional>
@@ -13,7 +13,7 @@ namespace redisctl::cli {
 
 using Commands = std::vector<const Command*>;
 
-// All of them, sorted by name.
+// In the order of commands.def.
 const Commands& all_commands();
 
 // By its name, by one of its aliases, or by either with "redis-" before it, as the make targets were called; nullptr
@@ -30,8 +30,6 @@ struct Family {
     std::vector<const Command*> members;
     static std::string_view member_name(const Command& command);  // "check"
 };
-// Sorted by name.
-std::vector<Family> families(const Commands& commands);
 std::optional<Family> find_family(const Commands& commands, std::string_view name);
 
 // Does it take the name of an instance as its argument? Those that ask servers do, where they want no other one.

@@ -1,6 +1,7 @@
 #include "cli/run.h"
 
 #include "base/interrupt.h"
+#include "base/reasons.h"
 #include "base/shell_words.h"
 #include "base/version.h"
 #include "changes/runner/read_only.h"
@@ -20,6 +21,7 @@
 #include "session/context.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <exception>
@@ -91,6 +93,48 @@ Environment with_read_only(const Environment& environment, bool read_only) {
     };
 }
 
+// No target was found: says which systems config.yaml has, or which one may have been meant.
+Error with_named_systems(Error error, const Invocation& invocation) {
+    const std::vector<std::string> names = invocation.named.names();
+    const bool has_no_target = error.reason == reasons::no_kubeconfig;
+    if (names.empty() || !invocation.flags.globals.system_name.empty()) return error;
+    const std::optional<std::string> meant = nearest(invocation.unknown_name, names);
+    if (invocation.unknown_name.empty() || !meant) {
+        if (has_no_target)
+            error.hint = fmt::format("name a system ({}): {}\n{}", fmt::join(names, ", "),
+                                     Hint::again("--instance", names.front()), error.hint);
+        return error;
+    }
+    error.cause = error.message + (error.cause.empty() ? "" : ": " + error.cause);
+    error.message = fmt::format("unknown system '{}'; did you mean '{}'?", invocation.unknown_name, *meant);
+    error.hint = Hint("help", "systems");
+    return error;
+}
+
+// `redisctl status -A` is `redisctl status NAME` for each system, with one report at the end.
+Result<void> visit_named_systems(const Invocation& invocation, Context& context) {
+    const Globals& all = context.globals();
+    if (!invocation.spec.visit_named_system || !all.all_namespaces || !all.context.empty() || !all.kubeconfig.empty() ||
+        !all.selector.empty() || !all.instance.empty())
+        return {};
+    const std::string command = one_word(invocation.command->name);
+    for (const NamedSystem& system : invocation.named.systems) {
+        const std::vector<const char*> words{command.c_str(), "--instance", system.name.c_str(), "--config",
+                                             invocation.named.path.c_str()};
+        TRY_ASSIGN(const Invocation one, parse(words, all_commands(), context.environment()));
+        Globals globals = one.flags.globals;
+        globals.config_file = all.config_file;
+        if (all.timeout) globals.timeout = all.timeout;
+        globals.ignored.insert(globals.ignored.end(), all.ignored.begin(), all.ignored.end());
+        Context its(invocation.command->name, std::move(globals), context);
+        const Hint::Renderer renderer([&](const Hint& hint) {
+            return render_hint(hint, *invocation.command, its.globals(), name_in(context.environment()));
+        });
+        invocation.spec.visit_named_system(its);
+    }
+    return {};
+}
+
 ExitCode run_command(const Invocation& invocation, const Environment& outside, Output& output) {
     const Command& command = *invocation.command;
     const Environment environment = with_read_only(outside, invocation.flags.read_only);
@@ -108,8 +152,15 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     // An operation that is taken up again knows its target only when its journal is read.
     const Hint::Renderer renderer(
         [&](const Hint& hint) { return render_hint(hint, command, context.globals(), name_in(environment)); });
-    Result<ExitCode> result = invocation.spec.run(context);
-    if (!result) return failed(result.error(), command, context.kube_context(), output);
+    const Result<ExitCode> result =
+        visit_named_systems(invocation, context).and_then([&] { return invocation.spec.run(context); });
+    if (!result) {
+        const Error& error = result.error();
+        const bool is_about_target = error.reason == reasons::no_kubeconfig ||
+                                     (!invocation.flags.globals.instance.empty() && error.code == ErrorCode::not_found);
+        return failed(is_about_target ? with_named_systems(error, invocation) : error, command, context.kube_context(),
+                      output);
+    }
     // Nodes that were not asked any more did not fail to answer. A change knows by itself what an interrupt means.
     if (interrupt::count() > 0 && command.group != Group::change && *result != ExitCode::ok)
         return exit_code({ErrorCode::interrupted, {}, {}, {}, {}}, interrupt::signal_number());
@@ -124,7 +175,7 @@ Result<Invocation> parse_also_make(std::span<const char* const> args, const Envi
     std::vector<const char*> words;
     for (const std::string& word : ours->words) words.push_back(word.c_str());
     const std::string then = ours->next.empty() ? "" : "; then " + ours->next;
-    note = fmt::format("without make this is: {} {}{}", name_in(environment), shell_line(ours->words), then);
+    note = fmt::format("the equivalent command is: {} {}{}", name_in(environment), shell_line(ours->words), then);
     return parse(words, commands, environment);
 }
 
@@ -140,7 +191,7 @@ ExitCode answer(std::span<const char* const> args, const Environment& environmen
     if (parsed->asked == Asked::run) return run_command(*parsed, environment, output);
 
     size_t width = help_width(output.settings().out.columns);
-    std::string text = fmt::format("redisctl {}\n", kVersion);
+    std::string text = fmt::format("redisctl {} ({})\n", kVersion, build_commit);
     if (parsed->asked == Asked::help)
         text = in_name_of(name_in(environment), parsed->command  ? command_help(*parsed->command, commands, width)
                                                 : parsed->family ? family_help(*parsed->family, width)

@@ -1,6 +1,6 @@
 #include "base/text.h"
+#include "commands/command.h"
 #include "report/schema.h"
-#include "session/command.h"
 #include "session/context.h"
 
 #include <fmt/format.h>
@@ -35,17 +35,14 @@ Result<ExitCode> run(Context& context, const SchemaOptions& options) {
     return ExitCode::ok;
 }
 
+}  // namespace
+
 void bind_schema(Spec& spec) {
     auto options = std::make_shared<SchemaOptions>();
-    spec.positionals = {{"KIND", "Kind of document, as in its field \"kind\" (default: list the kinds)", &options->kind,
-                         false, false, "kind"}};
+    spec.positionals = {
+        {"KIND", "Kind of document, as in its field \"kind\" (default: list the kinds)", &options->kind}};
     spec.examples = {"redisctl schema", "redisctl schema ReplicationInfo"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command schema_command{"schema",      Group::tool, "Print the JSON Schema of a kind of document",
-                                    Uses::nothing, {},          bind_schema};
 
 }  // namespace redisctl

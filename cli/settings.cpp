@@ -10,36 +10,37 @@ std::span<const Setting> environment_settings() {
         {"REDISCLI_AUTH",
          "Redis' password if no flag and no Secret gives one; used only with --host or --sentinel, or when exactly one "
          "instance is selected."},
-        {"REDISCTL_CONFIG", "The file with names of systems, as --config."},
+        {"REDISCTL_CONFIG", "The file of named systems, as --config."},
         {"REDISCTL_READ_ONLY",
          "If it is set, and not to 0, nothing is changed; dry runs still work. --read-only does the same for one run."},
-        {"NO_COLOR", "If it is set and not empty, there are no colours, except with --color always."},
-        {"HTTPS_PROXY", "Proxy on the way to the API server (HTTP_PROXY for http://), if the kubeconfig names none."},
+        {"NO_COLOR", "If it is set and not empty, colors are off, except with --color always."},
+        {"HTTPS_PROXY", "Proxy for the API server (HTTP_PROXY for http://), if the kubeconfig names none."},
         {"NO_PROXY", "Hosts that are reached without a proxy, separated by commas."},
-        {"XDG_CONFIG_HOME", "Folder of redisctl/config.yaml; ~/.config by default."},
+        {"XDG_CONFIG_HOME", "Directory of redisctl/config.yaml; ~/.config by default."},
         {"XDG_STATE_HOME",
-         "Folder of the journals and locks; ~/.local/state by default. In a container it needs a volume."},
-        {"XDG_CACHE_HOME", "Folder of the names that completion offers; ~/.cache by default."},
-        {"TMPDIR", "Folder for the private copy that a restore makes of its backup; /tmp by default."},
+         "Directory of the journals and locks; ~/.local/state by default. In a container it needs a volume."},
+        {"XDG_CACHE_HOME", "Directory of the names that completion offers; ~/.cache by default."},
+        {"TMPDIR", "Directory for the private copy that a restore makes of its backup; /tmp by default."},
         {"AWS_PROFILE", "With the other variables of the AWS CLI: credentials and server for `--dir s3://BUCKET`."},
     }};
     return settings;
 }
 
 std::span<const Setting> files() {
-    static constexpr std::array<Setting, 7> all{{
-        {"~/.config/redisctl/config.yaml", "Your names of systems."},
+    static constexpr std::array<Setting, 8> all{{
+        {"~/.config/redisctl/config.yaml", "Your named systems."},
         {"~/.local/state/redisctl/ops/OPERATION.jsonl",
          "Journal of a change. `resume`, `abort`, `history` and `report` read it."},
         {"~/.local/state/redisctl/ops/OPERATION-lost-NODE.resp",
-         "Writes that only a demoted master had. `restore aof FILE --replay` writes them again."},
+         "Divergent writes of a demoted master. `restore aof FILE --replay` replays them."},
         {"~/.local/state/redisctl/ops/INSTANCE-ID.rdb",
-         "All data of a demoted master, if its own writes could not be told apart. `restore rdb --merge` writes them "
-         "again."},
+         "All data of a demoted master, if its divergent writes could not be extracted. `restore rdb --merge` restores "
+         "it."},
         {"~/.local/state/redisctl/journal-index",
          "List of the finished journals, rebuilt if it is missing. A change deletes those older than 90 days, except "
          "the newest 100, those with saved data, and those of `migrate` and `password`."},
         {"~/.local/state/redisctl/locks", "Locks of changes on plain hosts. In Kubernetes a Lease is the lock."},
+        {"~/.local/state/redisctl/drills", "Reports of drills."},
         {"~/.cache/redisctl/names", "Names that completion offers, kept for ten seconds."},
     }};
     return all;

@@ -12,6 +12,12 @@ std::vector<std::string> flag_names(const Option& option) {
     return names;
 }
 
+std::vector<std::string> shown_flag_names(const Option& option) {
+    std::vector<std::string> names = flag_names(option);
+    names.resize(names.front().starts_with("--") ? 1 : 2);
+    return names;
+}
+
 const Option* option_named(const std::vector<Option>& options, std::string_view flag) {
     for (const Option& option : options)
         for (const std::string& name : flag_names(option))
@@ -20,21 +26,15 @@ const Option* option_named(const std::vector<Option>& options, std::string_view 
 }
 
 void KnownFlags::add(const std::vector<Option>& options) {
-    for (const Option& option : options)
-        for (const std::string& name : flag_names(option))
-            takes_value_[name] = !std::holds_alternative<bool*>(option.target);
+    for (const Option& option : options) {
+        for (const std::string& name : flag_names(option)) takes_value_[name] = !option.value.empty();
+        long_names_.push_back(shown_flag_names(option).back().substr(2));
+    }
 }
 
 bool KnownFlags::takes_value(std::string_view name) const {
     auto found = takes_value_.find(name);
     return found != takes_value_.end() && found->second;
-}
-
-std::vector<std::string> KnownFlags::long_names() const {
-    std::vector<std::string> names;
-    for (const auto& [name, value] : takes_value_)
-        if (name.starts_with("--")) names.push_back(name.substr(2));
-    return names;
 }
 
 Result<Words> tell_apart(std::span<const char* const> args, const KnownFlags& known, Until until) {

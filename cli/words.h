@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "session/command.h"
+#include "commands/command.h"
 
 #include <map>
 #include <optional>
@@ -15,6 +15,8 @@ namespace redisctl::cli {
 
 // "-n,--namespace" → "-n", "--namespace"
 std::vector<std::string> flag_names(const Option& option);
+// Without the released spellings that are no longer shown. The last one is the long name.
+std::vector<std::string> shown_flag_names(const Option& option);
 // nullptr if no option has this flag.
 const Option* option_named(const std::vector<Option>& options, std::string_view flag);
 
@@ -24,10 +26,11 @@ class KnownFlags {
     void add(const std::vector<Option>& options);
     bool has(std::string_view name) const { return takes_value_.find(name) != takes_value_.end(); }
     bool takes_value(std::string_view name) const;
-    std::vector<std::string> long_names() const;  // without their dashes
+    const std::vector<std::string>& long_names() const { return long_names_; }  // the shown ones, without their dashes
 
   private:
     std::map<std::string, bool, std::less<>> takes_value_;
+    std::vector<std::string> long_names_;
 };
 
 struct Word {

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "fleet/other_system.h"
+#include "session/context.h"
 
 #include <fmt/core.h>
 
@@ -32,37 +33,43 @@ Result<std::optional<int64_t>> database_flag(std::string_view flag, const std::s
     return number;
 }
 
+Result<void> require_kubernetes(const Context& context, std::string_view what, std::string hint, ErrorCode code) {
+    if (!context.globals().without_kubernetes()) return {};
+    return fail(code, fmt::format("{} needs Kubernetes", what), "--host and --sentinel select plain hosts",
+                std::move(hint));
+}
+
+Option database_option(std::string& database) {
+    return {"--db,--database", "N", "Database number (default: 0)", &database};
+}
+
 Positional nodes_to_show(std::vector<std::string>& names) {
-    return {"NODE", "Nodes to show (default: all)", &names, false, true, "node"};
+    return {"NODE", "Nodes to show (default: all)", &names, false, true};
 }
 
 Option backup_folder_option(std::string& dir) {
-    return {"--dir", "FOLDER", "Folder with the backups, or s3://BUCKET/PREFIX (default: the current folder)",
-            &dir,    {},       "file"};
+    return {"--dir", "DIR", "Directory or s3://BUCKET/PREFIX with the backups (default: current directory)", &dir};
 }
 
 Option backup_source_option(std::string& role) {
-    constexpr const char* help =
-        "Source: a replica or the master (default: the freshest replica, or the master if no replica is usable)";
-    return {"--from", "ROLE", help, &role, {"replica", "master"}};
+    constexpr const char* help = "Node to back up (default: the freshest replica, else the master)";
+    return {"--source,--from", "ROLE", help, &role, {"replica", "master"}};
 }
 
 Option decrypt_option(std::string& passphrase_file) {
-    return {"--passphrase-file", "FILE", "File with the passphrase to decrypt with", &passphrase_file, {}, "file"};
+    return {"--passphrase-file", "FILE", "Read the backup's passphrase from a file", &passphrase_file};
 }
 
 Option override_option(std::vector<std::string>& checks) {
-    return {"--override", "CHECK", "Ignore this failed check (repeatable; not every check can be ignored)", &checks};
+    return {"--override", "CHECK", "Ignore this failed check (repeatable)", &checks};
 }
 
 std::vector<Option> other_system_options(fleet::OtherSystem& system) {
-    return {{"--to-host", "HOST:PORT", "A server of the new system (repeatable)", &system.hosts},
-            {"--to-namespace", "NAMESPACE", "Namespace of the new system in Kubernetes (default: that of the old one)",
-             &system.ns},
-            {"--to-instance", "NAME", "The new system, where its namespace has several", &system.instance},
-            {"--to-context", "CONTEXT", "Kubeconfig context of the new system (default: that of the old one)",
-             &system.context},
-            {"--to-kubeconfig", "FILE", "Kubeconfig for the new system", &system.kubeconfig, {}, "file"}};
+    return {{"--to-host", "HOST:PORT", "A server of the new instance (repeatable)", &system.hosts},
+            {"--to-namespace", "NAMESPACE", "Namespace of the new instance (default: the same)", &system.ns},
+            {"--to-instance", "INSTANCE", "The new instance, if its namespace has several", &system.instance},
+            {"--to-context", "CONTEXT", "Context of the new instance (default: the same)", &system.context},
+            {"--to-kubeconfig", "FILE", "Kubeconfig of the new instance", &system.kubeconfig}};
 }
 
 }  // namespace redisctl

@@ -5,7 +5,7 @@
 #include "base/result.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "session/command.h"
+#include "commands/command.h"
 
 #include <cstdint>
 #include <optional>
@@ -54,6 +54,11 @@ Result<void> read_deadline(const std::string& text, End& end) {
 // "NODE…", for commands that show all of them when none is named. The names outlive parsing.
 Positional nodes_to_show(std::vector<std::string>& names);
 
+// Fails on plain hosts. A new command uses the default code; the others are released behavior.
+Result<void> require_kubernetes(const Context& context, std::string_view what, std::string hint,
+                                ErrorCode code = ErrorCode::usage);
+
+Option database_option(std::string& database);  // --db
 // --dir, of whatever reads backups.
 Option backup_folder_option(std::string& dir);
 Option backup_source_option(std::string& role);            // --from

@@ -5,8 +5,8 @@
 #include "backup/backup_writer.h"
 #include "base/text.h"
 #include "commands/backup/save_flags.h"
+#include "commands/command.h"
 #include "commands/flags.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
@@ -31,11 +31,11 @@ class BackupParts {
         : context_(context), options_(options), contents_(contents) {}
 
     Result<ExitCode> run() {
-        if (contents_.objects && !contents_.all() && context_.globals().without_kubernetes())
-            return fail(ErrorCode::not_found, "plain hosts have no Kubernetes objects",
-                        "--host and --sentinel do not use Kubernetes", Hint("backup k8s", "-n", "NAMESPACE"));
+        if (contents_.objects && !contents_.all())
+            TRY(require_kubernetes(context_, "backup k8s", Hint("backup k8s", "-n", "NAMESPACE"),
+                                   ErrorCode::not_found));
         TRY_ASSIGN(settings_, save_settings(context_, options_));
-        TRY_ASSIGN(const Look seen, look_at_one(context_, "this backup works on one at a time"));
+        TRY_ASSIGN(const Look seen, look_at_one(context_, "this command works on one at a time"));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         const fleet::Instance& instance = seen.found.inventory.instances.front();
         TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context_, instance, settings_));
@@ -72,7 +72,7 @@ class BackupParts {
         const Manifest& manifest = done.manifest;
         output::Document document("Backup", context_.kube_context());
         add_saved(document, done);
-        output::Table table{instance.full_name(), {{"PART"}, {"OF"}, {"SIZE"}, {"ENCRYPTED"}, {"FILE"}}, {}};
+        output::Table table{instance.full_name(), {{"PART"}, {"NAME"}, {"SIZE"}, {"ENCRYPTED"}, {"FILE"}}, {}};
         for (const backup::Part& part : manifest.files()) {
             const std::string path = storage::join(settings_.dir, part.file);
             table.rows.push_back({part.kind, part.kind == "rdb" ? manifest.node : part.name, human_bytes(part.bytes),
@@ -111,45 +111,27 @@ void bind_backup_parts(Spec& spec, Contents contents) {
     spec.run = [options, contents](Context& context) { return BackupParts(context, *options, contents).run(); };
 }
 
-void bind_config(Spec& spec) {
+}  // namespace
+
+void bind_backup_config(Spec& spec) {
     bind_backup_parts(spec, {false, true, false});
     spec.examples = {"redisctl backup config --dir /var/backups/redis --retain 7",
                      "redisctl backup config --instance redis --with-secrets --passphrase-file passphrase",
                      "redisctl backup config --host db1:6379"};
 }
 
-void bind_k8s(Spec& spec) {
+void bind_backup_k8s(Spec& spec) {
     bind_backup_parts(spec, {false, false, true});
     spec.examples = {"redisctl backup k8s --dir /var/backups/redis",
                      "redisctl backup k8s --instance redis --with-secrets --passphrase-file passphrase"};
 }
 
-void bind_all(Spec& spec) {
+void bind_backup_all(Spec& spec) {
     bind_backup_parts(spec, {true, true, true});
     spec.examples = {"redisctl backup all --dir /var/backups/redis --retain 7",
                      "redisctl backup all --instance redis --with-secrets --passphrase-file passphrase",
                      "redisctl backup all --dir s3://backups/redis --compress --encrypt --passphrase-file passphrase",
                      "redisctl backup all --host db1:6379"};
 }
-
-}  // namespace
-
-extern const Command backup_config_command{
-    "backup config", Group::look, "Back up the settings of every node and Sentinel as files, without passwords",
-    Uses::target,    {},          bind_config,
-    "Backup"};
-
-extern const Command backup_k8s_command{"backup k8s",
-                                        Group::look,
-                                        "Export the instance's Kubernetes objects as manifests, without passwords",
-                                        Uses::target,
-                                        {"backup-k8s-resources"},
-                                        bind_k8s,
-                                        "Backup"};
-
-extern const Command backup_all_command{
-    "backup all", Group::look,     "Back up data, settings and Kubernetes objects under one ID",
-    Uses::target, {"full-backup"}, bind_all,
-    "Backup"};
 
 }  // namespace redisctl

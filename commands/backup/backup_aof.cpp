@@ -4,8 +4,8 @@
 #include "backup/backup_writer.h"
 #include "base/text.h"
 #include "commands/backup/save_flags.h"
+#include "commands/command.h"
 #include "commands/flags.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
@@ -45,7 +45,7 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
     const std::string folder = storage::join(settings.dir, backup::aof_folder_name(manifest));
     document.add_name(folder);
     output::Table table{
-        "", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"COMMANDS"}, {"UP TO"}, {"SIZE"}, {"ENDED"}, {"FOLDER"}}, {}};
+        "", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"COMMANDS"}, {"UP-TO"}, {"SIZE"}, {"ENDED"}, {"DIRECTORY"}}, {}};
     table.rows.push_back({instance.full_name(), manifest.node, manifest.role, manifest.aof->commands,
                           fmt::format("{}, {}", manifest.aof->offset, manifest.aof->time),
                           human_bytes(manifest.total_bytes()), manifest.aof->ended, folder});
@@ -56,26 +56,19 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
     return broke || done.not_deleted ? ExitCode::partial : ExitCode::ok;
 }
 
+}  // namespace
+
 void bind_backup_aof(Spec& spec) {
     auto options = std::make_shared<BackupAofOptions>();
     spec.options = save_options(options->save);
-    spec.options.push_back(
-        {"--for", "DURATION",
-         "Record writes with their times for this long, or until Ctrl-C (default: until caught up with the master)",
-         &options->lasting});
+    spec.options.push_back({"--duration,--for", "DURATION",
+                            "Record timestamped writes for this long (default: until caught up)", &options->lasting});
     spec.options.push_back(backup_source_option(options->save.from));
     spec.options.push_back(idle_timeout_option(options->save));
     spec.examples = {"redisctl backup aof --dir /var/backups/redis --retain 7",
-                     "redisctl backup aof --instance redis --for 1h --dir /var/backups/redis",
+                     "redisctl backup aof --instance redis --duration 1h --dir /var/backups/redis",
                      "redisctl backup aof --host db1:6379"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command backup_aof_command{
-    "backup aof", Group::look, "Back up the data plus all later writes as an AOF that redis-server can load",
-    Uses::target, {},          bind_backup_aof,
-    "Backup"};
 
 }  // namespace redisctl

@@ -1,20 +1,17 @@
 #include "backup/catalog.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
-#include "session/command.h"
 #include "session/context.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct BackupListOptions {
     std::string dir, instance;
@@ -23,7 +20,16 @@ struct BackupListOptions {
 Result<ExitCode> run(Context& context, const BackupListOptions& options) {
     TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, options.dir));
     output::Document document("BackupList", "");
-    output::Table table{"", {{"INSTANCE"}, {"TIME"}, {"HOLDS"}, {"NODE"}, {"KEYS"}, {"SIZE"}, {"STATE"}, {"ID"}}, {}};
+    output::Table table{"",
+                        {{"INSTANCE"},
+                         {"TIME", output::Show::if_room},
+                         {"CONTENTS"},
+                         {"NODE", output::Show::if_room},
+                         {"KEYS"},
+                         {"SIZE"},
+                         {"STATE"},
+                         {"ID"}},
+                        {}};
     bool bad = false;
     for (const backup::CatalogEntry& backup : catalog.backups) {
         const backup::Manifest& manifest = backup.manifest;
@@ -59,18 +65,14 @@ Result<ExitCode> run(Context& context, const BackupListOptions& options) {
     return catalog.unreadable.empty() ? ExitCode::ok : ExitCode::partial;
 }
 
+}  // namespace
+
 void bind_backup_list(Spec& spec) {
     auto options = std::make_shared<BackupListOptions>();
     spec.options = {backup_folder_option(options->dir),
-                    {"--instance", "NAME", "Show only backups of this instance", &options->instance, {}, "instance"}};
+                    {"--instance", "INSTANCE", "Show only backups of this instance", &options->instance}};
     spec.examples = {"redisctl backup list --dir /var/backups/redis", "redisctl backup list --instance redis --json"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command backup_list_command{
-    "backup list",    Group::look, "List the backups in a folder and flag missing or damaged ones", Uses::answer, {},
-    bind_backup_list, "BackupList"};
 
 }  // namespace redisctl

@@ -5,14 +5,13 @@
 #include "base/json_values.h"
 #include "base/text.h"
 #include "commands/backup/save_flags.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "storage/file.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -22,7 +21,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using backup::Manifest;
 
 struct BackupRdbOptions {
@@ -55,7 +53,7 @@ class BackupRdb {
             return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary",
                         "redirect it to a file or a pipe");
         TRY_ASSIGN(settings_, save_settings(context_, flags));
-        TRY_ASSIGN(const Look seen, look_at_one(context_, "--stdout takes the data of one"));
+        TRY_ASSIGN(const Look seen, look_at_one(context_, "--stdout works on one at a time"));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         TRY_ASSIGN(const BackupSource source, source_of(seen, 0, wanted));
         note_of_source(context_, seen.found.inventory.instances.front(), source);
@@ -67,7 +65,7 @@ class BackupRdb {
                                            printable(manifest.node), manifest.sha256));
         if (manifest.not_restorable.empty()) return ExitCode::ok;
         context_.output().error(
-            {ErrorCode::conflict, "the backup cannot be relied on", manifest.not_restorable, {}, {}});
+            {ErrorCode::conflict, "the backup may not be restorable", manifest.not_restorable, {}, {}});
         return ExitCode::partial;
     }
 
@@ -191,27 +189,21 @@ class BackupRdb {
     SaveSettings settings_;
 };
 
+}  // namespace
+
 void bind_backup_rdb(Spec& spec) {
     auto options = std::make_shared<BackupRdbOptions>();
     spec.options = save_options(options->save);
-    spec.options.push_back({"--stdout", "", "Write the RDB to stdout instead of a folder", &options->to_stdout});
+    spec.options.push_back({"--stdout", "", "Write the RDB to stdout instead of a directory", &options->to_stdout});
     spec.options.push_back(backup_source_option(options->save.from));
     spec.options.push_back(idle_timeout_option(options->save));
-    spec.options.push_back({"--dry-run", "", "Show the source node, the file and what would be deleted; change nothing",
-                            &options->dry_run});
+    spec.options.push_back({"--dry-run", "", "Show the plan, and change nothing", &options->dry_run});
     spec.examples = {"redisctl backup rdb --dir /var/backups/redis --retain 7",
-                     "redisctl backup rdb --instance redis --from master",
+                     "redisctl backup rdb --instance redis --source master",
                      "redisctl backup rdb -A --dir /var/backups/redis --json",
                      "redisctl backup rdb --dir s3://backups/redis --compress --retain 7 --retain-for 30d",
                      "redisctl backup rdb --host db1:6379 --stdout"};
     spec.run = [options](Context& context) { return BackupRdb(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command backup_rdb_command{
-    "backup rdb", Group::look,      "Back up all data as an RDB, streamed from the freshest replica and checked",
-    Uses::target, {"redis-backup"}, bind_backup_rdb,
-    "Backup"};
 
 }  // namespace redisctl

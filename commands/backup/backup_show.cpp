@@ -4,8 +4,8 @@
 #include "backup/redact_objects.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
-#include "session/command.h"
 #include "session/context.h"
 #include "storage/file.h"
 
@@ -46,7 +46,8 @@ Result<FoundPart> find_part(const std::vector<Named>& named, const BackupShowOpt
     if (found.size() == 1) return std::move(found.front());
     if (!found.empty())
         return fail(ErrorCode::not_found, fmt::format("{} backups have a part '{}'", found.size(), printable(wanted)),
-                    "they are of different instances", "name the manifest of one: " + Hint("backup list", "--json"));
+                    "they belong to different instances",
+                    "name one by its manifest file: " + Hint("backup list", "--json"));
     return fail(ErrorCode::not_found,
                 fmt::format("backup {} has no part '{}'", printable(options.backup.front()), printable(wanted)),
                 "its parts: " + names);
@@ -98,26 +99,21 @@ Result<ExitCode> run(Context& context, const BackupShowOptions& options) {
     return ExitCode::bad_answer;
 }
 
+}  // namespace
+
 void bind_backup_show(Spec& spec) {
     auto options = std::make_shared<BackupShowOptions>();
-    spec.options = {backup_folder_option(options->dir),
-                    decrypt_option(options->passphrase_file),
-                    {"--into", "NAMESPACE", "Change the objects to another namespace, including host names in them",
-                     &options->into}};
+    spec.options = {
+        backup_folder_option(options->dir),
+        decrypt_option(options->passphrase_file),
+        {"--into", "NAMESPACE", "Rewrite the objects and their host names for this namespace", &options->into}};
     spec.positionals = {
-        {"BACKUP", "ID or manifest of a backup, latest, an RDB file, or - for stdin", &options->backup, true, false,
-         "file"},
-        {"PART", "Node, kind of objects, or the data: redis-0, secrets, rdb, incr", &options->part, true, false}};
+        {"BACKUP", "ID or manifest of a backup, latest, an RDB file, or - for stdin", &options->backup, true},
+        {"PART", "A node, a kind of object, or the data: redis-0, secrets, rdb, incr", &options->part, true}};
     spec.examples = {"redisctl backup show 20261122T033000Z-1a2b3c4d redis-0 --dir /var/backups/redis",
                      "redisctl backup show 20261122T033000Z-1a2b3c4d secrets --passphrase-file passphrase",
                      "redisctl backup show latest rdb --dir s3://backups/redis --passphrase-file passphrase"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command backup_show_command{
-    "backup show", Group::look, "Print one part of a backup as it was saved, decrypted and decompressed",
-    Uses::nothing, {},          bind_backup_show};
 
 }  // namespace redisctl

@@ -4,12 +4,10 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "commands/backup/restore_flags.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "restore/backup_file.h"
-#include "session/command.h"
 #include "session/context.h"
-
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
@@ -17,7 +15,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using backup::Named;
 
 struct BackupVerifyOptions {
@@ -77,7 +74,7 @@ Json item_of(const Named& target, const std::vector<backup::Check>& checks, bool
 }
 
 output::Table table_of(const Named& target, const std::vector<backup::Check>& checks) {
-    output::Table table{target.path, {{"CHECK"}, {"OK"}, {"SAYS"}}, {}};
+    output::Table table{target.path, {{"CHECK"}, {"OK"}, {"DETAILS"}}, {}};
     for (const backup::Check& check : checks)
         table.rows.push_back({check.name,
                               check.verdict == changes::Verdict::unknown ? output::Cell("unknown", output::Tone::warn)
@@ -113,21 +110,17 @@ Result<ExitCode> run(Context& context, const BackupVerifyOptions& options) {
     return all_whole ? ExitCode::ok : ExitCode::bad_answer;
 }
 
+}  // namespace
+
 void bind_backup_verify(Spec& spec) {
     auto options = std::make_shared<BackupVerifyOptions>();
     spec.options = {backup_folder_option(options->dir), decrypt_option(options->passphrase_file),
                     server_option(options->server)};
-    spec.positionals = {{"BACKUP", "ID, latest, RDB file, manifest, folder, or - for stdin (default: all in --dir)",
-                         &options->what, false, true, "file"}};
+    spec.positionals = {{"BACKUP", "ID, latest, RDB file, manifest, directory, or - for stdin (default: all in --dir)",
+                         &options->what, false, true}};
     spec.examples = {"redisctl backup verify dump.rdb", "redisctl backup verify --dir s3://backups/redis",
                      "redisctl backup verify 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --json"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command backup_verify_command{
-    "backup verify",    Group::look,  "Check backups against their checksums and manifests", Uses::answer, {},
-    bind_backup_verify, "BackupCheck"};
 
 }  // namespace redisctl

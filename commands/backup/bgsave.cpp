@@ -3,16 +3,15 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "report/console.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -21,7 +20,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using redis::InfoFields;
 
 constexpr Millis longest_wait{3'600'000}, save_look{2'000};
@@ -195,10 +193,10 @@ void bind_background_save(Spec& spec) {
     auto options = std::make_shared<BackgroundSaveOptions>();
     const bool snapshot = &kind == &snapshot_saving;
     const std::string name = snapshot ? "bgsave" : "aof-rewrite";
-    spec.options = {
-        {"--wait", "", "Wait until it is done and report the result (timeout: --timeout, or 1h)", &options->wait}};
-    spec.positionals = {{"NODE", "Nodes (default: all)", &options->nodes, false, true, "node"}};
-    spec.examples = {"redisctl " + name + " redis-1 --wait", "redisctl " + name + " --wait --timeout 10m --json"};
+    spec.options = {{"--until-done,--wait", "", "Wait for the result (up to --timeout, or 1h)", &options->wait}};
+    spec.positionals = {{"NODE", "Nodes (default: all)", &options->nodes, false, true}};
+    spec.examples = {"redisctl " + name + " redis-1 --until-done",
+                     "redisctl " + name + " --until-done --timeout 10m --json"};
     spec.obeys_node = true;
     spec.run = [options](Context& context) {
         return BackgroundSave(context, *options, kind, &kind == &snapshot_saving ? "BackgroundSave" : "AofRewrite").run();
@@ -207,16 +205,12 @@ void bind_background_save(Spec& spec) {
 
 }  // namespace
 
-extern const Command bgsave_command{
-    "bgsave",        Group::change, "Start BGSAVE on the servers (RDB to their own disk)",
-    Uses::target,    {"save"},      bind_background_save<snapshot_saving>,
-    "BackgroundSave"};
-extern const Command aof_rewrite_command{"aof-rewrite",
-                                         Group::change,
-                                         "Start BGREWRITEAOF on the servers (compact the AOF)",
-                                         Uses::target,
-                                         {},
-                                         bind_background_save<rewrite_saving>,
-                                         "AofRewrite"};
+void bind_bgsave(Spec& spec) {
+    bind_background_save<snapshot_saving>(spec);
+}
+
+void bind_aof_rewrite(Spec& spec) {
+    bind_background_save<rewrite_saving>(spec);
+}
 
 }  // namespace redisctl

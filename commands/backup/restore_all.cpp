@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "commands/backup/restore_config.h"
 #include "commands/backup/restore_flags.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "session/look.h"
 
@@ -88,9 +89,10 @@ class RestoreAll {
         TRY_ASSIGN(chosen_, backup_of(context_, seen->found.inventory.instances.front(), named_));
         if (!chosen_.manifest_error.empty()) return fail(not_whole(chosen_.manifest_error));
         if (chosen_.manifest && chosen_.manifest->has_rdb()) return {};
-        return fail(ErrorCode::not_found, fmt::format("{} has no data", printable(options_.what.front())),
-                    chosen_.manifest ? "it contains " + chosen_.manifest->contents() : "it was not made by backup all",
-                    Hint("restore config", options_.what.front()) + ", or " + Hint("backup list"));
+        return fail(
+            ErrorCode::not_found, fmt::format("{} has no data", printable(options_.what.front())),
+            chosen_.manifest ? "it contains " + chosen_.manifest->contents() : "it was not created by backup all",
+            Hint("restore config", options_.what.front()) + ", or " + Hint("backup list"));
     }
 
     // The RDB is read to its end by its own restore.
@@ -198,28 +200,21 @@ class RestoreAll {
     bool no_settings_ = false;
 };
 
+}  // namespace
+
 void bind_restore_all(Spec& spec) {
     auto options = std::make_shared<RestoreAllOptions>();
     options->restore.command = "restore all";
-    spec.options = restore_options(options->restore,
-                                   "Folder or s3:// URL with the backup, and for the safety backup (default: current "
-                                   "folder, and the backup's folder)");
+    spec.options = restore_options(options->restore);
     spec.options.push_back(resume_option(options->restore));
     spec.options.push_back({"--rewrite", "",
                             "Also write the settings to the servers' configuration files (CONFIG REWRITE)",
                             &options->rewrite});
-    spec.positionals = {{"BACKUP", "ID or manifest of a `backup all`, or latest", &options->what, true, false, "file"}};
+    spec.positionals = {{"BACKUP", "ID or manifest of a `backup all`, or latest", &options->what, true}};
     spec.examples = {"redisctl restore all 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore all 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --replace-all",
                      "redisctl restore all 20261122T033000Z-1a2b3c4d --instance redis --confirm redis --json"};
     spec.run = [options](Context& context) { return RestoreAll(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command restore_all_command{
-    "restore all",    Group::change,         "Restore the settings and the data of a backup",
-    Uses::target,     {"disaster-recovery"}, bind_restore_all,
-    "OperationResult"};
 
 }  // namespace redisctl

@@ -4,6 +4,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "commands/backup/restore_flags.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/consent.h"
 #include "restore/load_aof.h"
@@ -102,13 +103,12 @@ class RestoreAof {
         Result<backup::Named> loaded = copy_and_load(set);
         if (!loaded && loaded.error().reason == reasons::no_space)
             return fail(
-                std::move(loaded).error().with_hint("free some space, or use another folder: --work-dir FOLDER"));
+                std::move(loaded).error().with_hint("free some space, or use another directory: --work-dir DIR"));
         TRY(loaded);
         context_.output().note(note_of(set));
         if (relative_times(set))
             context_.output().note(
-                "the AOF is from a server before 7.0: expiry times set after its base file start again when it is "
-                "loaded");
+                "the AOF is from a server before 7.0: TTLs set after its base file restart when it is loaded");
         return loaded;
     }
 
@@ -139,8 +139,7 @@ class RestoreAof {
         if (there == 0) return {};
         return fail(Error{
             ErrorCode::refused, fmt::format("{} is not empty", place.master.name), fmt::format("it has {} keys", there),
-            "--merge replaces the keys that the AOF has and keeps the others; --replace-all deletes the others",
-            "NOT_EMPTY"});
+            "use --merge to keep the keys that are not in the AOF, or --replace-all to delete them", "NOT_EMPTY"});
     }
 
     // Twice its size: its copy, and the RDB of it, which is smaller than what made it or not much larger.
@@ -152,9 +151,9 @@ class RestoreAof {
             return fail(Error{ErrorCode::refused, fmt::format("not enough free space in {}", printable(above)),
                               fmt::format("{} are free, but {} are needed to copy and load the AOF", human_bytes(free),
                                           human_bytes(needed)),
-                              "use another folder: --work-dir FOLDER", reasons::no_space});
+                              "use another directory: --work-dir DIR", reasons::no_space});
         Result<PrivateFolder> made = PrivateFolder::create(above, "redisctl-restore-aof");
-        if (!made) return fail(std::move(made).error().with_hint("use another folder: --work-dir FOLDER"));
+        if (!made) return fail(std::move(made).error().with_hint("use another directory: --work-dir DIR"));
         work_.emplace(std::move(*made));
         loading_.folder = work_->path();
         return {};
@@ -165,7 +164,7 @@ class RestoreAof {
         if (left_out_from_)
             return fmt::format("{} up to {}; the writes from {} on are left out", text, rfc3339(*until_),
                                rfc3339(*left_out_from_));
-        if (until_) text += ", all of it because it has no write after --until";
+        if (until_) text += ", completely, because it has no write after --until";
         if (set.manifest && set.manifest->aof)
             text += fmt::format(", with the writes after its base file, up to {}", printable(set.manifest->aof->time));
         return text;
@@ -180,43 +179,25 @@ class RestoreAof {
     std::optional<PrivateFolder> work_;  // until all is restored
 };
 
+}  // namespace
+
 void bind_restore_aof(Spec& spec) {
     auto options = std::make_shared<RestoreAofOptions>();
     options->restore.command = "restore aof";
-    spec.options = restore_options(options->restore,
-                                   "Folder or s3:// URL with the backup, and for the safety backup (default: current "
-                                   "folder, and the AOF's folder)");
+    spec.options = restore_options(options->restore);
     const std::vector<Option> own = {
-        {"--until", "TIME", "Leave out the writes after this second (RFC 3339, or Unix seconds)", &options->until},
-        {"--work-dir",
-         "FOLDER",
-         "Folder for a temporary copy, twice the size of the AOF (default: TMPDIR or /tmp)",
-         &options->work_dir,
-         {},
-         "file"},
-        {"--load-wait", "DURATION", "Timeout for the server to load the AOF (default: 30m)", &options->load_wait},
-        {"--truncated", "", "If the AOF ends in the middle of a command, load everything before it",
-         &options->truncated},
-        {"--replay", "", "Send the file's commands to the master as they are: for writes that heal has saved",
-         &options->replay}};
+        {"--until", "TIME", "Stop after this second (RFC 3339 or Unix time)", &options->until},
+        {"--work-dir", "DIR", "Room for twice the AOF (default: $TMPDIR)", &options->work_dir},
+        {"--load-wait", "DURATION", "Timeout for loading the AOF (default: 30m)", &options->load_wait},
+        {"--truncated", "", "Accept an AOF whose last command is cut off", &options->truncated},
+        {"--replay", "", "Replay the writes that heal has saved", &options->replay}};
     spec.options.insert(spec.options.end(), own.begin(), own.end());
-    spec.positionals = {{"BACKUP", "ID of a `backup aof`, latest, a folder or file of an AOF, or - for stdin",
-                         &options->what, true, false, "file"}};
+    spec.positionals = {
+        {"BACKUP", "Backup ID, latest, an AOF file or directory, or - for stdin", &options->what, true}};
     spec.examples = {"redisctl restore aof 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore aof /srv/redis/appendonlydir --until 2026-11-22T09:14:59Z --replace-all",
                      "redisctl restore aof appendonly.aof --server /opt/redis/bin/redis-server --confirm redis --json"};
     spec.run = [options](Context& context) { return RestoreAof(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command restore_aof_command{
-    "restore aof",
-    Group::change,
-    "Restore the data of an AOF to the master (loaded by a local redis-server first)",
-    Uses::target,
-    {},
-    bind_restore_aof,
-    "OperationResult"};
 
 }  // namespace redisctl

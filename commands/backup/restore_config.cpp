@@ -4,6 +4,7 @@
 #include "backup/find.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "config/change.h"
 #include "config/owner.h"
@@ -13,12 +14,10 @@
 #include "report/console.h"
 #include "report/plan_view.h"
 #include "restore/restore.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/look.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -29,8 +28,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 // Where a server listens and keeps its files, whom it follows and what it is called: that is of the node as it is now.
 constexpr std::array<std::string_view, 25> kOfTheNode{"aclfile",
@@ -259,6 +256,12 @@ class RestoreConfig {
     std::vector<std::string> notes_;
 };
 
+}  // namespace
+
+Result<SettingsRestored> restore_settings(Context& context, const RestoreConfigOptions& options) {
+    return RestoreConfig(context, options).run();
+}
+
 void bind_restore_config(Spec& spec) {
     auto options = std::make_shared<RestoreConfigOptions>();
     spec.options = {
@@ -266,7 +269,7 @@ void bind_restore_config(Spec& spec) {
         decrypt_option(options->passphrase_file),
         {"--rewrite", "", "Also write them to the servers' configuration files (CONFIG REWRITE)", &options->rewrite}};
     spec.positionals = {
-        {"BACKUP", "ID or manifest of a backup, or latest", &options->backup, true, false, "file"},
+        {"BACKUP", "ID or manifest of a backup, or latest", &options->backup, true},
         {"PARAMETER", "Parameters to restore (default: all that differ)", &options->parameters, false, true}};
     spec.examples = {"redisctl restore config 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore config 20261122T033000Z-1a2b3c4d maxmemory maxmemory-policy --node redis-0",
@@ -278,15 +281,5 @@ void bind_restore_config(Spec& spec) {
         return restored.exit;
     };
 }
-
-}  // namespace
-
-Result<SettingsRestored> restore_settings(Context& context, const RestoreConfigOptions& options) {
-    return RestoreConfig(context, options).run();
-}
-
-extern const Command restore_config_command{
-    "restore config",    Group::change,  "Restore the settings from a backup (all nodes or none)", Uses::target, {},
-    bind_restore_config, "ConfigRestore"};
 
 }  // namespace redisctl

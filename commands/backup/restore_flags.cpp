@@ -6,21 +6,20 @@
 
 namespace redisctl {
 
-std::vector<Option> restore_options(RestoreOptions& options, std::string dir_help) {
-    return {{"--merge", "", "Replace the keys that the file has, and keep the others", &options.merge},
-            {"--replace-all", "", "Delete all current keys and functions first (FLUSHALL ASYNC)", &options.replace_all},
-            {"--dir", "FOLDER", std::move(dir_help), &options.dir, {}, "file"},
+std::vector<Option> restore_options(RestoreOptions& options) {
+    return {{"--merge", "", "Overwrite the backup's keys, and keep the others", &options.merge},
+            {"--replace-all", "", "Delete all current keys and functions first", &options.replace_all},
+            {"--dir", "DIR", "Directory or s3:// URL with the backup, also for the safety backup", &options.dir},
             {"--no-safety-backup", "", "Do not back up the current data first", &options.no_safety_backup},
             {"--override", "CHECK", "Ignore this failed check (only memory)", &options.overrides},
             decrypt_option(options.passphrase_file),
             server_option(options.server),
-            {"--wait", "DURATION", "Longest time for replicas to catch up at the end (default 60s)", &options.wait}};
+            {"--wait", "DURATION", "Timeout for replicas to catch up (default: 60s)", &options.wait}};
 }
 
 Option server_option(std::string& server) {
-    constexpr const char* help =
-        "Local server for an AOF, or an RDB that redisctl cannot parse (default: redis-server or valkey-server)";
-    return {"--server", "PATH", help, &server, {}, "file"};
+    constexpr const char* help = "Local redis-server that loads an AOF or an unknown RDB format";
+    return {"--server", "PATH", help, &server};
 }
 
 Option resume_option(RestoreOptions& options) {

@@ -1,17 +1,17 @@
 // The flags of every restore of keys, and its way to the terminal.
 #pragma once
 
+#include "commands/command.h"
 #include "report/console.h"
 #include "restore/restore.h"
-#include "session/command.h"
 
 #include <string>
 #include <vector>
 
 namespace redisctl {
 
-// All but --resume; the target must outlive the options. `dir_help`: what the command has --dir for.
-std::vector<Option> restore_options(RestoreOptions& options, std::string dir_help);
+// All but --resume; the target must outlive the options.
+std::vector<Option> restore_options(RestoreOptions& options);
 Option server_option(std::string& server);
 // For files that stay.
 Option resume_option(RestoreOptions& options);

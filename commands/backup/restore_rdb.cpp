@@ -1,4 +1,5 @@
 #include "commands/backup/restore_flags.h"
+#include "commands/command.h"
 
 #include <memory>
 
@@ -20,15 +21,15 @@ Result<ExitCode> run(Context& context, const RestoreRdbOptions& options) {
                             [&](const RestorePlace& place) { return backup_of(context, place.instance, named); });
 }
 
+}  // namespace
+
 void bind_restore_rdb(Spec& spec) {
     auto options = std::make_shared<RestoreRdbOptions>();
     options->restore.command = "restore rdb";
-    spec.options = restore_options(options->restore,
-                                   "Folder or s3:// URL with the backup, and for the safety backup (default: current "
-                                   "folder, and the file's folder)");
+    spec.options = restore_options(options->restore);
     spec.options.push_back(resume_option(options->restore));
-    spec.positionals = {{"BACKUP", "ID of a backup, latest, an RDB file or its manifest, or - for stdin",
-                         &options->what, true, false, "file"}};
+    spec.positionals = {
+        {"BACKUP", "ID of a backup, latest, an RDB file or its manifest, or - for stdin", &options->what, true}};
     spec.examples = {"redisctl restore rdb dump.rdb --dry-run",
                      "redisctl restore rdb 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --replace-all",
                      "redisctl restore rdb latest --dir s3://backups/redis --passphrase-file passphrase",
@@ -36,16 +37,5 @@ void bind_restore_rdb(Spec& spec) {
                      "redisctl restore rdb dump.rdb --instance redis --resume"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command restore_rdb_command{
-    "restore rdb",
-    Group::change,
-    "Restore the keys of an RDB to the master, checked before and counted afterwards",
-    Uses::target,
-    {"redis-restore"},
-    bind_restore_rdb,
-    "OperationResult"};
 
 }  // namespace redisctl

@@ -35,23 +35,12 @@ Result<backup::BackupWriter::Encodings> encodings_of(const SaveFlags& flags) {
 }  // namespace
 
 std::vector<Option> save_options(SaveFlags& flags) {
-    return {{"--dir",
-             "FOLDER",
-             "Folder for the backup, created if missing, or s3://BUCKET/PREFIX (default: the current folder)",
-             &flags.dir,
-             {},
-             "file"},
+    return {{"--dir", "DIR", "Directory or s3://BUCKET/PREFIX for the backup (default: current directory)", &flags.dir},
             {"--compress", "", "Compress the backup with zstd", &flags.compress},
             {"--encrypt", "", "Encrypt the whole backup except its manifest; needs --passphrase-file", &flags.encrypt},
-            {"--passphrase-file",
-             "FILE",
-             "File with the passphrase to encrypt with; it is needed again to decrypt",
-             &flags.passphrase_file,
-             {},
-             "file"},
-            {"--retain", "N", "Then keep the newest N good backups of this kind and instance, and delete older ones",
-             &flags.retain},
-            {"--retain-for", "DURATION", "Then delete backups older than this, such as 30d, unless --retain keeps them",
+            {"--passphrase-file", "FILE", "Read the passphrase for encryption from a file", &flags.passphrase_file},
+            {"--retain", "N", "Keep the newest N good backups, and delete older ones", &flags.retain},
+            {"--retain-for", "DURATION", "Delete backups older than this (30d), unless --retain keeps them",
              &flags.retain_for}};
 }
 
@@ -62,7 +51,7 @@ Option idle_timeout_option(SaveFlags& flags) {
 Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags) {
     SaveSettings settings;
     if (flags.dir == storage::standard_stream)
-        return fail(ErrorCode::usage, "--dir needs a folder, not -", {},
+        return fail(ErrorCode::usage, "--dir needs a directory, not -", {},
                     "to write the data to stdout: " + Hint("backup rdb", "--stdout"));
     if (!flags.dir.empty()) settings.dir = flags.dir;
     TRY(backup::open_storage(context, settings.dir));

@@ -3,8 +3,8 @@
 
 #include "backup/backup_save.h"
 #include "base/result.h"
+#include "commands/command.h"
 #include "output/document.h"
-#include "session/command.h"
 #include "session/context.h"
 
 #include <string>

@@ -2,13 +2,12 @@
 #include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/console.h"
 #include "report/plan_view.h"
-#include "session/command.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 #include <string>
@@ -18,8 +17,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct SnapshotCreateOptions {
     std::vector<std::string> node;
@@ -127,9 +124,11 @@ Result<ExitCode> run(Context& context, const SnapshotCreateOptions& options) {
     TRY(print(context, plan, made, made.error ? "incomplete" : "ready"));
     if (!made.error) return ExitCode::ok;
     if (!json && !made.snapshot.ready && made.error->reason != reasons::gone)
-        context.output().note("the snapshot is kept and may still become ready; to remove it: " + plan.removal());
+        context.output().note("the snapshot was kept and may still become ready; to remove it: " + plan.removal());
     return ExitCode::incomplete;
 }
+
+}  // namespace
 
 void bind_snapshot_create(Spec& spec) {
     auto options = std::make_shared<SnapshotCreateOptions>();
@@ -140,18 +139,11 @@ void bind_snapshot_create(Spec& spec) {
          &options->wait}};
     spec.positionals = {
         {"NODE", "Node whose volume is copied (default: the freshest replica, or the master if no replica is usable)",
-         &options->node, false, false, "node"}};
+         &options->node}};
     spec.examples = {"redisctl snapshot create --dry-run", "redisctl snapshot create redis-1 --class csi-snapclass",
                      "redisctl snapshot create --instance redis --wait 15m --json"};
     spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command snapshot_create_command{
-    "snapshot create", Group::change,           "Create a VolumeSnapshot of a node after flushing its data to disk",
-    Uses::target,      {"create-pvc-snapshot"}, bind_snapshot_create,
-    "Snapshot"};
 
 }  // namespace redisctl

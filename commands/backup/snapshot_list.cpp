@@ -1,16 +1,15 @@
 #include "backup/snapshot_note.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "kube/pod_condition.h"
 #include "kube/request.h"
 #include "kube/volume_snapshot.h"
 #include "report/node_rows.h"
-#include "session/command.h"
 #include "session/context.h"
 #include "session/info_fields.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <map>
@@ -19,8 +18,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr Millis list_round{15'000};
 
@@ -80,21 +77,21 @@ Result<ExitCode> run_snapshot_list(Context& context) {
     TRY_ASSIGN(const fleet::Found found, context.find());
     if (!context.in_kubernetes())
         return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
-                          "they are copies of Kubernetes volumes", Hint("backup list"), "NO_POD"});
+                          "--host and --sentinel select plain hosts", Hint("backup list"), "NO_POD"});
     TRY_ASSIGN(const std::vector<Listed> listed, find_snapshots(context, found.inventory));
     output::Document document("SnapshotList", context.kube_context());
     output::Table table{"",
                         {{"INSTANCE"},
                          {"SNAPSHOT"},
                          {"NODE"},
-                         {"CLAIM"},
+                         {"PVC"},
                          {"READY"},
                          output::numbers("SIZE"),
                          output::numbers("KEYS"),
                          output::numbers("AGE"),
                          {"CLASS", output::Show::wide_only},
                          {"SERVER", output::Show::wide_only},
-                         {"MADE BY", output::Show::wide_only}},
+                         {"CREATED-BY", output::Show::wide_only}},
                         {}};
     const int64_t now = parse_rfc3339(rfc3339_now()).value_or(0);
     bool bad = false;
@@ -143,22 +140,17 @@ Result<ExitCode> run_snapshot_list(Context& context) {
                               ours ? "redisctl" : "others"});
     }
     document.add_table(std::move(table));
-    document.set_if_empty("there is no VolumeSnapshot of these instances' volumes");
+    document.set_if_empty("no VolumeSnapshots found for these instances");
     TRY(context.output().print(document));
     return bad ? ExitCode::bad_answer : ExitCode::ok;
 }
+
+}  // namespace
 
 void bind_snapshot_list(Spec& spec) {
     spec.examples = {"redisctl snapshot list", "redisctl snapshot list -A -o wide",
                      "redisctl snapshot list --instance redis --json"};
     spec.run = run_snapshot_list;
 }
-
-}  // namespace
-
-extern const Command snapshot_list_command{
-    "snapshot list", Group::look, "List the VolumeSnapshots of the nodes' volumes, and what data they contain",
-    Uses::target,    {},          bind_snapshot_list,
-    "SnapshotList"};
 
 }  // namespace redisctl

@@ -1,4 +1,5 @@
 #include "commands/backup/restore_flags.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "restore/restore_snapshot.h"
 
@@ -24,31 +25,22 @@ Result<ExitCode> run(Context& context, const SnapshotRestoreFlags& flags) {
     return console.ended(restore_snapshot(context, options, console));
 }
 
+}  // namespace
+
 void bind_snapshot_restore(Spec& spec) {
     auto options = std::make_shared<SnapshotRestoreFlags>();
-    spec.options = restore_options(options->options.restore, "Folder for the safety backup (default: current folder)");
+    spec.options = restore_options(options->options.restore);
     spec.options.push_back({"--load-wait", "DURATION",
                             "Timeout for the temporary server to load the data (default: --wait, or 10m)",
                             &options->load_wait});
     spec.options.push_back({"--storage-class", "NAME",
                             "StorageClass of the temporary volume (default: that of the snapshot's volume)",
                             &options->options.storage_class});
-    spec.positionals = {{"SNAPSHOT", "VolumeSnapshot in the instance's namespace", &options->what, true, false}};
+    spec.positionals = {{"SNAPSHOT", "VolumeSnapshot in the instance's namespace", &options->what, true}};
     spec.examples = {"redisctl snapshot restore data-redis-1-20261122t033000z-1a2b3c4d --dry-run",
                      "redisctl snapshot restore by-hand --replace-all --dir /var/backups/redis --load-wait 30m",
                      "redisctl snapshot restore by-hand --instance redis --merge --confirm redis --json"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command snapshot_restore_command{
-    "snapshot restore",
-    Group::change,
-    "Restore the keys of a VolumeSnapshot to the master (loaded by a temporary server first)",
-    Uses::target,
-    {"restore-from-pvc-snapshot"},
-    bind_snapshot_restore,
-    "OperationResult"};
 
 }  // namespace redisctl

@@ -1,6 +1,7 @@
 #include "base/input_text.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "config/change.h"
 #include "config/owner.h"
 #include "config/parameters.h"
@@ -8,20 +9,16 @@
 #include "report/console.h"
 #include "report/node_rows.h"
 #include "report/plan_view.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/look.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct ConfigSetOptions {
     std::vector<std::string> parameter, value;
@@ -43,8 +40,7 @@ class ConfigSet {
         TRY_ASSIGN(notes_, lasting_of(context_, seen_, {{parameter_, value_}}, options_.rewrite));
         if (parameter_ == "requirepass")
             notes_.emplace_back(
-                "every login needs it from then on: clients, replicas (masterauth), Sentinels (auth-pass) and "
-                "redisctl");
+                "clients, replicas (masterauth), Sentinels (auth-pass) and redisctl will need the new password");
         TRY_ASSIGN(const auto set, set_everywhere(context_, change, seen_, nodes_, AtStart::fails, options_.rewrite));
         if (!set) return print("planned").map([] { return ExitCode::ok; });
         set_ = *set;
@@ -158,30 +154,21 @@ class ConfigSet {
     std::vector<std::string> notes_;  // how long it will last, and what else is to be known
 };
 
+}  // namespace
+
 void bind_config_set(Spec& spec) {
     auto options = std::make_shared<ConfigSetOptions>();
     spec.options = {
-        {"--value-stdin", "", "Read the value from stdin (for passwords: this or --value-file)", &options->value_stdin},
-        {"--value-file", "FILE", "Read the value from a file", &options->value_file, {}, "file"},
+        {"--value-stdin", "", "Read the value, such as a password, from stdin", &options->value_stdin},
+        {"--value-file", "FILE", "Read the value from a file", &options->value_file},
         {"--rewrite", "", "Also write it to the server's configuration file (CONFIG REWRITE)", &options->rewrite}};
-    spec.positionals = {{"PARAMETER", "Name of the parameter, as in CONFIG GET", &options->parameter, true, false, ""},
-                        {"VALUE", "New value", &options->value, false, false, ""}};
+    spec.positionals = {{"PARAMETER", "Name of the parameter, as in CONFIG GET", &options->parameter, true},
+                        {"VALUE", "New value", &options->value}};
     spec.examples = {"redisctl config set maxmemory-policy allkeys-lru --dry-run",
                      "redisctl config set slowlog-log-slower-than 5000 --node redis-0 --yes",
                      "redisctl config set masterauth --value-stdin --rewrite"};
     spec.obeys_node = true;
     spec.run = [options](Context& context) { return ConfigSet(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command config_set_command{
-    "config set",
-    Group::change,
-    "Set a parameter on all nodes (all or nothing) and say if it survives a restart",
-    Uses::target,
-    {},
-    bind_config_set,
-    "ConfigChange"};
 
 }  // namespace redisctl

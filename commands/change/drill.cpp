@@ -1,11 +1,11 @@
 #include "drill/drill.h"
 
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "drill/mark.h"
 #include "net/endpoint.h"
 #include "report/console.h"
-#include "session/command.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -34,11 +34,11 @@ output::Table clients_table(const drill::Report& report) {
                                     report.ns.empty() ? "" : report.ns + "/", report.instance, report.at, report.nodes,
                                     report.sentinels),
                         {{"CLIENT"},
-                         output::numbers("WRITES-AWAY"),
-                         output::numbers("READS-AWAY"),
-                         output::numbers("ACKNOWLEDGED"),
+                         output::numbers("WRITE-DOWNTIME"),
+                         output::numbers("READ-DOWNTIME"),
+                         output::numbers("ACKNOWLEDGED", output::Show::if_room),
                          output::numbers("LOST"),
-                         {"AT-THE-END"}},
+                         {"FINAL-STATE"}},
                         {}};
     for (const drill::Felt& felt : report.clients)
         table.rows.push_back({felt.client,
@@ -47,14 +47,14 @@ output::Table clients_table(const drill::Report& report) {
                               felt.acknowledged,
                               {felt.lost ? std::to_string(*felt.lost) : std::string(),
                                felt.lost.value_or(0) > 0 ? output::Tone::bad : output::Tone::plain},
-                              !felt.writes_away_ms ? output::Cell("never reached")
-                              : felt.came_back     ? output::Cell("answered", output::Tone::good)
-                                                   : output::Cell("not answered", output::Tone::bad)});
+                              !felt.writes_away_ms ? output::Cell("never connected")
+                              : felt.came_back     ? output::Cell("recovered", output::Tone::good)
+                                                   : output::Cell("not recovered", output::Tone::bad)});
     return table;
 }
 
 output::Table events_table(const drill::Report& report) {
-    output::Table table{"", {output::numbers("AFTER"), {"WHAT"}}, {}};
+    output::Table table{"", {output::numbers("AFTER"), {"EVENT"}}, {}};
     for (const drill::Happened& one : report.happened) table.rows.push_back({seconds_text(one.after_ms), one.what});
     return table;
 }
@@ -70,7 +70,7 @@ std::vector<Finding> findings_of(const drill::Report& report) {
     const drill::Remedies& remedies = report.remedies;
     if (report.emptied)
         add("DRILL_EMPTIED", Severity::critical,
-            "the master came back without its data, and its replicas lost theirs by that", remedies.save);
+            "the master restarted empty, and its replicas resynchronized and lost their data too", remedies.save);
     std::string lost, hint = remedies.pause.empty() ? remedies.fence : remedies.pause;
     for (const drill::Felt& felt : report.clients) {
         if (felt.lost.value_or(0) == 0) continue;
@@ -83,7 +83,7 @@ std::vector<Finding> findings_of(const drill::Report& report) {
     // For a moment there are two in each switch; and an old one that refuses writes harms nobody.
     if (report.two_masters_ms >= 1'000 && !findings.empty())
         add("DRILL_TWO_MASTERS", Severity::warning,
-            fmt::format("two nodes took writes for {}", seconds_text(report.two_masters_ms)), remedies.fence);
+            fmt::format("two nodes accepted writes for {}", seconds_text(report.two_masters_ms)), remedies.fence);
     return findings;
 }
 
@@ -92,8 +92,7 @@ std::string verdict_text(const drill::Report& report) {
     const auto say = [&](const std::string& line) { text += printable(line) + '\n'; };
     if (!report.ended_early.empty()) say("the drill ended early: " + report.ended_early);
     if (report.late_ms.value_or(0) >= 100)
-        say(fmt::format("this machine was busy, and up to {} late: times are no more exact than that",
-                        seconds_text(report.late_ms)));
+        say(fmt::format("this machine was busy, so times may be off by up to {}", seconds_text(report.late_ms)));
     std::string judged;
     for (const drill::Felt* felt : drill::judged_clients(report)) judged += (judged.empty() ? "" : ", ") + felt->client;
     for (const drill::Expected& one : report.expected)
@@ -103,14 +102,14 @@ std::string verdict_text(const drill::Report& report) {
     for (const std::string& one : report.better)
         say(fmt::format("better than in drill {}: {}", report.compared_with, one));
     if (!report.compared_with.empty() && report.worse.empty() && report.better.empty())
-        say("as in drill " + report.compared_with);
+        say("same result as drill " + report.compared_with);
     return text;
 }
 
 Result<ExitCode> show(Context& context, const std::vector<drill::Report>& reports, bool whole) {
     output::Document document("DrillReport", context.kube_context());
     output::Table list{
-        "", {{"ID"}, {"AT"}, {"FAULT"}, {"INSTANCE"}, output::numbers("AWAY"), output::numbers("LOST")}, {}};
+        "", {{"ID"}, {"AT"}, {"FAULT"}, {"INSTANCE"}, output::numbers("DOWNTIME"), output::numbers("LOST")}, {}};
     for (const drill::Report& report : reports) {
         document.add_item(drill::to_json(report));
         document.add_name(report.id);
@@ -128,7 +127,7 @@ Result<ExitCode> show(Context& context, const std::vector<drill::Report>& report
         for (const Error& error : report.errors) document.add_error({report.instance, "", error});
     }
     if (!whole) document.add_table(std::move(list));
-    document.set_if_empty("no drill was made from this machine");
+    document.set_if_empty("no drill has been run from this machine");
     TRY(context.output().print(document));
     if (!whole || reports.empty() || output::is_document(context.output().settings().format)) return ExitCode::ok;
     TRY(context.output().write(verdict_text(reports.front())));
@@ -144,8 +143,8 @@ Result<ExitCode> run(Context& context, const DrillFlags& flags) {
     for (const std::string& text : flags.expected) {
         const std::optional<drill::Expectation> one = drill::read_expectation(text);
         if (!one)
-            return fail(ErrorCode::usage, fmt::format("--expect: '{}' is not understood", printable(text)),
-                        "it is a name, a sign and a limit: away, readsAway or lost",
+            return fail(ErrorCode::usage, fmt::format("--expect: invalid value '{}'", printable(text)),
+                        "expected away, readsAway or lost, then an operator and a limit",
                         "--expect 'away<=10s' --expect lost=0");
         options.expected.push_back(*one);
     }
@@ -154,14 +153,13 @@ Result<ExitCode> run(Context& context, const DrillFlags& flags) {
         const std::string there = sign == std::string::npos ? std::string() : text.substr(sign + 1);
         const Result<net::HostPort> address = net::parse_host_port(there, 6379);
         if (!address || sign == 0)
-            return fail(ErrorCode::usage, fmt::format("--client: '{}' is not understood", printable(text)), {},
-                        Hint::again("--client", "haproxy=db.example.com:6379"));
+            return fail(ErrorCode::usage, fmt::format("--add-client: invalid value '{}'", printable(text)), {},
+                        Hint::again("--add-client", "haproxy=db.example.com:6379"));
         const std::string name = text.substr(0, sign);
         if (name == "sentinel" || name == "node" || name == "no-timeout" ||
             std::ranges::any_of(options.clients, [&](const auto& one) { return one.first == name; }))
-            return fail(ErrorCode::usage,
-                        fmt::format("--client: there is a client called '{}' already", printable(name)),
-                        "each has a line of the report, and keys of its own", "give it another name");
+            return fail(ErrorCode::usage, fmt::format("--add-client: the name '{}' is already in use", printable(name)),
+                        "each client has its own row in the report, and its own keys", "give it another name");
         options.clients.emplace_back(name, *address);
     }
     DocumentConsole console(context, {});
@@ -179,36 +177,28 @@ template <drill::Fault fault>
 void bind_fault(Spec& spec) {
     auto flags = std::make_shared<DrillFlags>();
     flags->options.fault = fault;
-    spec.options = {{"--expect", "LIMIT",
-                     "Exit with 1 unless it holds: 'away<=10s', 'readsAway<1s', lost<=5 (repeatable; default: lost=0)",
-                     &flags->expected},
-                    {"--client", "NAME=HOST:PORT",
-                     "One more client: through HAProxy, or a Service's address (repeatable)", &flags->clients},
-                    {"--baseline", "DURATION", "Time before the fault (default: 10s)", &flags->baseline},
-                    {"--settle", "DURATION", "Time to watch after the fault has ended (default: 15s)", &flags->settle},
-                    override_option(flags->options.overrides)};
+    spec.options = {
+        {"--expect", "LIMIT", "Exit with 1 unless 'away<=10s', 'readsAway<1s' or the like holds (default: lost=0)",
+         &flags->expected},
+        {"--add-client,--client", "NAME=HOST:PORT", "Add a client at this address, such as HAProxy's (repeatable)",
+         &flags->clients},
+        {"--baseline", "DURATION", "Time before the fault (default: 10s)", &flags->baseline},
+        {"--observe,--settle", "DURATION", "Time to observe after the fault (default: 15s)", &flags->settle},
+        override_option(flags->options.overrides)};
     if (fault != drill::Fault::switchover)
-        spec.options.push_back({"--hold", "DURATION",
-                                "How long the fault lasts (default: as long as the Sentinels need, and 15s more)",
-                                &flags->hold});
+        spec.options.push_back({"--duration,--hold", "DURATION",
+                                "Length of the fault (default: the failover time plus 15s)", &flags->hold});
     if (fault != drill::Fault::switchover && fault != drill::Fault::hang) {
-        spec.options.push_back({"--fault-command", "COMMAND",
-                                "Shell command that makes the fault, where redisctl cannot: on plain hosts",
+        spec.options.push_back({"--fault-command", "COMMAND", "Command that injects the fault on plain hosts",
                                 &flags->options.fault_command});
-        spec.options.push_back({"--undo-command", "COMMAND", "Shell command that ends it; it runs too if redisctl dies",
-                                &flags->options.undo_command});
-        spec.options.push_back({"--give-up", "DURATION",
-                                "End the fault when there is no master for so long (default: as long as the Sentinels "
-                                "need, and 60s more)",
-                                &flags->give_up});
+        spec.options.push_back(
+            {"--undo-command", "COMMAND", "Command that ends it, even if redisctl dies", &flags->options.undo_command});
+        spec.options.push_back({"--wait,--give-up", "DURATION",
+                                "Timeout for a new master (default: the failover time plus 60s)", &flags->give_up});
     }
     if (fault == drill::Fault::kill || fault == drill::Fault::stop)
-        spec.options.push_back({"--backups",
-                                "FOLDER",
-                                "Folder in which a backup is looked for (default: the current folder)",
-                                &flags->options.backups,
-                                {},
-                                "file"});
+        spec.options.push_back({"--dir,--backups", "DIR", "Directory with a recent backup (default: current directory)",
+                                &flags->options.backups});
     const std::string name = fmt::format("redisctl drill {}", drill::fault_name(fault));
     const bool needs_commands = drill::ends_master(fault) || fault == drill::Fault::isolate;
     const std::string target = needs_commands ? " --context staging -n shop" : " --sentinel db1:26379";
@@ -216,11 +206,13 @@ void bind_fault(Spec& spec) {
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }
 
-void bind_allow(Spec& spec) {
+}  // namespace
+
+void bind_drill_allow(Spec& spec) {
     auto duration = std::make_shared<std::string>("8h");
-    spec.options = {{"--for", "DURATION", "How long drills are allowed, at most 7 days; 0s takes it back (default: 8h)",
-                     duration.get()}};
-    spec.examples = {"redisctl drill allow --sentinel db1:26379 --for 8h"};
+    spec.options = {{"--duration,--for", "DURATION",
+                     "Allow drills for this long, up to 7d; 0s revokes it (default: 8h)", duration.get()}};
+    spec.examples = {"redisctl drill allow --sentinel db1:26379 --duration 8h"};
     spec.run = [duration](Context& context) -> Result<ExitCode> {
         TRY_ASSIGN(const Millis time, parse_duration(*duration));
         DocumentConsole console(context, {});
@@ -229,22 +221,41 @@ void bind_allow(Spec& spec) {
         if (!ended) return ExitCode::ok;
         const std::string instance = ended->ns.empty() ? ended->instance : ended->ns + "/" + ended->instance;
         output::Document document("DrillReport", context.kube_context());
-        document.set_if_empty(time == Millis(0) ? fmt::format("drills of {} are not allowed any more", instance)
+        document.set_if_empty(time == Millis(0) ? fmt::format("drills of {} are no longer allowed", instance)
                                                 : fmt::format("drills of {} are allowed for {}", instance, *duration));
         TRY(context.output().print(document));
         return ExitCode::ok;
     };
 }
 
-void bind_list(Spec& spec) {
+void bind_drill_kill(Spec& spec) {
+    bind_fault<drill::Fault::kill>(spec);
+}
+
+void bind_drill_stop(Spec& spec) {
+    bind_fault<drill::Fault::stop>(spec);
+}
+
+void bind_drill_hang(Spec& spec) {
+    bind_fault<drill::Fault::hang>(spec);
+}
+
+void bind_drill_isolate(Spec& spec) {
+    bind_fault<drill::Fault::isolate>(spec);
+}
+
+void bind_drill_switch(Spec& spec) {
+    bind_fault<drill::Fault::switchover>(spec);
+}
+
+void bind_drill_list(Spec& spec) {
     spec.examples = {"redisctl drill list", "redisctl drill list --json"};
     spec.run = [](Context& context) { return show(context, drill::read_all(context.environment()), false); };
 }
 
-void bind_show(Spec& spec) {
+void bind_drill_show(Spec& spec) {
     auto ids = std::make_shared<std::vector<std::string>>();
-    spec.positionals = {
-        {"ID", "From `redisctl drill list`, or its beginning (default: the last one)", ids.get(), false, false}};
+    spec.positionals = {{"ID", "ID or ID prefix from `redisctl drill list` (default: the latest)", ids.get()}};
     spec.examples = {"redisctl drill show", "redisctl drill show 3f9c1a02b7d4"};
     spec.run = [ids](Context& context) -> Result<ExitCode> {
         std::vector<drill::Report> reports = drill::read_all(context.environment());
@@ -252,60 +263,14 @@ void bind_show(Spec& spec) {
             std::erase_if(reports, [&](const drill::Report& one) { return !one.id.starts_with(ids->front()); });
         if (reports.empty())
             return fail(ErrorCode::not_found,
-                        ids->empty() ? "no drill was made from this machine"
+                        ids->empty() ? "no drill has been run from this machine"
                                      : fmt::format("there is no drill {}", printable(ids->front())),
                         {}, Hint("drill list"));
         if (!ids->empty() && reports.size() > 1)
-            return fail(ErrorCode::not_found, fmt::format("several drills begin with {}", printable(ids->front())), {},
-                        Hint("drill list"));
+            return fail(ErrorCode::not_found, fmt::format("several drill IDs start with {}", printable(ids->front())),
+                        {}, Hint("drill list"));
         return show(context, {reports.front()}, true);
     };
 }
-
-}  // namespace
-
-extern const Command drill_allow_command{
-    "drill allow", Group::change, "Allow failover drills of an instance for some hours", Uses::target, {},
-    bind_allow,    "DrillReport"};
-extern const Command drill_kill_command{"drill kill",
-                                        Group::change,
-                                        "Kill the master, and say what each kind of client felt",
-                                        Uses::target,
-                                        {},
-                                        bind_fault<drill::Fault::kill>,
-                                        "DrillReport"};
-extern const Command drill_stop_command{"drill stop",
-                                        Group::change,
-                                        "Stop the master, and say what each kind of client felt",
-                                        Uses::target,
-                                        {},
-                                        bind_fault<drill::Fault::stop>,
-                                        "DrillReport"};
-extern const Command drill_hang_command{"drill hang",
-                                        Group::change,
-                                        "Let the master answer nobody, and say what each kind of client felt",
-                                        Uses::target,
-                                        {},
-                                        bind_fault<drill::Fault::hang>,
-                                        "DrillReport"};
-extern const Command drill_isolate_command{
-    "drill isolate",
-    Group::change,
-    "Cut the master off from its replicas, and say what each kind of client felt",
-    Uses::target,
-    {},
-    bind_fault<drill::Fault::isolate>,
-    "DrillReport"};
-extern const Command drill_switch_command{"drill switch",
-                                          Group::change,
-                                          "Make a planned switch, and say what each kind of client felt",
-                                          Uses::target,
-                                          {},
-                                          bind_fault<drill::Fault::switchover>,
-                                          "DrillReport"};
-extern const Command drill_list_command{
-    "drill list", Group::inspect, "List the drills made from this machine", Uses::answer, {}, bind_list, "DrillReport"};
-extern const Command drill_show_command{"drill show", Group::inspect, "Show the report of a drill", Uses::answer, {},
-                                        bind_show,    "DrillReport"};
 
 }  // namespace redisctl

@@ -3,15 +3,14 @@
 #include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/console.h"
 #include "report/node_rows.h"
 #include "report/plan_view.h"
-#include "session/command.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <map>
@@ -23,8 +22,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct FlushOptions {
     std::string database;
@@ -141,6 +138,8 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
     return print(context, plan, {true, unknown, ended->new_findings});
 }
 
+}  // namespace
+
 void bind_flush(Spec& spec) {
     auto options = std::make_shared<FlushOptions>();
     spec.options = {{"--db", "N", "Delete all keys of this database", &options->database},
@@ -151,12 +150,5 @@ void bind_flush(Spec& spec) {
     spec.obeys_node = true;
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command flush_command{
-    "flush",      Group::change,           "Delete all keys of one database or of all (FLUSHDB, FLUSHALL)",
-    Uses::target, {"flushall", "flushdb"}, bind_flush,
-    "Flush"};
 
 }  // namespace redisctl

@@ -1,9 +1,9 @@
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "guard/loop.h"
 #include "report/console.h"
 #include "report/result_view.h"
-#include "session/command.h"
 
 #include <fmt/core.h>
 
@@ -53,7 +53,7 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
     TRY(read_duration(flags.interval, options.interval));
     TRY(read_duration(flags.failover_after, options.failover_after));
     if (context.globals().change.step)
-        return fail(ErrorCode::usage, "--step cannot be used with guard", "it repairs without a user at the terminal",
+        return fail(ErrorCode::usage, "--step cannot be used with guard", "guard runs unattended",
                     Hint("guard", "--dry-run"));
     GuardConsole console(context, flags);
     TRY_ASSIGN(const changes::Ended result, guard::keep_guard(context, options, console));
@@ -62,26 +62,18 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
     return all_told ? Result<ExitCode>(ExitCode::ok) : console.ended(result);
 }
 
+}  // namespace
+
 void bind_guard(Spec& spec) {
     auto flags = std::make_shared<GuardFlags>();
     spec.options = {{"--interval", "DURATION", "Time between two checks (default: 1s)", &flags->interval},
                     {"--failover-after", "DURATION",
-                     "Also make a replica the master when the master is down for this long, in Kubernetes without "
-                     "Sentinels (default: never)",
+                     "Promote a replica when the master has been down this long; only in Kubernetes without Sentinels "
+                     "(default: never)",
                      &flags->failover_after}};
     spec.examples = {"redisctl guard", "redisctl guard --instance my-redis --yes --json",
                      "redisctl guard --interval 500ms", "redisctl guard --failover-after 30s --yes"};
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }
-
-}  // namespace
-
-extern const Command guard_command{"guard",
-                                   Group::change,
-                                   "Keep running and re-attach restarted pods that come up as a second master",
-                                   Uses::target,
-                                   {},
-                                   bind_guard,
-                                   "OperationResult"};
 
 }  // namespace redisctl

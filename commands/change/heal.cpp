@@ -1,9 +1,9 @@
 #include "heal/heal.h"
 
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/console.h"
-#include "session/command.h"
 
 #include <fmt/core.h>
 
@@ -38,41 +38,23 @@ Result<ExitCode> run(Context& context, const HealFlags& flags) {
     return ExitCode::bad_answer;
 }
 
+}  // namespace
+
 void bind_heal(Spec& spec) {
     auto flags = std::make_shared<HealFlags>();
     spec.options = {
         {"--apply", "", "Apply the repair (default: show the plan and change nothing)", &flags->apply},
-        {"--keep",
-         "NODE",
-         "Node to keep as master, if each master has writes that the other lacks",
-         &flags->request.keep,
-         {},
-         "node"},
-        {"--give-up",
-         "NODE",
-         "Continue even if the writes that only this node has cannot be saved (repeatable)",
-         &flags->request.options.give_up,
-         {},
-         "node"},
-        {"--max-saved", "SIZE",
-         "Save a master's own writes as commands up to this size, above it as a full RDB (default: 64MiB)",
+        {"--keep", "NODE", "Node that stays master if the masters have diverged", &flags->request.keep},
+        {"--discard,--give-up", "NODE", "Continue if this node's divergent writes cannot be saved (repeatable)",
+         &flags->request.options.give_up},
+        {"--max-saved", "SIZE", "Save divergent writes up to this size as commands, else as an RDB (default: 64MiB)",
          &flags->max_saved},
-        {"--read-timeout", "DURATION", "Timeout for reading those writes (default: 60s)", &flags->read_timeout},
+        {"--read-timeout", "DURATION", "Timeout for reading divergent writes (default: 60s)", &flags->read_timeout},
         {"--wait", "DURATION", "Timeout until the replicas are in sync (default: 60s)", &flags->wait},
         {"--no-probe", "", "Do not write a probe key at the end", &flags->no_probe}};
     spec.examples = {"redisctl heal", "redisctl heal --apply", "redisctl heal --apply --keep redis-1 --confirm redis",
                      "redisctl heal --host db1:6379 --host db2:6379 --json"};
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }
-
-}  // namespace
-
-extern const Command heal_command{"heal",
-                                  Group::change,
-                                  "Repair replication: two masters, no master, or replicas that follow the wrong node",
-                                  Uses::target,
-                                  {},
-                                  bind_heal,
-                                  "OperationResult"};
 
 }  // namespace redisctl

@@ -2,14 +2,13 @@
 #include "base/json_values.h"
 #include "base/text.h"
 #include "changes/plan/plan.h"
+#include "commands/command.h"
 #include "output/document.h"
 #include "report/result_view.h"
-#include "session/command.h"
 #include "session/context.h"
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -21,7 +20,6 @@ namespace redisctl {
 namespace {
 
 using changes::Recorded;
-using Json = nlohmann::ordered_json;
 
 Json recorded_json(const Recorded& recorded) {
     const changes::Plan& plan = recorded.plan;
@@ -142,8 +140,11 @@ Result<ExitCode> run_report(Context& context, const std::vector<std::string>& op
     return ExitCode::ok;
 }
 
+}  // namespace
+
 void bind_history(Spec& spec) {
     spec.examples = {"redisctl history", "redisctl history --instance redis --json"};
+    spec.uses_default_system = false;
     spec.run = run_history;
 }
 
@@ -151,18 +152,8 @@ void bind_report(Spec& spec) {
     auto operation = std::make_shared<std::vector<std::string>>();
     spec.positionals = {{"OPERATION", "ID from `redisctl history` (default: the newest)", operation.get()}};
     spec.examples = {"redisctl report", "redisctl report --instance orders"};
+    spec.uses_default_system = false;
     spec.run = [operation](Context& context) { return run_report(context, *operation); };
 }
-
-}  // namespace
-
-extern const Command history_command{
-    "history",    Group::look, "List the changes made from this machine and show which are unfinished",
-    Uses::target, {},          bind_history,
-    "History"};
-
-extern const Command report_command{"report",     Group::look, "Summarise a change as text for a chat or a report",
-                                    Uses::target, {},          bind_report,
-                                    "History"};
 
 }  // namespace redisctl

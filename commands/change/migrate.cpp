@@ -2,11 +2,11 @@
 
 #include "base/json_values.h"
 #include "changes/plan/engines.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "migrate/progress.h"
 #include "report/answer.h"
 #include "report/console.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <nlohmann/json.hpp>
@@ -79,13 +79,6 @@ Result<ExitCode> show_progress(Context& context, const MigrateFlags& flags) {
     return print_judged(context, document, seen.look);
 }
 
-void bind_migrate_status(Spec& spec) {
-    auto flags = std::make_shared<MigrateFlags>();
-    spec.options = other_system_options(flags->options.target);
-    spec.examples = {"redisctl migrate status --host old:6379 --to-host new:6379"};
-    spec.run = [flags](Context& context) { return show_progress(context, *flags); };
-}
-
 Result<ExitCode> run(Context& context, const MigrateFlags& flags, Verb verb) {
     migrate::Options options = flags.options;
     options.of_switch.probe = !flags.no_probe;
@@ -97,47 +90,20 @@ Result<ExitCode> run(Context& context, const MigrateFlags& flags, Verb verb) {
     return console.ended(migrate::migrate(context, options, verb, console));
 }
 
-void bind_migrate_start(Spec& spec) {
-    auto flags = std::make_shared<MigrateFlags>();
-    spec.options = other_system_options(flags->options.target);
-    spec.options.push_back({"--to-sentinel", "HOST:PORT",
-                            "A Sentinel of the new hosts that is not found by itself (repeatable)",
-                            &flags->options.target.sentinels});
-    spec.options.push_back(
-        {"--copy-users", "", "Copy the ACL users that the new system lacks", &flags->options.copy_users});
-    spec.options.push_back({"--copy-settings", "", "Copy the settings that clients notice, such as maxmemory-policy",
-                            &flags->options.copy_settings});
-    spec.options.push_back({"--replace-all", "", "The new system has keys: delete them", &flags->options.replace_all});
-    spec.options.push_back({"--link",
-                            "LINK",
-                            "How the new system reaches the old one: itself, or by redisctl migrate relay",
-                            &flags->link,
-                            {"direct", "relay"}});
-    spec.options.push_back(override_option(flags->options.of_switch.overrides));
-    spec.options.push_back({"--wait", "DURATION",
-                            "Longest time to wait for the copy, which goes on all the same (default: 24h)",
-                            &flags->wait});
-    spec.examples = {"redisctl migrate start --host old:6379 --to-host new:6379 --dry-run",
-                     "redisctl migrate start --host old:6379 --to-host new:6379"};
-    spec.run = [flags](Context& context) { return run(context, *flags, Verb::start); };
-}
-
 template <Verb verb>
 void bind_move(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
     spec.options = other_system_options(flags->options.target);
     spec.options.push_back({"--engine",
                             "ENGINE",
-                            "How to switch (default: chosen for the versions)",
+                            "How to switch (default: automatic)",
                             &flags->options.of_switch.engine,
                             {changes::engines::failover_command, changes::engines::fenced}});
     spec.options.push_back(override_option(flags->options.of_switch.overrides));
     spec.options.push_back(
-        {"--handover-timeout", "DURATION", "Longest time that writes may wait (default 3s)", &flags->handover_timeout});
-    spec.options.push_back(
-        {"--no-probe", "", "Do not write test keys; the time without writes is then not measured", &flags->no_probe});
-    spec.options.push_back(
-        {"--keep-services", "", "Do not change the selectors of the old system's Services", &flags->keep_services});
+        {"--handover-timeout", "DURATION", "Longest pause of writes (default: 3s)", &flags->handover_timeout});
+    spec.options.push_back({"--no-probe", "", "Write no probe keys, and measure no downtime", &flags->no_probe});
+    spec.options.push_back({"--keep-services", "", "Do not change the old instance's Services", &flags->keep_services});
     const std::string name = verb == Verb::back ? "back" : "switch";
     spec.examples = {"redisctl migrate " + name + " --host old:6379 --to-host new:6379"};
     spec.run = [flags](Context& context) { return run(context, *flags, verb); };
@@ -155,27 +121,45 @@ void bind_parting(Spec& spec) {
 
 }  // namespace
 
-extern const Command migrate_start_command{
-    "migrate start",    Group::change,    "Make a new system follow this one, with all its data", Uses::target, {},
-    bind_migrate_start, "OperationResult"};
-extern const Command migrate_status_command{
-    "migrate status",    Group::judge,     "Show how far a migration has come, and what to do next", Uses::target, {},
-    bind_migrate_status, "MigrationStatus"};
-extern const Command migrate_switch_command{
-    "migrate switch",      Group::change,    "Make the new system the master; no write is lost", Uses::target, {},
-    bind_move<Verb::move>, "OperationResult"};
-extern const Command migrate_back_command{
-    "migrate back",        Group::change,    "Make the old system the master again; no write is lost", Uses::target, {},
-    bind_move<Verb::back>, "OperationResult"};
-extern const Command migrate_finish_command{"migrate finish",
-                                            Group::change,
-                                            "Part the old system from the new one; it stays read-only",
-                                            Uses::target,
-                                            {},
-                                            bind_parting<Verb::finish>,
-                                            "OperationResult"};
-extern const Command migrate_cancel_command{
-    "migrate cancel",           Group::change,    "Give a migration up before the switch", Uses::target, {},
-    bind_parting<Verb::cancel>, "OperationResult"};
+void bind_migrate_start(Spec& spec) {
+    auto flags = std::make_shared<MigrateFlags>();
+    spec.options = other_system_options(flags->options.target);
+    spec.options.push_back({"--to-sentinel", "HOST:PORT", "A new Sentinel that is not discovered (repeatable)",
+                            &flags->options.target.sentinels});
+    spec.options.push_back({"--copy-users", "", "Copy the missing ACL users", &flags->options.copy_users});
+    spec.options.push_back({"--copy-settings", "", "Copy client-visible settings, such as maxmemory-policy",
+                            &flags->options.copy_settings});
+    spec.options.push_back({"--replace-all", "", "Delete the new instance's keys first", &flags->options.replace_all});
+    spec.options.push_back(
+        {"--link", "LINK", "Replicate directly, or through `migrate relay`", &flags->link, {"direct", "relay"}});
+    spec.options.push_back(override_option(flags->options.of_switch.overrides));
+    spec.options.push_back({"--wait", "DURATION", "Time to wait for the full resync (default: 24h)", &flags->wait});
+    spec.examples = {"redisctl migrate start --host old:6379 --to-host new:6379 --dry-run",
+                     "redisctl migrate start --host old:6379 --to-host new:6379"};
+    spec.run = [flags](Context& context) { return run(context, *flags, Verb::start); };
+}
+
+void bind_migrate_status(Spec& spec) {
+    auto flags = std::make_shared<MigrateFlags>();
+    spec.options = other_system_options(flags->options.target);
+    spec.examples = {"redisctl migrate status --host old:6379 --to-host new:6379"};
+    spec.run = [flags](Context& context) { return show_progress(context, *flags); };
+}
+
+void bind_migrate_switch(Spec& spec) {
+    bind_move<Verb::move>(spec);
+}
+
+void bind_migrate_back(Spec& spec) {
+    bind_move<Verb::back>(spec);
+}
+
+void bind_migrate_finish(Spec& spec) {
+    bind_parting<Verb::finish>(spec);
+}
+
+void bind_migrate_cancel(Spec& spec) {
+    bind_parting<Verb::cancel>(spec);
+}
 
 }  // namespace redisctl

@@ -1,9 +1,9 @@
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "migrate/doors.h"
 #include "migrate/progress.h"
 #include "report/console.h"
 #include "report/forward_event.h"
-#include "session/command.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -27,9 +27,9 @@ class Relaying {
         sides_ = first.progress.sides;
         const failover::Facts facts = migrate::facts_of(first.look);
         Console console(context_);
-        const changes::Task task{
-            "relay", fmt::format("Carry the replication between {} and {} until redisctl is stopped.", sides_.source,
-                                 sides_.target)};
+        const changes::Task task{"relay",
+                                 fmt::format("Relay replication traffic between {} and {} until redisctl is stopped.",
+                                             sides_.source, sides_.target)};
         if (console.is_dry_run()) {
             changes::Change change(context_, "migrate relay", console);
             change.examined(facts.instance, facts.picture);
@@ -90,21 +90,13 @@ class Relaying {
     std::string last_error_;
 };
 
+}  // namespace
+
 void bind_migrate_relay(Spec& spec) {
     auto target = std::make_shared<fleet::OtherSystem>();
     spec.options = other_system_options(*target);
     spec.examples = {"redisctl migrate relay -n old --to-namespace new"};
     spec.run = [target](Context& context) { return Relaying(context, *target).run(); };
 }
-
-}  // namespace
-
-extern const Command migrate_relay_command{"migrate relay",
-                                           Group::change,
-                                           "Carry the replication between two systems that cannot reach each other",
-                                           Uses::target,
-                                           {},
-                                           bind_migrate_relay,
-                                           "ForwardEvent"};
 
 }  // namespace redisctl

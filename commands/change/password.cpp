@@ -1,7 +1,7 @@
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "password/change.h"
 #include "report/console.h"
-#include "session/command.h"
 
 #include <memory>
 #include <utility>
@@ -16,23 +16,25 @@ struct PasswordChangeFlags {
     std::string trial;
 };
 
+struct UserCopyFlags {
+    std::vector<std::string> users;
+    std::string like;
+};
+
+}  // namespace
+
 void bind_password_rotate(Spec& spec) {
     auto flags = std::make_shared<PasswordChangeFlags>();
     spec.options = {
-        {"--new-password-file",
-         "FILE",
-         "Read the new password from FILE (-: stdin). Default: make one; outside Kubernetes it is saved in "
-         "FILE, which must not exist then",
-         &flags->options.file,
-         {},
-         "file"},
+        {"--new-password-file", "FILE",
+         "Read the new password from FILE (- for stdin). By default one is generated; on plain hosts it is saved to "
+         "FILE, which must not exist yet",
+         &flags->options.file},
         {"--acl-user", "NAME", "Change this ACL user's password (default: the user that redisctl logs in as)",
          &flags->options.user},
-        {"--sentinels", "", "Also change the password that the Sentinels themselves ask for",
-         &flags->options.sentinels},
-        {"--finish", "", "Remove the old password, when all clients have the new one", &flags->finish},
-        {"--trial", "DURATION",
-         "With --finish: how long one replica is watched for failed logins first (default: 5s; 0s: not at all)",
+        {"--sentinels", "", "Also change the Sentinels' own password", &flags->options.sentinels},
+        {"--finish", "", "Remove the old password once all clients use the new one", &flags->finish},
+        {"--trial", "DURATION", "With --finish: first watch one replica for failed logins this long (default: 5s)",
          &flags->trial},
         {"--override", "CHECK", "Ignore this failed check (only pods-restarted, with --finish)",
          &flags->options.overrides}};
@@ -49,17 +51,11 @@ void bind_password_rotate(Spec& spec) {
     };
 }
 
-struct UserCopyFlags {
-    std::vector<std::string> users;
-    std::string like;
-};
-
 void bind_password_sync(Spec& spec) {
     auto flags = std::make_shared<UserCopyFlags>();
     spec.options = {
-        {"--copy-user", "NAME", "Instead, copy this ACL user with its passwords and rules to the other nodes",
-         &flags->users},
-        {"--like", "NODE", "Copy the user from this node or Sentinel (default: the master)", &flags->like, {}, "node"}};
+        {"--copy-user", "NAME", "Copy this ACL user, with its passwords and rules, to the other nodes", &flags->users},
+        {"--like", "NODE", "Copy the user from this node or Sentinel (default: the master)", &flags->like}};
     spec.examples = {"redisctl password sync --to-password-file FILE --dry-run",
                      "redisctl password sync --host db1:6379 --host db2:6379 --to-password-file FILE",
                      "redisctl password sync --copy-user shop"};
@@ -72,24 +68,5 @@ void bind_password_sync(Spec& spec) {
         return console.ended(password::sync_passwords(context, {}, console));
     };
 }
-
-}  // namespace
-
-extern const Command password_rotate_command{"password rotate",
-                                             Group::change,
-                                             "Change the password while clients with the old and with the new one work",
-                                             Uses::target,
-                                             {},
-                                             bind_password_rotate,
-                                             "OperationResult"};
-
-extern const Command password_sync_command{
-    "password sync",
-    Group::change,
-    "Let nodes that have another password accept that of the others (--to-password-file: theirs)",
-    Uses::target,
-    {},
-    bind_password_sync,
-    "OperationResult"};
 
 }  // namespace redisctl

@@ -1,7 +1,7 @@
 #include "changes/runner/resume.h"
 
+#include "commands/command.h"
 #include "report/console.h"
-#include "session/command.h"
 
 #include <memory>
 #include <string>
@@ -25,34 +25,27 @@ Result<ExitCode> run(Context& context, const ResumeFlags& flags, changes::Contin
 }
 
 template <changes::Continue how>
-void bind_resume(Spec& spec) {
+void bind_continuation(Spec& spec) {
     auto flags = std::make_shared<ResumeFlags>();
     if (how == changes::Continue::backward)
-        spec.options.push_back({"--forget", "",
-                                "Close an operation that can neither be finished nor undone; nothing is undone",
-                                &flags->forget});
-    spec.positionals = {{"OPERATION", "ID from `redisctl history` (default: the only unfinished one)",
-                         &flags->operation, false, false, ""}};
+        spec.options.push_back(
+            {"--forget", "", "Close a change that can be neither finished nor rolled back", &flags->forget});
+    spec.positionals = {
+        {"OPERATION", "ID from `redisctl history` (default: the only unfinished one)", &flags->operation}};
     const std::string name = how == changes::Continue::forward ? "resume" : "abort";
     spec.examples = {"redisctl " + name, "redisctl " + name + " 3f9c1a02b7d4 --yes"};
+    spec.uses_default_system = false;
     spec.run = [flags](Context& context) { return run(context, *flags, how); };
 }
 
 }  // namespace
 
-extern const Command resume_command{"resume",
-                                    Group::change,
-                                    "Finish a change that was interrupted or killed",
-                                    Uses::target,
-                                    {},
-                                    bind_resume<changes::Continue::forward>,
-                                    "OperationResult"};
-extern const Command abort_command{"abort",
-                                   Group::change,
-                                   "Undo a change that was interrupted or killed",
-                                   Uses::target,
-                                   {},
-                                   bind_resume<changes::Continue::backward>,
-                                   "OperationResult"};
+void bind_resume(Spec& spec) {
+    bind_continuation<changes::Continue::forward>(spec);
+}
+
+void bind_abort(Spec& spec) {
+    bind_continuation<changes::Continue::backward>(spec);
+}
 
 }  // namespace redisctl

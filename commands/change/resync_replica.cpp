@@ -1,8 +1,8 @@
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "heal/resync.h"
 #include "report/console.h"
-#include "session/command.h"
 
 #include <memory>
 #include <string>
@@ -27,21 +27,16 @@ Result<ExitCode> run(Context& context, const ResyncReplicaFlags& flags) {
     return console.ended(heal::resync_replica(context, std::move(options), console));
 }
 
+}  // namespace
+
 void bind_resync_replica(Spec& spec) {
     auto flags = std::make_shared<ResyncReplicaFlags>();
-    spec.options = {{"--full", "", "Copy all data again, even if a partial resync is possible", &flags->full},
+    spec.options = {{"--full", "", "Force a full resync", &flags->full},
                     {"--wait", "DURATION", "Timeout until the link is up (default: 10m)", &flags->wait}};
-    spec.positionals = {{"NODE", "Replica to attach", &flags->node, true, false, "node"}};
+    spec.positionals = {{"NODE", "Replica to attach", &flags->node, true}};
     spec.examples = {"redisctl resync-replica redis-2", "redisctl resync-replica redis-2 --full --yes",
                      "redisctl resync-replica db2:6379 --host db1:6379 --dry-run"};
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }
-
-}  // namespace
-
-extern const Command resync_replica_command{
-    "resync-replica", Group::change, "Attach a replica to the master again and wait until it is in sync",
-    Uses::target,     {"resync"},    bind_resync_replica,
-    "OperationResult"};
 
 }  // namespace redisctl

@@ -1,8 +1,8 @@
 #include "upgrade/scale.h"
 
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/console.h"
-#include "session/command.h"
 
 #include <memory>
 #include <string>
@@ -30,19 +30,19 @@ Result<ExitCode> run_scale(Context& context, const ScaleFlags& flags) {
 void bind_scale(Spec& spec, Scaled what) {
     auto flags = std::make_shared<ScaleFlags>();
     flags->options.what = what;
-    spec.options = {
-        {"--wait", "DURATION", "Longest time until all pods are in sync and known (default 5m)", &flags->wait},
-        {"--override", "CHECK", "Ignore this failed check: operator, or one of the switch (repeatable)",
-         &flags->options.overrides}};
+    spec.options = {{"--wait", "DURATION", "Timeout for all pods to be in sync (default: 5m)", &flags->wait},
+                    {"--override", "CHECK", "Ignore this failed check (repeatable)", &flags->options.overrides}};
     const bool servers = what == Scaled::replicas;
     spec.positionals = {{"N",
-                         servers ? "Pods of the servers' StatefulSet; the master counts, unless it has one of its own"
-                                 : "Pods of the Sentinels",
-                         &flags->count, true, false, ""}};
+                         servers ? "Number of Redis pods; includes the master, unless it has its own StatefulSet"
+                                 : "Number of Sentinel pods",
+                         &flags->count, true}};
     const std::string command = servers ? "redisctl scale replicas" : "redisctl scale sentinels";
     spec.examples = {command + " 5 --dry-run", command + " 3 --instance redis --yes"};
     spec.run = [flags](Context& context) { return run_scale(context, *flags); };
 }
+
+}  // namespace
 
 void bind_scale_replicas(Spec& spec) {
     bind_scale(spec, Scaled::replicas);
@@ -51,15 +51,5 @@ void bind_scale_replicas(Spec& spec) {
 void bind_scale_sentinels(Spec& spec) {
     bind_scale(spec, Scaled::sentinels);
 }
-
-}  // namespace
-
-extern const Command scale_replicas_command{
-    "scale replicas",    Group::change,    "Run more or fewer Redis pods, without losing a write", Uses::target, {},
-    bind_scale_replicas, "OperationResult"};
-
-extern const Command scale_sentinels_command{
-    "scale sentinels",    Group::change,    "Run more or fewer Sentinels, never fewer than can agree", Uses::target, {},
-    bind_scale_sentinels, "OperationResult"};
 
 }  // namespace redisctl

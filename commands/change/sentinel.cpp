@@ -1,11 +1,10 @@
 #include "base/json_values.h"
+#include "commands/command.h"
 #include "health/sentinel_look.h"
 #include "report/answer.h"
-#include "session/command.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -14,7 +13,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using output::Cell;
 using output::Show;
 using output::Table;
@@ -69,13 +67,13 @@ Table masters_table(const Picture& picture, const Council& council) {
     Table table{council_heading(picture, council),
                 {{"SENTINEL"},
                  {"MASTER"},
-                 output::numbers("EPOCH"),
+                 output::numbers("EPOCH", output::Show::if_room),
                  output::numbers("QUORUM"),
                  {"VOTES"},
                  {"KNOWS"},
-                 output::numbers("DOWN-AFTER"),
-                 output::numbers("TIMEOUT"),
-                 output::numbers("SYNCS"),
+                 output::numbers("DOWN-AFTER", output::Show::if_room),
+                 output::numbers("TIMEOUT", output::Show::if_room),
+                 output::numbers("SYNCS", output::Show::if_room),
                  {"STATE"},
                  {"NAME", Show::wide_only},
                  {"VERSION", Show::wide_only},
@@ -300,7 +298,9 @@ Result<ExitCode> run_check(Context& context) {
     return judged(answered, document.findings(), context.globals());
 }
 
-void bind_view(Spec& spec) {
+}  // namespace
+
+void bind_sentinel(Spec& spec) {
     auto arguments = std::make_shared<std::vector<std::string>>();
     Positional what{"WHAT", "What to compare: masters (default), replicas or sentinels", arguments.get()};
     what.choices = {"masters", "replicas", "sentinels"};
@@ -316,16 +316,5 @@ void bind_sentinel_check(Spec& spec) {
                      "redisctl sentinel check --sentinel db1:26379 --json"};
     spec.run = run_check;
 }
-
-}  // namespace
-
-extern const Command sentinel_command{
-    "sentinel", Group::look,   "Compare what the Sentinels know, and show where they differ", Uses::target, {},
-    bind_view,  "SentinelView"};
-
-extern const Command sentinel_check_command{
-    "sentinel check", Group::judge, "Check whether the Sentinels can fail over now, and if not, why",
-    Uses::target,     {},           bind_sentinel_check,
-    "SentinelView"};
 
 }  // namespace redisctl

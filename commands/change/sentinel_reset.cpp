@@ -1,9 +1,9 @@
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/console.h"
 #include "sentinels/change.h"
 #include "sentinels/set.h"
-#include "session/command.h"
 
 #include <memory>
 #include <string>
@@ -19,9 +19,8 @@ struct SentinelChangeFlags {
 };
 
 std::vector<Option> options_of(SentinelChangeFlags& flags) {
-    return {
-        {"--wait", "DURATION", "Timeout until a changed Sentinel knows all nodes again (default: 60s)", &flags.wait},
-        override_option(flags.options.overrides)};
+    return {{"--wait", "DURATION", "Timeout for a Sentinel to rediscover all nodes (default: 60s)", &flags.wait},
+            override_option(flags.options.overrides)};
 }
 
 template <class Change>
@@ -32,35 +31,13 @@ Result<ExitCode> run(Context& context, const SentinelChangeFlags& flags, const C
     return console.ended(change(context, options, console));
 }
 
-void bind_reset(Spec& spec) {
-    auto flags = std::make_shared<SentinelChangeFlags>();
-    spec.options = options_of(*flags);
-    spec.positionals = {{"SENTINEL", "Sentinels to reset (default: all that have stale entries)",
-                         &flags->options.sentinels, false, true, "node"}};
-    spec.examples = {"redisctl sentinel reset --dry-run", "redisctl sentinel reset --instance redis --yes",
-                     "redisctl sentinel reset --sentinel db1:26379 --master-name mymaster"};
-    spec.run = [flags](Context& context) { return run(context, *flags, sentinels::reset_sentinels); };
-}
+}  // namespace
 
-void bind_sync(Spec& spec) {
-    auto flags = std::make_shared<SentinelChangeFlags>();
-    spec.options = options_of(*flags);
-    spec.options.insert(spec.options.begin(), {"--like",
-                                               "SENTINEL",
-                                               "Use this Sentinel's settings if there is no majority",
-                                               &flags->options.sentinels,
-                                               {},
-                                               "node"});
-    spec.examples = {"redisctl sentinel sync --dry-run", "redisctl sentinel sync --instance redis --yes",
-                     "redisctl sentinel sync --sentinel db1:26379 --sentinel db2:26379 --sentinel db3:26379"};
-    spec.run = [flags](Context& context) { return run(context, *flags, sentinels::sync_sentinels); };
-}
-
-void bind_set(Spec& spec) {
+void bind_sentinel_set(Spec& spec) {
     auto name = std::make_shared<std::vector<std::string>>(), value = std::make_shared<std::vector<std::string>>();
     spec.positionals = {
-        {"NAME", "The setting", name.get(), true, false, "", sentinels::sentinel_setting_names()},
-        {"VALUE", "Its new value; for a time milliseconds, or a duration such as 5s", value.get(), true}};
+        {"NAME", "The setting", name.get(), true, false, sentinels::sentinel_setting_names()},
+        {"VALUE", "The new value; a time is in milliseconds, or a duration such as 5s", value.get(), true}};
     spec.examples = {"redisctl sentinel set down-after-milliseconds 5s --dry-run",
                      "redisctl sentinel set quorum 2 --instance redis --yes"};
     spec.run = [name, value](Context& context) {
@@ -69,26 +46,24 @@ void bind_set(Spec& spec) {
     };
 }
 
-}  // namespace
+void bind_sentinel_reset(Spec& spec) {
+    auto flags = std::make_shared<SentinelChangeFlags>();
+    spec.options = options_of(*flags);
+    spec.positionals = {{"SENTINEL", "Sentinels to reset (default: all that have stale entries)",
+                         &flags->options.sentinels, false, true}};
+    spec.examples = {"redisctl sentinel reset --dry-run", "redisctl sentinel reset --instance redis --yes",
+                     "redisctl sentinel reset --sentinel db1:26379 --master-name mymaster"};
+    spec.run = [flags](Context& context) { return run(context, *flags, sentinels::reset_sentinels); };
+}
 
-extern const Command sentinel_set_command{
-    "sentinel set", Group::change,    "Change a setting on all Sentinels, or on none", Uses::target, {},
-    bind_set,       "OperationResult"};
-
-extern const Command sentinel_reset_command{"sentinel reset",
-                                            Group::change,
-                                            "Remove stale entries from the Sentinels, one Sentinel at a time",
-                                            Uses::target,
-                                            {},
-                                            bind_reset,
-                                            "OperationResult"};
-
-extern const Command sentinel_sync_command{"sentinel sync",
-                                           Group::change,
-                                           "Bring differing Sentinels back to the majority's settings and master",
-                                           Uses::target,
-                                           {},
-                                           bind_sync,
-                                           "OperationResult"};
+void bind_sentinel_sync(Spec& spec) {
+    auto flags = std::make_shared<SentinelChangeFlags>();
+    spec.options = options_of(*flags);
+    spec.options.insert(spec.options.begin(), {"--like", "NODE", "Use this Sentinel's settings if there is no majority",
+                                               &flags->options.sentinels});
+    spec.examples = {"redisctl sentinel sync --dry-run", "redisctl sentinel sync --instance redis --yes",
+                     "redisctl sentinel sync --sentinel db1:26379 --sentinel db2:26379 --sentinel db3:26379"};
+    spec.run = [flags](Context& context) { return run(context, *flags, sentinels::sync_sentinels); };
+}
 
 }  // namespace redisctl

@@ -2,16 +2,15 @@
 #include "backup/identity.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "health/examine.h"
 #include "report/answer.h"
 #include "report/node_columns.h"
-#include "session/command.h"
 #include "upgrade/baseline.h"
 #include "upgrade/gates.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <ctime>
 #include <functional>
@@ -20,8 +19,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr int64_t kMaxLag = 1024 * 1024, kFewerPercent = 5;
 constexpr Millis kMaxAge = std::chrono::hours(24);
@@ -36,7 +33,7 @@ struct UpgradeOptions {
 bool add(output::Document& document, const topology::Picture& picture, const UpgradeState& state,
          const std::vector<changes::Check>& gates) {
     Json list = Json::array();
-    output::Table table{heading(picture), {{"GATE"}, {"OK"}, {"VALUE"}, {"MUST BE"}, {"HINT"}}, {}};
+    output::Table table{heading(picture), {{"CHECK"}, {"OK"}, {"VALUE"}, {"REQUIRED"}, {"HINT"}}, {}};
     bool all = true;
     for (const changes::Check& gate : gates) {
         all = all && gate.is_ok();
@@ -89,7 +86,7 @@ Result<ExitCode> check(Context& context, const UpgradeOptions& options) {
     if (!options.dir.empty()) {
         TRY_ASSIGN(catalog, backup::read_catalog(context, options.dir));
     }
-    if (options.dir.empty()) context.output().note("backups were not checked; to check them: --dir FOLDER");
+    if (options.dir.empty()) context.output().note("backups were not checked; to check them: --dir DIR");
     return judge(context, options, "UpgradeCheck", [&](const Look& seen, size_t i, const UpgradeState&) {
         if (options.dir.empty()) return std::vector<changes::Check>{};
         const topology::Picture& picture = seen.pictures[i];
@@ -119,45 +116,26 @@ Option lag_option(UpgradeOptions& options) {
     return {"--max-bytes", "SIZE", "Allowed lag of a replica (default: 1MiB)", &options.max_bytes};
 }
 
+}  // namespace
+
 void bind_upgrade_check(Spec& spec) {
     auto options = std::make_shared<UpgradeOptions>();
     spec.options = {lag_option(*options),
-                    {"--dir", "FOLDER", "Folder with the backups to check (default: none)", &options->dir, {}, "file"},
+                    {"--dir", "DIR", "Directory with the backups to check (default: none)", &options->dir},
                     {"--max-age", "DURATION", "Allowed age of the newest backup (default: 24h)", &options->max_age}};
     spec.examples = {"redisctl upgrade check --instance redis --dir /var/backups/redis",
                      "redisctl upgrade check --instance redis --json"};
     spec.run = [options](Context& context) { return check(context, *options); };
 }
 
-void bind_verify(Spec& spec) {
+void bind_upgrade_verify(Spec& spec) {
     auto options = std::make_shared<UpgradeOptions>();
     spec.options = {lag_option(*options),
                     {"--fewer-keys", "PERCENT", "Allowed loss of keys, in percent (default: 5)", &options->fewer_keys}};
     auto before = std::make_shared<std::vector<std::string>>();
-    spec.positionals = {
-        {"FILE", "Output of `upgrade check --json` from before the upgrade", before.get(), true, false, "file"}};
+    spec.positionals = {{"FILE", "Output of `upgrade check --json` from before the upgrade", before.get(), true}};
     spec.examples = {"redisctl upgrade verify before.json --instance redis"};
     spec.run = [options, before](Context& context) { return verify(context, *options, before->front()); };
 }
-
-}  // namespace
-
-extern const Command upgrade_check_command{
-    "upgrade check",
-    Group::judge,
-    "Check whether the servers can be upgraded: findings, master, replicas, lag, versions, backup",
-    Uses::target,
-    {"pre-upgrade-check"},
-    bind_upgrade_check,
-    "UpgradeCheck"};
-
-extern const Command upgrade_verify_command{
-    "upgrade verify",
-    Group::judge,
-    "Compare with the state before the upgrade: same nodes, one version, keys still there",
-    Uses::target,
-    {"post-upgrade-check", "validate-upgrade"},
-    bind_verify,
-    "UpgradeVerify"};
 
 }  // namespace redisctl

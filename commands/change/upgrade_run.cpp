@@ -1,7 +1,7 @@
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/console.h"
-#include "session/command.h"
 #include "upgrade/upgrade.h"
 
 #include <memory>
@@ -20,14 +20,10 @@ struct UpgradeFlags {
 
 // All but --image.
 std::vector<Option> upgrade_options(UpgradeFlags& flags) {
-    return {{"--container", "NAME", "The container that runs Redis (default: the one that listens on its port)",
-             &flags.options.container},
-            {"--wait", "DURATION", "Longest time for one pod to come back and catch up (default 5m)", &flags.wait},
-            {"--max-bytes", "SIZE", "A replica counts as in sync if it is at most this far behind (default 1MiB)",
-             &flags.max_bytes},
-            {"--override", "CHECK",
-             "Ignore this failed check of the upgrade or the switch (repeatable; not every check can be ignored)",
-             &flags.options.overrides}};
+    return {{"-c,--container", "NAME", "Container of the pods (default: the one with Redis)", &flags.options.container},
+            {"--wait", "DURATION", "Timeout for each pod to restart and catch up (default: 5m)", &flags.wait},
+            {"--max-bytes", "SIZE", "Allowed lag of a replica (default: 1MiB)", &flags.max_bytes},
+            {"--override", "CHECK", "Ignore this failed check (repeatable)", &flags.options.overrides}};
 }
 
 Result<ExitCode> run(Context& context, const UpgradeFlags& flags) {
@@ -37,6 +33,8 @@ Result<ExitCode> run(Context& context, const UpgradeFlags& flags) {
     Console console(context);
     return console.ended(change_image(context, std::move(options), console));
 }
+
+}  // namespace
 
 void bind_upgrade_run(Spec& spec) {
     auto flags = std::make_shared<UpgradeFlags>();
@@ -59,36 +57,12 @@ void bind_upgrade_rollback(Spec& spec) {
 void bind_restart(Spec& spec) {
     auto flags = std::make_shared<UpgradeFlags>();
     spec.options = upgrade_options(*flags);
-    spec.positionals = {{"NODE", "Nodes whose pods are replaced; all of them when none is named", &flags->options.nodes,
-                         false, true, "node"}};
+    spec.positionals = {{"NODE", "Nodes to restart (default: all)", &flags->options.nodes, false, true}};
     spec.examples = {"redisctl restart --dry-run", "redisctl restart --instance redis --yes",
                      "redisctl restart redis-2 --wait 10m"};
     flags->options.way = UpgradeWay::restart;
     spec.obeys_node = true;
     spec.run = [flags](Context& context) { return run(context, *flags); };
 }
-
-}  // namespace
-
-extern const Command upgrade_run_command{
-    "upgrade run",    Group::change,    "Roll out another image: replicas first, the master last", Uses::target, {},
-    bind_upgrade_run, "OperationResult"};
-
-extern const Command upgrade_rollback_command{
-    "upgrade rollback",
-    Group::change,
-    "Roll the pods back to the previous image (refused if the old version cannot read the data)",
-    Uses::target,
-    {},
-    bind_upgrade_rollback,
-    "OperationResult"};
-
-extern const Command restart_command{"restart",
-                                     Group::change,
-                                     "Replace the pods one by one without losing a write, the master last",
-                                     Uses::target,
-                                     {},
-                                     bind_restart,
-                                     "OperationResult"};
 
 }  // namespace redisctl

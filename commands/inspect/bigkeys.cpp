@@ -1,15 +1,14 @@
 #include "base/json_values.h"
 #include "base/text.h"
-#include "commands/inspect/key_scan.h"
+#include "commands/command.h"
 #include "commands/flags.h"
+#include "commands/inspect/key_scan.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <map>
@@ -18,8 +17,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr int64_t kTopKeys = 5, kRate = 20'000;
 
@@ -79,14 +76,14 @@ Json types_json(const FoundKeys& found) {
     Json types = Json::array();
     for (const auto& [type, pile] : found.by_type) {
         Json biggest = Json::array();
-        for (const BigKey& key : pile.biggest) biggest.push_back({{"key", key.name}, {"bytes", key.bytes}});
+        for (const BigKey& key : pile.biggest) biggest.push_back({{"key", bytes_json(key.name)}, {"bytes", key.bytes}});
         types.push_back({{"type", type}, {"keys", pile.keys}, {"bytes", pile.bytes}, {"biggest", biggest}});
     }
     return types;
 }
 
 output::Table table_of(const std::string& heading, const FoundKeys& found) {
-    output::Table table{heading, {{"TYPE"}, output::numbers("BYTES"), {"KEY"}, output::numbers("OF-KEYS")}, {}};
+    output::Table table{heading, {{"TYPE"}, output::numbers("BYTES"), {"KEY"}, output::numbers("TOTAL-KEYS")}, {}};
     for (const auto& [type, pile] : found.by_type)
         for (const BigKey& key : pile.biggest) table.rows.push_back({type, bytes_cell(key.bytes), key.name, pile.keys});
     return table;
@@ -94,7 +91,7 @@ output::Table table_of(const std::string& heading, const FoundKeys& found) {
 
 Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
     KeyScan scan;
-    TRY_ASSIGN(const int64_t top, number_flag("--top", options.top, 1, kTopKeys));
+    TRY_ASSIGN(const int64_t top, number_flag("--limit", options.top, 1, kTopKeys));
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     scan.database = database.value_or(0);
     TRY_ASSIGN(const int64_t rate, number_flag("--rate", options.rate, 1, kRate));
@@ -107,8 +104,8 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
     Answered answered;
     for (size_t i = 0; i < seen.pictures.size(); i++) {
         FoundKeys found;
-        const auto take = [&](const fleet::Node& node, const std::vector<std::string>& keys) -> Result<bool> {
-            TRY(weigh(context, node, scan.database, keys, top, found));
+        const auto take = [&](const Scanned& so_far, const std::vector<std::string>& keys) -> Result<bool> {
+            TRY(weigh(context, *so_far.node, scan.database, keys, top, found));
             return true;
         };
         // What was seen until Ctrl-C is printed all the same.
@@ -123,26 +120,17 @@ Result<ExitCode> run(Context& context, const BigkeysOptions& options) {
     return print_shown(context, document, answered);
 }
 
+}  // namespace
+
 void bind_bigkeys(Spec& spec) {
     auto options = std::make_shared<BigkeysOptions>();
-    spec.options = {{"--top", "N", "Show the N largest keys of each type (default: 5)", &options->top},
-                    {"--db", "N", "Database number (default: 0)", &options->database},
+    spec.options = {{"--limit,--top", "N", "Show the N largest keys of each type (default: 5)", &options->top},
+                    database_option(options->database),
                     {"--rate", "N", "Check at most N keys per second (default: 20000)", &options->rate}};
-    spec.positionals = {{"PATTERN", "Pattern of keys: user:* (default: all)", &options->pattern, false, false, ""}};
-    spec.examples = {"redisctl bigkeys", "redisctl bigkeys 'cart:*' --top 20 --rate 2000",
+    spec.positionals = {{"PATTERN", "Pattern of keys: user:* (default: all)", &options->pattern}};
+    spec.examples = {"redisctl bigkeys", "redisctl bigkeys 'cart:*' --limit 20 --rate 2000",
                      "redisctl bigkeys --node redis-1 --json"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command bigkeys_command{
-    "bigkeys",
-    Group::inspect,
-    "Find the keys that use the most memory (SCAN and MEMORY USAGE, on a replica if there is one)",
-    Uses::target,
-    {},
-    bind_bigkeys,
-    "BigKeys"};
 
 }  // namespace redisctl

@@ -1,14 +1,13 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "redis/client_list.h"
 #include "report/node_rows.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/node_names.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <map>
@@ -18,7 +17,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using redis::ConnectedClient;
 
 constexpr int64_t kTopClients = 10;
@@ -84,7 +82,7 @@ Result<std::vector<ConnectedClient>> others(const std::vector<redis::Value>& rep
 }
 
 Result<ExitCode> run(Context& context, const ClientsOptions& options) {
-    TRY_ASSIGN(const int64_t top, number_flag("--top", options.top, 0, kTopClients));
+    TRY_ASSIGN(const int64_t top, number_flag("--limit", options.top, 0, kTopClients));
     TRY_ASSIGN(const Asked asked,
                ask_each(context, options.nodes, {{"INFO", "replication"}, {"CLIENT", "LIST"}, {"CLIENT", "ID"}},
                         Sentinels::left_out));
@@ -95,7 +93,7 @@ Result<ExitCode> run(Context& context, const ClientsOptions& options) {
                                               {upper(options.by)},
                                               output::numbers("CONNECTIONS"),
                                               {"TYPES"},
-                                              output::numbers("OLDEST"),
+                                              output::numbers("OLDEST", output::Show::if_room),
                                               output::numbers("IDLE"),
                                               output::numbers("BLOCKED", wide),
                                               output::numbers("OUTPUT", wide)};
@@ -139,28 +137,21 @@ Result<ExitCode> run(Context& context, const ClientsOptions& options) {
     return print_shown(context, document, answered);
 }
 
-void bind_clients(Spec& spec) {
-    auto options = std::make_shared<ClientsOptions>();
-    spec.options = {{"--by",
-                     "WHAT",
-                     "Group the connections by this (default: host)",
-                     &options->by,
-                     {"host", "name", "user", "library", "type", "command", "database"}},
-                    {"--top", "N", "Show the N largest groups of each node (default: 10, 0 for all)", &options->top}};
-    spec.positionals = {nodes_to_show(options->nodes)};
-    spec.examples = {"redisctl clients", "redisctl clients --by name redis-0", "redisctl clients --by command --top 5"};
-    spec.run = [options](Context& context) { return run(context, *options); };
-}
-
 }  // namespace
 
-extern const Command clients_command{
-    "clients",
-    Group::inspect,
-    "Show the client connections of each node, counted by host, name, user, library or command",
-    Uses::target,
-    {},
-    bind_clients,
-    "Clients"};
+void bind_clients(Spec& spec) {
+    auto options = std::make_shared<ClientsOptions>();
+    spec.options = {
+        {"--by",
+         "WHAT",
+         "Group the connections by this (default: host)",
+         &options->by,
+         {"host", "name", "user", "library", "type", "command", "database"}},
+        {"--limit,--top", "N", "Show the N largest groups of each node (default: 10, 0 for all)", &options->top}};
+    spec.positionals = {nodes_to_show(options->nodes)};
+    spec.examples = {"redisctl clients", "redisctl clients --by name redis-0",
+                     "redisctl clients --by command --limit 5"};
+    spec.run = [options](Context& context) { return run(context, *options); };
+}
 
 }  // namespace redisctl

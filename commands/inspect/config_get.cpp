@@ -1,12 +1,11 @@
+#include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/inspect/side_by_side.h"
 #include "commands/inspect/unknown_names.h"
 #include "config/parameters.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/command.h"
-
-#include <nlohmann/json.hpp>
 
 #include <array>
 #include <map>
@@ -16,8 +15,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct ConfigOptions {
     std::vector<std::string> patterns;
@@ -97,10 +94,12 @@ Result<ExitCode> show(Context& context, const ConfigOptions& options, bool only_
 
 void bind_patterns(Spec& spec, ConfigOptions& options) {
     spec.positionals = {
-        {"PARAMETER", "Parameters or patterns, such as maxmemory* (default: all)", &options.patterns, false, true, ""}};
+        {"PARAMETER", "Parameters or patterns, such as maxmemory* (default: all)", &options.patterns, false, true}};
 }
 
-void bind_get(Spec& spec) {
+}  // namespace
+
+void bind_config_get(Spec& spec) {
     auto options = std::make_shared<ConfigOptions>();
     bind_patterns(spec, *options);
     spec.examples = {"redisctl config get maxmemory maxmemory-policy", "redisctl config get 'repl*' --node redis-0",
@@ -108,25 +107,13 @@ void bind_get(Spec& spec) {
     spec.run = [options](Context& context) { return show(context, *options, false); };
 }
 
-void bind_diff(Spec& spec) {
+void bind_config_diff(Spec& spec) {
     auto options = std::make_shared<ConfigOptions>();
     bind_patterns(spec, *options);
-    spec.options = {{"--own", "", "Include settings of the node itself: replicaof, bind, port, announced addresses",
-                     &options->own_too}};
+    spec.options = {
+        {"--own", "", "Include per-node settings: replicaof, bind, port, announced addresses", &options->own_too}};
     spec.examples = {"redisctl config diff", "redisctl config diff 'client-*' --own"};
     spec.run = [options](Context& context) { return show(context, *options, true); };
 }
-
-}  // namespace
-
-extern const Command config_get_command{
-    "config get", Group::inspect,   "Show parameters of all nodes side by side, passwords hidden",
-    Uses::target, {"redis-config"}, bind_get,
-    "Config"};
-
-extern const Command config_diff_command{
-    "config diff", Group::judge, "Show parameters that differ between the nodes; exit 1 if there are any",
-    Uses::target,  {},           bind_diff,
-    "ConfigDiff"};
 
 }  // namespace redisctl

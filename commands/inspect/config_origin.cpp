@@ -1,13 +1,14 @@
+#include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
+#include "commands/flags.h"
 #include "commands/inspect/unknown_names.h"
 #include "config/parameters.h"
 #include "config/sources.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/command.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -16,8 +17,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct Origin {
     ConfigSource::Kind kind;
@@ -62,9 +61,7 @@ class Origins {
     Origins(Context& context, const std::vector<std::string>& patterns) : context_(context), patterns_(patterns) {}
 
     Result<ExitCode> run() {
-        if (context_.globals().without_kubernetes())
-            return fail(ErrorCode::not_found, "plain hosts have no Kubernetes objects with settings",
-                        "--host and --sentinel do not use Kubernetes", Hint("config get"));
+        TRY(require_kubernetes(context_, "config origin", Hint("config get"), ErrorCode::not_found));
         TRY_ASSIGN(const Asked asked, ask_each(context_, {}, parameter_requests(patterns_), Sentinels::left_out));
         for (const fleet::Instance& instance : asked.found.inventory.instances) {
             TRY_ASSIGN(ConfigSources sources, read_config_sources(context_, instance));
@@ -92,12 +89,13 @@ class Origins {
         const Result<Parameters> parameters = parameters_of(node);
         row.json["parameters"] = parameters ? Json(Json::array()) : Json(nullptr);
         if (!parameters) return parameters.error();
-        auto& table = tables_
-                          .try_emplace(node.instance,
-                                       output::Table{node.instance->full_name(),
-                                                     {{"NODE"}, {"PARAMETER"}, {"VALUE"}, {"AFTER-RESTART"}, {"NAMED-IN"}},
-                                                     {}})
-                          .first->second;
+        auto& table =
+            tables_
+                .try_emplace(node.instance,
+                             output::Table{node.instance->full_name(),
+                                           {{"NODE"}, {"PARAMETER"}, {"VALUE"}, {"AFTER-RESTART"}, {"SET-IN"}},
+                                           {}})
+                .first->second;
         const std::vector<ConfigSource>& sources = sources_.at(node.instance).by_node[node.node->name];
         for (const auto& [name, value] : *parameters) {
             const std::vector<Origin> origins = origins_of(sources, name);
@@ -126,25 +124,15 @@ class Origins {
     std::map<const fleet::Instance*, output::Table> tables_;
 };
 
+}  // namespace
+
 void bind_config_origin(Spec& spec) {
     auto patterns = std::make_shared<std::vector<std::string>>();
-    spec.positionals = {{"PARAMETER",
-                         "Parameters or patterns, such as maxmemory* (default: those that are set somewhere)",
-                         patterns.get(), false, true, ""}};
+    spec.positionals = {{"PARAMETER", "Parameters or patterns, such as maxmemory* (default: all that are configured)",
+                         patterns.get(), false, true}};
     spec.examples = {"redisctl config origin", "redisctl config origin maxmemory 'repl*' --node redis-0",
                      "redisctl config origin --json"};
     spec.run = [patterns](Context& context) { return Origins(context, *patterns).run(); };
 }
-
-}  // namespace
-
-extern const Command config_origin_command{
-    "config origin",
-    Group::inspect,
-    "Show where settings come from (ConfigMap, command line, RedisFailover) and if they survive a restart",
-    Uses::target,
-    {},
-    bind_config_origin,
-    "ConfigOrigin"};
 
 }  // namespace redisctl

@@ -1,11 +1,11 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "data_diff/diff.h"
 #include "migrate/progress.h"
 #include "redis/rdb_version.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "session/node_names.h"
 
@@ -53,12 +53,12 @@ Result<std::string> find_master(const topology::Picture& state) {
     if (masters.size() == 1) return masters.front();
     return fail(masters.empty() ? ErrorCode::unreachable : ErrorCode::refused,
                 fmt::format("{} has no single master to compare with", state.full_name()),
-                masters.empty() ? "no node that answers is a master" : "several nodes are masters", Hint("status"));
+                masters.empty() ? "no reachable node is a master" : "several nodes are masters", Hint("status"));
 }
 
 Result<Scope> replica_scope(Context& context) {
     Scope scope;
-    TRY_ASSIGN(scope.look, look_at_one(context, "data diff compares one"));
+    TRY_ASSIGN(scope.look, look_at_one(context, "data diff works on one at a time"));
     const topology::Picture& state = scope.look.pictures.front();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(scope.look.found, {}, context.globals().nodes));
     TRY_ASSIGN(scope.source, find_master(state));
@@ -75,7 +75,7 @@ Result<Scope> replica_scope(Context& context) {
 Result<Scope> migration_scope(Context& context, const fleet::OtherSystem& other) {
     if (!context.globals().nodes.empty())
         return fail(ErrorCode::usage, "--node cannot be combined with the --to-… flags",
-                    "a migration is compared between the top nodes of its two sides", "leave out --node");
+                    "in a migration, the two instances' masters are compared", "leave out --node");
     TRY_ASSIGN(migrate::ProgressLook seen, migrate::look_at_progress(context, other));
     const migrate::Sides sides = seen.progress.sides;
     return Scope{std::move(seen.look),
@@ -95,15 +95,16 @@ migrate::NextLine migration_repair(const migrate::Progress& progress) {
     const migrate::Sides& sides = progress.sides;
     const migrate::SideState &old_side = progress.source, &new_side = progress.target;
     if (sides.stage == migrate::Stage::follows)
-        return {sides.line("cancel"), "empties the new system; then start the migration again"};
+        return {sides.line("cancel"), "empties the new instance; then start the migration again"};
     if (sides.stage == migrate::Stage::apart && !progress.let_go && progress.findings.empty())
-        return {sides.line("start").with("--replace-all"), "DELETES the new system's keys, and copies the old one's"};
+        return {sides.line("start").with("--replace-all"),
+                "DELETES the new instance's keys, and copies those of the old one"};
     // resync-replica needs both nodes in one instance, and a full resync that the old server can load.
     if (sides.stage == migrate::Stage::moved && sides.from_hosts && sides.to_instance.empty() && !sides.door &&
         redis::can_load({old_side.server, old_side.version}, {new_side.server, new_side.version}) != false)
         return {Hint("resync-replica", sides.source, "--full", "--host", sides.target),
-                "replaces the old system's data with the new one's"};
-    return {sides.line("status"), "the new system has taken over; no command copies its data back"};
+                "replaces the old instance's data with that of the new one"};
+    return {sides.line("status"), "the new instance has been promoted; no command copies its data back"};
 }
 
 std::optional<migrate::NextLine> next_command(const Scope& scope, const Comparison& comparison) {
@@ -218,8 +219,11 @@ Result<ExitCode> run_diff(Context& context, const Flags& flags) {
     return exit_code_of(comparisons);
 }
 
-void bind_diff(Spec& spec) {
-    auto flags = std::make_shared<Flags>();
+}  // namespace
+}  // namespace data_diff
+
+void bind_data_diff(Spec& spec) {
+    auto flags = std::make_shared<data_diff::Flags>();
     spec.options = {
         {"--all", "", "Compare every key; overrides --sample", &flags->all},
         {"--sample", "N", "Compare about N keys (default: 10000)", &flags->sample},
@@ -230,19 +234,7 @@ void bind_diff(Spec& spec) {
     spec.options.insert(spec.options.end(), other.begin(), other.end());
     spec.examples = {"redisctl data diff", "redisctl data diff --all --node redis-1 --rate 20000",
                      "redisctl data diff --all --host old:6379 --to-host new:6379"};
-    spec.run = [flags](Context& context) { return run_diff(context, *flags); };
+    spec.run = [flags](Context& context) { return data_diff::run_diff(context, *flags); };
 }
-
-}  // namespace
-}  // namespace data_diff
-
-extern const Command data_diff_command{
-    "data diff",
-    Group::inspect,
-    "Compare keys, values and expiry of the master with its replicas, or across a migration",
-    Uses::target,
-    {},
-    data_diff::bind_diff,
-    "DataDiff"};
 
 }  // namespace redisctl

@@ -1,12 +1,11 @@
 #include "base/json_values.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/node_rows.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <map>
 #include <memory>
@@ -14,8 +13,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 // The keys of each instance's only master; nothing where there is none, or more than one.
 std::map<const fleet::Instance*, int64_t> keys_of_masters(const Asked& asked) {
@@ -65,17 +62,13 @@ Result<ExitCode> run_dbsize(Context& context, const std::vector<std::string>& no
                      {{"NODE"}, {"ROLE"}, output::numbers("KEYS"), output::numbers("MISSING"), {"DATABASES"}}, fill);
 }
 
+}  // namespace
+
 void bind_dbsize(Spec& spec) {
     auto nodes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl dbsize", "redisctl dbsize redis-0 redis-1", "redisctl dbsize -A --json"};
     spec.run = [nodes](Context& context) { return run_dbsize(context, *nodes); };
 }
-
-}  // namespace
-
-extern const Command dbsize_command{
-    "dbsize",    Group::inspect, "Show the number of keys of each node, and how many a replica lacks", Uses::target, {},
-    bind_dbsize, "DatabaseSizes"};
 
 }  // namespace redisctl

@@ -2,19 +2,19 @@
 #include "base/json_values.h"
 #include "base/text.h"
 #include "changes/runner/read_only.h"
+#include "commands/command.h"
 #include "commands/flags.h"
+#include "commands/inspect/prompt.h"
 #include "commands/inspect/reply_text.h"
 #include "redis/command_facts.h"
 #include "redis/reply_error.h"
 #include "redis/sensitive.h"
 #include "report/consent.h"
 #include "report/node_rows.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -24,7 +24,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using redis::Danger;
 
 struct ExecOptions {
@@ -47,9 +46,9 @@ struct Target {
 Result<void> check_words(const ExecOptions& options) {
     if (options.command.empty())
         return fail(ErrorCode::usage, "no command given", "put the Redis command after --",
-                    Hint("exec", "--", "INFO", "memory"));
+                    Hint("exec", "--", "INFO", "memory") + "; for a prompt: " + Hint("cli"));
     if (options.master + options.replicas + options.all > 1)
-        return fail(ErrorCode::usage, "--master, --replicas and --all cannot be used together");
+        return fail(ErrorCode::usage, "--master, --replicas and --all-nodes cannot be used together");
     const std::string name = printable(options.command.front());
     switch (redis::danger_of(options.command)) {
         case Danger::changes_roles:
@@ -59,7 +58,7 @@ Result<void> check_words(const ExecOptions& options) {
                               "CHANGES_ROLES"});
         case Danger::session:
             return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}", name),
-                              "it never ends, or affects only its own connection, which is closed at once",
+                              "it streams forever or changes only the connection's state; use the prompt for it",
                               lower(name) == "select"    ? Hint("exec", "--db", "N", "--", "COMMAND").text()
                               : lower(name) == "monitor" ? Hint("monitor").text()
                                                          : "",
@@ -84,7 +83,7 @@ Result<std::vector<Target>> targets_of(const Look& seen, const ExecOptions& opti
         if (by_role && !options.replicas && picture.master.empty())
             return fail(Error{
                 ErrorCode::refused, fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-                "without --node, --replicas or --all, the command goes to the master",
+                "without --node, --replicas or --all-nodes, the command goes to the master",
                 fmt::format("{}, or {} …", Hint("master-info"), Hint("exec", "--node", "NODE", "--")), "NO_MASTER"});
         for (const topology::NodePicture& node : picture.nodes) {
             const auto found = std::ranges::find(instance.nodes, node.name, &fleet::Node::name);
@@ -154,11 +153,12 @@ Result<void> allowed_on_sentinel(const redis::Request& command) {
     const std::string word = is_sentinel && command.size() > 1 ? lower(command[1]) : std::string();
     if (is_sentinel ? word == "slaves" || has(reading_sentinel, command, 1) : has(reading, command, 0)) return {};
     const std::optional<Hint> ours = command_replacing(word);
-    return fail(Error{ErrorCode::refused,
-                      fmt::format("{}{} is not sent to a Sentinel", printable(command.front()),
-                                  word.empty() ? "" : ' ' + printable(command[1])),
-                      ours ? "redisctl has its own command for this, with checks" : "only commands that read are",
-                      ours.value_or(Hint("sentinel")), "CHANGES_SENTINEL"});
+    return fail(Error{
+        ErrorCode::refused,
+        fmt::format("{}{} is not sent to a Sentinel", printable(command.front()),
+                    word.empty() ? "" : ' ' + printable(command[1])),
+        ours ? "redisctl has its own command for this, with checks" : "only read-only commands are sent to Sentinels",
+        ours.value_or(Hint("sentinel")), "CHANGES_SENTINEL"});
 }
 
 // By the node's own table of commands: what writes does not go to a replica, and nowhere when nothing may be changed.
@@ -204,7 +204,7 @@ Result<void> consent_to(const Look& seen, const std::vector<Target>& targets, co
     const std::string name = printable(options.command.front());
     return ask_for_name(picture.name, options.confirm,
                         danger == Danger::blocks
-                            ? fmt::format("{} makes all clients wait. It runs on {}.\n", name, names)
+                            ? fmt::format("{} blocks all clients. It runs on {}.\n", name, names)
                             : fmt::format("{} can destroy data or stop the service. It runs on {}.\n", name, names));
 }
 
@@ -276,36 +276,42 @@ Result<ExitCode> run(Context& context, ExecOptions options) {
     return print_shown(context, document, answered);
 }
 
-void bind_exec(Spec& spec) {
-    auto options = std::make_shared<ExecOptions>();
-    spec.options = {{"--master", "", "Send the command to the master (default)", &options->master},
-                    {"--replicas", "", "Send it to all replicas", &options->replicas},
-                    {"--all", "", "Send it to all nodes", &options->all},
-                    {"--db", "N", "Database number (default: 0)", &options->database},
-                    {"--value-file",
-                     "FILE",
-                     "Append the content of FILE as the last argument (for passwords)",
-                     &options->value_file,
-                     {},
-                     "file"},
-                    {"--confirm",
-                     "NAME",
-                     "Instance name; confirms a dangerous command, instead of typing it",
-                     &options->confirm,
-                     {},
-                     "instance"}};
+void add_exec_options(Spec& spec, const std::shared_ptr<ExecOptions>& options) {
+    spec.options = {
+        {"--master", "", "Send it to the master (default)", &options->master},
+        {"--replicas", "", "Send it to all replicas", &options->replicas},
+        {"--all-nodes,--all", "", "Send it to all nodes", &options->all},
+        database_option(options->database),
+        {"--value-file", "FILE", "Read the last argument from a file, such as a password", &options->value_file},
+        {"--confirm", "INSTANCE", "Confirm a command that can lose data", &options->confirm}};
     spec.rest_is_argv = true;
     spec.rest = &options->command;
-    spec.examples = {"redisctl exec -- GET greeting", "redisctl exec --all -- INFO memory",
-                     "redisctl exec --node redis-1 --json -- CONFIG GET maxmemory",
-                     "redisctl exec --node redis-sentinel-0 -- SENTINEL MASTERS"};
-    spec.run = [options](Context& context) { return run(context, *options); };
 }
 
 }  // namespace
 
-extern const Command exec_command{
-    "exec",    Group::inspect, "Run a Redis command on the master or on the named nodes", Uses::target, {"cli"},
-    bind_exec, "Exec"};
+void bind_cli(Spec& spec) {
+    auto options = std::make_shared<ExecOptions>();
+    add_exec_options(spec, options);
+    spec.rest_is_optional = true;
+    spec.examples = {"redisctl cli", "redisctl cli --node redis-1 --db 2", "redisctl cli -- GET greeting"};
+    spec.run = [options](Context& context) -> Result<ExitCode> {
+        if (!options->command.empty()) return run(context, *options);
+        if (options->replicas || options->all || !options->value_file.empty() ||
+            output::is_document(context.output().settings().format))
+            return check_words(*options).map([] { return ExitCode::usage; });
+        TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options->database));
+        return run_prompt(context, database);
+    };
+}
+
+void bind_exec(Spec& spec) {
+    auto options = std::make_shared<ExecOptions>();
+    add_exec_options(spec, options);
+    spec.examples = {"redisctl exec -- GET greeting", "redisctl exec --all-nodes -- INFO memory",
+                     "redisctl exec --node redis-1 --json -- CONFIG GET maxmemory",
+                     "redisctl exec --node redis-sentinel-0 -- SENTINEL MASTERS"};
+    spec.run = [options](Context& context) { return run(context, *options); };
+}
 
 }  // namespace redisctl

@@ -4,21 +4,18 @@
 #include "base/shell_words.h"
 #include "client_config/haproxy_match.h"
 #include "client_config/upstream_from_instance.h"
+#include "commands/command.h"
 #include "kube/login/local_file.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr size_t kMaxBytes = 1u << 20;
 
@@ -65,7 +62,7 @@ Json item_of(const std::string& file, const clients::Upstream* upstream, const c
 
 output::Table table_of(const std::string& file, const clients::HaproxyVerdict& verdict) {
     output::Table table{
-        file, {{"BACKEND"}, output::numbers("LINE"), {"LETS-THROUGH"}, output::numbers("SERVERS"), {"NODES"}}, {}};
+        file, {{"BACKEND"}, output::numbers("LINE"), {"ROUTES-TO"}, output::numbers("SERVERS"), {"NODES"}}, {}};
     for (const clients::HaproxyJudged& judged : verdict.backends) {
         std::string nodes;
         for (const std::string& node : judged.nodes)
@@ -116,20 +113,15 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     return judged(answered, document.findings(), context.globals());
 }
 
+}  // namespace
+
 void bind_haproxy_check(Spec& spec) {
     auto options = std::make_shared<HaproxyCheckOptions>();
     spec.options = {{"--offline", "", "Check only the file, without connecting to any server", &options->offline}};
-    spec.positionals = {{"FILE", "The haproxy.cfg to check", &options->file, true, false, "file"}};
+    spec.positionals = {{"FILE", "The haproxy.cfg to check", &options->file, true}};
     spec.examples = {"redisctl haproxy check /etc/haproxy/haproxy.cfg",
                      "redisctl haproxy check haproxy.cfg --offline --fail-on warning"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command haproxy_check_command{
-    "haproxy check", Group::judge, "Check a haproxy.cfg: do writes reach only the master, also after a failover",
-    Uses::target,    {},           bind_haproxy_check,
-    "HaproxyCheck"};
 
 }  // namespace redisctl

@@ -2,12 +2,11 @@
 
 #include "base/json_values.h"
 #include "client_config/upstream_from_instance.h"
+#include "commands/command.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cctype>
@@ -16,8 +15,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct HaproxyGenerateOptions {
     std::string write_port, read_port, bind, interval, cluster_domain, password_variable, certificates;
@@ -116,30 +113,25 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     return print_shown(context, document, count_answers(seen));
 }
 
+}  // namespace
+
 void bind_haproxy_generate(Spec& spec) {
     auto options = std::make_shared<HaproxyGenerateOptions>();
     spec.options = {
         {"--write-port", "PORT", "Port for the master (default: 6379)", &options->write_port},
-        {"--read-port", "PORT", "Port for the linked replicas (default: 6380)", &options->read_port},
+        {"--read-port", "PORT", "Port for the connected replicas (default: 6380)", &options->read_port},
         {"--bind", "ADDRESS", "Address to listen on (default: all)", &options->bind},
         {"--interval", "DURATION", "Time between two health checks of a server (default: 100ms)", &options->interval},
-        {"--password-variable", "NAME", "Environment variable of HAProxy with the password (default: REDIS_PASSWORD)",
+        {"--password-variable", "NAME", "HAProxy's environment variable with the password (default: REDIS_PASSWORD)",
          &options->password_variable},
         {"--with-secrets", "", "Write the password into the file instead", &options->with_secrets},
-        {"--certificates", "FOLDER", "Folder with ca.crt, client.pem and server.pem (default: /etc/haproxy/redis)",
+        {"--certificates", "DIR", "Directory with ca.crt, client.pem and server.pem (default: /etc/haproxy/redis)",
          &options->certificates},
-        {"--bind-tls", "", "Accept TLS from clients, with server.pem from that folder", &options->bind_tls},
+        {"--bind-tls", "", "Accept TLS from clients, with server.pem from that directory", &options->bind_tls},
         {"--cluster-domain", "NAME", "DNS domain of the cluster (default: cluster.local)", &options->cluster_domain}};
     spec.examples = {"redisctl haproxy generate --instance cache",
                      "redisctl haproxy generate --host db1:6379 --write-port 7000 --read-port 7001"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command haproxy_generate_command{
-    "haproxy generate", Group::look, "Write a haproxy.cfg that sends writes to the current master",
-    Uses::target,       {},          bind_haproxy_generate,
-    "HaproxyConfig"};
 
 }  // namespace redisctl

@@ -1,12 +1,11 @@
+#include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/inspect/side_by_side.h"
 #include "commands/inspect/unknown_names.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/command.h"
-
-#include <nlohmann/json.hpp>
 
 #include <map>
 #include <memory>
@@ -14,8 +13,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 // "# Server" starts a section; fields before any heading (INFO of a proxy, say) go into one called "info".
 void add_sections(std::string_view text, Json& sections) {
@@ -70,17 +67,14 @@ Result<ExitCode> run_info(Context& context, const std::vector<std::string>& sect
                        {"section", "sections", section_names, Hint("info", "everything")}, shown(answered));
 }
 
+}  // namespace
+
 void bind_info(Spec& spec) {
     auto section_names = std::make_shared<std::vector<std::string>>();
-    spec.positionals = {{"SECTION", "Sections of INFO: server, memory, replication … (default: those of Redis)",
-                         section_names.get(), false, true, ""}};
+    spec.positionals = {{"SECTION", "Sections of INFO: server, memory, replication … (default: as in INFO)",
+                         section_names.get(), false, true}};
     spec.examples = {"redisctl info memory", "redisctl info replication --node redis-0", "redisctl info --json"};
     spec.run = [section_names](Context& context) { return run_info(context, *section_names); };
 }
-
-}  // namespace
-
-extern const Command info_command{"info",    Group::look, "Show INFO of all nodes side by side", Uses::target, {},
-                                  bind_info, "Info"};
 
 }  // namespace redisctl

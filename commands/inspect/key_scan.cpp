@@ -5,13 +5,10 @@
 #include "report/answer.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
 namespace redisctl {
-
-using Json = nlohmann::ordered_json;
 
 Result<std::vector<redis::Value>> ask_in_database(Context& context, const fleet::Node& node, int64_t database,
                                                   std::vector<redis::Request> requests) {
@@ -54,7 +51,8 @@ Result<void> choose(const Look& seen, size_t instance, const NodeNames& wanted, 
 }
 
 // True when it came to the end.
-Result<bool> scan_node(Context& context, const fleet::Node& node, const KeyScan& scan, const TakeKeys& take) {
+Result<bool> scan_node(Context& context, const Scanned& scanned, const KeyScan& scan, const TakeKeys& take) {
+    const fleet::Node& node = *scanned.node;
     context.fleet().keep_connections();
     std::string cursor = "0";
     const TimePoint began = SteadyClock::now();
@@ -71,7 +69,7 @@ Result<bool> scan_node(Context& context, const fleet::Node& node, const KeyScan&
         TRY_ASSIGN(const auto* found, parts->at(1).as_array());
         std::vector<std::string> keys;
         for (const redis::Value& key : *found) keys.push_back(key.text);
-        TRY_ASSIGN(const bool more, take(node, std::move(keys)));
+        TRY_ASSIGN(const bool more, take(scanned, std::move(keys)));
         if (!more) return false;
         if (next == "0") return true;
         cursor = next;
@@ -88,17 +86,14 @@ Scanned scan_instance(Context& context, const Look& seen, size_t instance, const
                       const TakeKeys& take) {
     Scanned scanned{seen.pictures[instance], nullptr, redis::Role::unknown, false, {}};
     const Result<bool> ended =
-        choose(seen, instance, wanted, scanned).and_then([&] { return scan_node(context, *scanned.node, scan, take); });
+        choose(seen, instance, wanted, scanned).and_then([&] { return scan_node(context, scanned, scan, take); });
     scanned.all = ended && *ended;
     if (!ended) scanned.error = ended.error();
     return scanned;
 }
 
-void add_item(output::Document& document, Answered& answered, const Scanned& scanned, int64_t database,
-              const Json& found) {
+Json scan_item(const Scanned& scanned, int64_t database, const Json& found) {
     const std::string node = scanned.node_name();
-    answered.count(scanned.error);
-    if (scanned.error) document.add_error({scanned.picture.full_name(), node, *scanned.error});
     Json item{{"instance", scanned.picture.name},
               {"namespace", text_or_null(scanned.picture.ns)},
               {"node", text_or_null(node)},
@@ -107,7 +102,14 @@ void add_item(output::Document& document, Answered& answered, const Scanned& sca
     item.update(found);
     item["all"] = scanned.all;
     item["error"] = error_or_null(scanned.error, node);
-    document.add_item(std::move(item));
+    return item;
+}
+
+void add_item(output::Document& document, Answered& answered, const Scanned& scanned, int64_t database,
+              const Json& found) {
+    answered.count(scanned.error);
+    if (scanned.error) document.add_error({scanned.picture.full_name(), scanned.node_name(), *scanned.error});
+    document.add_item(scan_item(scanned, database, found));
 }
 
 }  // namespace redisctl

@@ -38,14 +38,16 @@ struct Scanned {
 };
 
 // Takes the keys of each step; a key may come twice, as SCAN says. False: enough.
-using TakeKeys = std::function<Result<bool>(const fleet::Node& node, std::vector<std::string> keys)>;
+using TakeKeys = std::function<Result<bool>(const Scanned& so_far, std::vector<std::string> keys)>;
 
 // Goes through one of the wanted nodes of an instance: a linked replica rather than the master. Errors, in the result:
 // unreachable, the node's own, those of `take`, interrupted. A step may take what --timeout leaves, and 2 s at least.
 Scanned scan_instance(Context& context, const Look& seen, size_t instance, const NodeNames& wanted, const KeyScan& scan,
                       const TakeKeys& take);
 
-// Counts it, and adds {"instance", "namespace", "node", "role", "database", …what was found…, "all", "error"}.
+// {"instance", "namespace", "node", "role", "database", …what was found…, "all", "error"}
+nlohmann::ordered_json scan_item(const Scanned& scanned, int64_t database, const nlohmann::ordered_json& found);
+// Counts the node, and adds its item and its error.
 void add_item(output::Document& document, Answered& answered, const Scanned& scanned, int64_t database,
               const nlohmann::ordered_json& found);
 

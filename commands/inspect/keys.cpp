@@ -1,28 +1,107 @@
 #include "base/json_values.h"
 #include "base/text.h"
-#include "commands/inspect/key_scan.h"
+#include "commands/command.h"
 #include "commands/flags.h"
+#include "commands/inspect/key_scan.h"
+#include "output/json_text.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <memory>
 #include <unordered_set>
+#include <utility>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr int64_t kLimit = 1000;
 
 struct KeysOptions {
     std::vector<std::string> pattern;
     std::string limit, database, type;
+};
+
+// Prints each page of keys as it arrives. In JSON and YAML the document has a placeholder for the keys of each
+// instance, and the text around the placeholders is printed as it becomes known.
+class KeyPrinter {
+  public:
+    KeyPrinter(Context& context, int64_t database, bool names_instances)
+        : output_(context.output()),
+          format_(output_.settings().format),
+          document_("Keys", context.kube_context()),
+          database_(database),
+          names_instances_(names_instances) {}
+
+    Result<void> print_page(const Scanned& scanned, const std::vector<std::string>& keys) {
+        if (keys.empty()) return {};
+        has_keys_ = true;
+        if (output::is_template(format_)) {
+            for (const std::string& key : keys) keys_.push_back(bytes_json(key));
+            return {};
+        }
+        const bool is_first = keys_.empty();
+        keys_ = Json::array({placeholder});
+        std::string text = is_first ? start_of(scanned) : "";
+        for (const std::string& key : keys) {
+            if (!is_first || &key != &keys.front()) text += separator_;
+            text += output::is_whole_document(format_)
+                        ? std::string(trim(render(bytes_json(key), output::Layout::line)))
+                        : printable(key) + '\n';
+        }
+        return output_.write(text);
+    }
+
+    void end_instance(const Scanned& scanned) {
+        add_item(document_, answered_, scanned, database_, {{"keys", std::exchange(keys_, Json::array())}});
+    }
+
+    Result<ExitCode> finish(const std::string& pattern) {
+        if (!has_keys_)
+            document_.set_if_empty(pattern.empty() ? "the database has no keys"
+                                                   : fmt::format("no key matches '{}'", printable(pattern)));
+        TRY(output::is_whole_document(format_) ? output_.write(render(document_.json()).substr(printed_))
+                                               : output_.print(document_));
+        return shown(answered_);
+    }
+
+  private:
+    static constexpr int placeholder = -1;
+
+    std::string render(const Json& json, output::Layout layout = output::Layout::indented) const {
+        return format_ == output::Format::yaml ? output::yaml_text(json) : output::json_text(json, layout);
+    }
+
+    // What precedes the first key of an instance.
+    std::string start_of(const Scanned& scanned) {
+        if (!output::is_whole_document(format_)) {
+            if (format_ == output::Format::name || output_.settings().headers == output::Headers::hidden) return {};
+            const output::Table titles{names_instances_ ? scanned.picture.full_name() : "", {{"KEY"}}, {}};
+            return (output_.printed() ? "\n" : "") +
+                   render_table(titles, output::Detail::wide, output::Headers::shown, output_.settings().out);
+        }
+        Json so_far = document_.json();
+        so_far["items"].push_back(scan_item(scanned, database_, {{"keys", keys_}}));
+        so_far.erase("errors");
+        const std::string text = render(so_far), mark = std::to_string(placeholder);
+        const size_t at = text.rfind(mark), line = text.rfind('\n', at);
+        separator_ = (format_ == output::Format::json ? "," : "") + text.substr(line, at - line);
+        const size_t from = std::exchange(printed_, at + mark.size());
+        return text.substr(from, at - from);
+    }
+
+    output::Output& output_;
+    output::Format format_;
+    output::Document document_;
+    Answered answered_;
+    int64_t database_;
+    bool names_instances_, has_keys_ = false;
+    Json keys_ = Json::array();  // of the current instance; only a template needs them all
+    std::string separator_;
+    size_t printed_ = 0;  // bytes of the rendered document
 };
 
 Result<ExitCode> run(Context& context, const KeysOptions& options) {
@@ -34,58 +113,42 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
     scan.type = options.type;
     TRY_ASSIGN(const Look seen, look(context));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
-    output::Document document("Keys", context.kube_context());
-    Answered answered;
+    KeyPrinter printer(context, scan.database, seen.pictures.size() > 1);
     for (size_t i = 0; i < seen.pictures.size(); i++) {
-        // A key may come twice.
-        std::unordered_set<std::string> met;
-        std::vector<std::string> keys;
-        const auto take = [&](const fleet::Node&, std::vector<std::string> page) -> Result<bool> {
-            for (std::string& key : page) {
-                if (!met.insert(key).second) continue;
-                if (limit > 0 && static_cast<int64_t>(keys.size()) == limit) return false;
-                keys.push_back(std::move(key));
-            }
-            return true;
+        // SCAN repeats keys while the server resizes its table. Without a limit, there is no memory to notice that.
+        std::unordered_set<std::string> listed;
+        Result<void> printed;
+        const auto take = [&](const Scanned& so_far, std::vector<std::string> page) -> Result<bool> {
+            if (limit > 0) std::erase_if(page, [&](const std::string& key) { return !listed.insert(key).second; });
+            const int64_t excess = std::max<int64_t>(0, std::ssize(listed) - limit);
+            page.resize(page.size() - static_cast<size_t>(excess));
+            printed = printer.print_page(so_far, page);
+            return printed && excess == 0 && !context.output().closed();
         };
         const Scanned scanned = scan_instance(context, seen, i, wanted, scan, take);
-        add_item(document, answered, scanned, scan.database, {{"keys", keys}});
-        output::Table table{seen.pictures.size() > 1 ? scanned.picture.full_name() : std::string(), {{"KEY"}}, {}};
-        for (const std::string& key : keys) {
-            document.add_name(key);
-            table.rows.push_back({key});
-        }
-        document.add_table(std::move(table));
-        if (!scanned.error && !scanned.all)
-            context.output().note(fmt::format("only the first {} keys of {} are listed; --limit 0 lists all",
-                                              keys.size(), scanned.node_name()));
+        TRY(printed);
+        printer.end_instance(scanned);
+        if (std::ssize(listed) > limit)
+            context.output().note(fmt::format("only the first {} keys of {} are listed; --limit 0 lists all", limit,
+                                              scanned.node_name()));
     }
-    if (!scan.pattern.empty()) document.set_if_empty(fmt::format("no key matches '{}'", printable(scan.pattern)));
-    return print_shown(context, document, answered);
+    return printer.finish(scan.pattern);
 }
+
+}  // namespace
 
 void bind_keys(Spec& spec) {
     auto options = std::make_shared<KeysOptions>();
     spec.options = {{"--limit", "N", "List at most N keys (default: 1000, 0 for all)", &options->limit},
-                    {"--db", "N", "Database number (default: 0)", &options->database},
+                    database_option(options->database),
                     {"--type",
                      "TYPE",
                      "List only keys of this type (needs Redis 6.0)",
                      &options->type,
                      {"string", "list", "set", "zset", "hash", "stream"}}};
-    spec.positionals = {{"PATTERN", "Pattern of keys: user:* (default: all)", &options->pattern, false, false, ""}};
+    spec.positionals = {{"PATTERN", "Pattern of keys: user:* (default: all)", &options->pattern}};
     spec.examples = {"redisctl keys 'user:*'", "redisctl keys --type stream --limit 0 --node redis-1 -o name"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command keys_command{"keys",
-                                  Group::inspect,
-                                  "List keys with SCAN, from a replica if there is one, without blocking the server",
-                                  Uses::target,
-                                  {},
-                                  bind_keys,
-                                  "Keys"};
 
 }  // namespace redisctl

@@ -1,16 +1,15 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cmath>
@@ -20,8 +19,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr Millis default_duration{5'000}, default_latency_interval{10};
 // A round trip that takes longer is none any more.
@@ -188,7 +185,7 @@ Result<ExitCode> run(Context& context, const LatencyOptions& options) {
     const double seconds = std::chrono::duration<double>(SteadyClock::now() - began).count();
     for (RoundTrips& each : trips) each.sort();
 
-    constexpr std::string_view through = "round trip from this machine over this route, not the server's own time";
+    constexpr std::string_view through = "times include the network from this machine";
     output::Document document("Latency", context.kube_context());
     document.set("overSeconds", seconds);
     const Answered answered = fill_rows(document, asked,
@@ -196,9 +193,9 @@ Result<ExitCode> run(Context& context, const LatencyOptions& options) {
                                          {"ROLE"},
                                          output::numbers("PINGS"),
                                          output::numbers("LOST"),
-                                         output::numbers("MIN"),
+                                         output::numbers("MIN", output::Show::if_room),
                                          output::numbers("P50"),
-                                         output::numbers("P95"),
+                                         output::numbers("P95", output::Show::if_room),
                                          output::numbers("P99"),
                                          output::numbers("MAX"),
                                          {"SPIKES"}},
@@ -212,6 +209,8 @@ Result<ExitCode> run(Context& context, const LatencyOptions& options) {
     return shown(answered);
 }
 
+}  // namespace
+
 void bind_latency(Spec& spec) {
     auto options = std::make_shared<LatencyOptions>();
     spec.options = {{"--duration", "DURATION", "Measure for this long (default: 5s)", &options->duration},
@@ -220,15 +219,5 @@ void bind_latency(Spec& spec) {
     spec.examples = {"redisctl latency", "redisctl latency redis-0 --duration 30s", "redisctl latency --json"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command latency_command{"latency",
-                                     Group::inspect,
-                                     "Measure the round trip to each node, and show what slowed its server down",
-                                     Uses::target,
-                                     {},
-                                     bind_latency,
-                                     "Latency"};
 
 }  // namespace redisctl

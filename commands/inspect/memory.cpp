@@ -1,13 +1,12 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/node_rows.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/node_names.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
@@ -15,7 +14,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using output::Tone;
 
 constexpr double kNearlyFull = 80, kFull = 95;  // per cent of maxmemory
@@ -72,9 +70,9 @@ Result<ExitCode> run_memory(Context& context, const std::vector<std::string>& no
                      {{"NODE"},
                       {"ROLE"},
                       output::numbers("USED"),
-                      output::numbers("PEAK"),
-                      output::numbers("RSS"),
-                      output::numbers("FRAG"),
+                      output::numbers("PEAK", output::Show::if_room),
+                      output::numbers("RSS", output::Show::if_room),
+                      output::numbers("FRAG", output::Show::if_room),
                       output::numbers("LIMIT"),
                       output::numbers("FULL"),
                       {"POLICY"},
@@ -85,18 +83,13 @@ Result<ExitCode> run_memory(Context& context, const std::vector<std::string>& no
                      fill_memory);
 }
 
+}  // namespace
+
 void bind_memory(Spec& spec) {
     auto nodes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl memory", "redisctl memory -o wide", "redisctl memory redis-0 --json"};
     spec.run = [nodes](Context& context) { return run_memory(context, *nodes); };
 }
-
-}  // namespace
-
-extern const Command memory_command{
-    "memory",     Group::inspect,   "Show the memory use of each node, how full it is, and what it evicts",
-    Uses::target, {"memory-stats"}, bind_memory,
-    "Memory"};
 
 }  // namespace redisctl

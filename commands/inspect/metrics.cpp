@@ -3,18 +3,18 @@
 #include "backup/catalog.h"
 #include "backup/identity.h"
 #include "base/interrupt.h"
+#include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "net/http_server.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/look.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <map>
@@ -23,8 +23,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::string_view metrics_path = "/metrics", text_type = "text/plain; version=0.0.4; charset=utf-8";
 constexpr std::string_view default_host = "127.0.0.1";
@@ -212,34 +210,21 @@ Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
     return ExitCode::ok;
 }
 
+}  // namespace
+
 void bind_metrics(Spec& spec) {
     auto options = std::make_shared<MetricsOptions>();
     spec.options = {{"--serve", "[ADDRESS:]PORT",
                      "Serve the metrics at /metrics until Ctrl-C (default address: 127.0.0.1; port 0 picks a free one)",
                      &options->serve},
-                    {"--backups",
-                     "FOLDER",
-                     "Folder with backups: adds when the newest one of each instance was made",
-                     &options->backups,
-                     {},
-                     "file"}};
+                    {"--dir,--backups", "DIR", "Backup directory; adds the time of each instance's newest backup",
+                     &options->backups}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl metrics", "redisctl metrics --serve 9121",
-                     "redisctl metrics -A --serve 0.0.0.0:9121 --backups /var/backups/redis"};
+                     "redisctl metrics -A --serve 0.0.0.0:9121 --dir /var/backups/redis"};
     spec.run = [options](Context& context) {
         return options->serve.empty() ? print(context, *options) : serve(context, *options);
     };
 }
-
-}  // namespace
-
-extern const Command metrics_command{
-    "metrics",
-    Group::inspect,
-    "Print metrics of all nodes in Prometheus format (names as in redis_exporter), or serve them",
-    Uses::target,
-    {},
-    bind_metrics,
-    "Metrics"};
 
 }  // namespace redisctl

@@ -1,11 +1,11 @@
+#include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "output/document.h"
 #include "output/json_text.h"
-#include "session/command.h"
 #include "session/context.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <array>
 #include <memory>
@@ -13,8 +13,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct RulesOptions {
     std::string max_bytes, max_age;
@@ -91,12 +89,12 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
                          "replica-lag"));
     rules.push_back(rule("RedisBackupTooOld",
                          fmt::format("time() - redisctl_last_backup_timestamp_seconds > {}", max_age.count() / 1000),
-                         "10m", "warning", "has no whole backup that is new enough", "backup rdb"));
+                         "10m", "warning", "has no recent complete backup", "backup rdb"));
     // No labels to name: nothing comes from anybody.
     Json missing{{"alert", "RedisMetricsMissing"}, {"expr", "absent(redisctl_up)"}, {"for", "10m"}};
     missing["labels"] = {{"severity", "critical"}};
-    missing["annotations"] = {{"summary", "no metrics of Redis: none of the other alerts can fire"},
-                              {"description", "look at the pod or the process that runs redisctl metrics --serve"}};
+    missing["annotations"] = {{"summary", "Redis metrics are missing, so no other alert can fire"},
+                              {"description", "check the pod or process that runs redisctl metrics --serve"}};
     rules.push_back(std::move(missing));
     return rules;
 }
@@ -135,6 +133,10 @@ Result<ExitCode> run(Context& context, const RulesOptions& options) {
     return ExitCode::ok;
 }
 
+}  // namespace
+
+// https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/, and the field spec.groups of
+// https://prometheus-operator.dev/docs/api-reference/api/#monitoring.coreos.com/v1.PrometheusRule
 void bind_metrics_rules(Spec& spec) {
     auto options = std::make_shared<RulesOptions>();
     spec.options = {{"--kubernetes", "", "Write a PrometheusRule for the Prometheus operator, for kubectl apply",
@@ -144,17 +146,5 @@ void bind_metrics_rules(Spec& spec) {
     spec.examples = {"redisctl metrics rules", "redisctl metrics rules --kubernetes --max-age 50h"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-// https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/, and the field spec.groups of
-// https://prometheus-operator.dev/docs/api-reference/api/#monitoring.coreos.com/v1.PrometheusRule
-extern const Command metrics_rules_command{"metrics rules",
-                                           Group::inspect,
-                                           "Write alert rules for Prometheus, for what `metrics --serve` tells it",
-                                           Uses::answer,
-                                           {},
-                                           bind_metrics_rules,
-                                           "MetricsRules"};
 
 }  // namespace redisctl

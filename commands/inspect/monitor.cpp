@@ -1,5 +1,6 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/status/log_merge.h"
 #include "fleet/subscription.h"
@@ -7,14 +8,12 @@
 #include "redis/command_keys.h"
 #include "redis/monitor_line.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/freshest_replica.h"
 #include "session/look.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <deque>
@@ -24,7 +23,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using redis::MonitorLine;
 
 constexpr Millis default_monitor_duration{10'000};
@@ -105,7 +103,7 @@ class Monitor {
     Result<ExitCode> run() {
         const bool named = !options_.nodes.empty() || !context_.globals().nodes.empty();
         if (options_.master && named) return fail(ErrorCode::usage, "--master and node names cannot be used together");
-        TRY_ASSIGN(left_, number_flag("--max", options_.most, 1, default_most));
+        TRY_ASSIGN(left_, number_flag("--limit", options_.most, 1, default_most));
         TRY(read_duration(options_.duration, duration_));
         context_.begin_operation("monitor");
         TRY_ASSIGN(const Look seen, look_at_one(context_, "monitor works on one at a time"));
@@ -138,10 +136,10 @@ class Monitor {
         while (true) {
             take_in();
             TRY(show_what_is_read());
-            if (left_ == 0) return finish("--max is reached");
-            if (end_.passed()) return finish(fmt::format("--duration of {} is over", seconds(duration_)));
+            if (left_ == 0) return finish("--limit was reached");
+            if (end_.passed()) return finish(fmt::format("--duration {} has passed", seconds(duration_)));
             if (std::ranges::all_of(sources_, [](const Source& source) { return source.error.has_value(); }))
-                return finish("no node is left");
+                return finish("all connections were closed");
             if (context_.output().closed()) return finish("the output was closed");
             Deadline until = end_.earlier(merge_.next());
             if (!ready_.empty()) until = until.earlier(Deadline::after(reader_check));
@@ -156,7 +154,7 @@ class Monitor {
         for (size_t i = 0; i < sources_.size(); i++) {
             Source& source = sources_[i];
             if (!source.error && !interrupted_ && !source.line->subscribed())
-                end(source, {ErrorCode::timeout, "it sent nothing before the time was up", {}, {}, {}});
+                end(source, {ErrorCode::timeout, "it sent nothing before the timeout", {}, {}, {}});
             answered_.count(source.error);
             source.line.reset();
             merge_.end(i);
@@ -242,15 +240,12 @@ class Monitor {
     }
 
     Json json_of(const Source& source, const MonitorLine& line, const redis::Request& words) const {
-        return {{"apiVersion", "redisctl/v1"},
-                {"kind", "MonitorLine"},
-                {"time", time_of(line)},
-                {"instance", instance_},
-                {"node", source.name},
-                {"database", line.database},
-                {"client", line.client},
-                {"key", text_or_null(redis::first_key(line.command))},
-                {"command", words}};
+        const std::string key(redis::first_key(line.command));
+        return {{"apiVersion", "redisctl/v1"}, {"kind", "MonitorLine"},
+                {"time", time_of(line)},       {"instance", instance_},
+                {"node", source.name},         {"database", line.database},
+                {"client", line.client},       {"key", key.empty() ? Json() : bytes_json(key)},
+                {"command", bytes_json(words)}};
     }
 
     static std::string seconds(Millis time) {
@@ -272,28 +267,19 @@ class Monitor {
     Answered answered_;
 };
 
+}  // namespace
+
 void bind_monitor(Spec& spec) {
     auto options = std::make_shared<MonitorOptions>();
     spec.options = {{"--duration", "DURATION", "Stop after this long (default: 10s)", &options->duration},
-                    {"--max", "N", "Stop after N commands (default: 1000)", &options->most},
+                    {"--limit,--max", "N", "Stop after N commands (default: 1000)", &options->most},
                     {"--master", "", "Monitor the master; this slows down all writes", &options->master},
                     {"--values", "", "Show all arguments except passwords (default: the command and its first key)",
                      &options->values}};
-    spec.positionals = {
-        {"NODE", "Nodes to monitor (default: the freshest replica)", &options->nodes, false, true, "node"}};
+    spec.positionals = {{"NODE", "Nodes to monitor (default: the freshest replica)", &options->nodes, false, true}};
     spec.examples = {"redisctl monitor", "redisctl monitor redis-0 redis-1 --duration 2s",
-                     "redisctl monitor --master --max 100 --json"};
+                     "redisctl monitor --master --limit 100 --json"};
     spec.run = [options](Context& context) { return Monitor(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command monitor_command{"monitor",
-                                     Group::inspect,
-                                     "Show for a short time which commands a replica or the named nodes run (MONITOR)",
-                                     Uses::target,
-                                     {},
-                                     bind_monitor,
-                                     "MonitorLine"};
 
 }  // namespace redisctl

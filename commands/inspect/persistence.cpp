@@ -1,12 +1,10 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/node_rows.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/node_names.h"
-
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
@@ -14,7 +12,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using output::Tone;
 
 // The value of one parameter of CONFIG GET; nullopt where CONFIG is denied or renamed.
@@ -86,10 +83,10 @@ Result<ExitCode> run_persistence(Context& context, const std::vector<std::string
                       {"ROLE"},
                       {"SAVE"},
                       output::numbers("SAVED"),
-                      output::numbers("CHANGES"),
+                      output::numbers("CHANGES", output::Show::if_room),
                       {"RDB"},
                       {"AOF"},
-                      output::numbers("AOF-SIZE"),
+                      output::numbers("AOF-SIZE", output::Show::if_room),
                       {"AOF-WRITE"},
                       {"REWRITE"},
                       output::numbers("TOOK", wide),
@@ -97,22 +94,13 @@ Result<ExitCode> run_persistence(Context& context, const std::vector<std::string
                      fill_persistence);
 }
 
+}  // namespace
+
 void bind_persistence(Spec& spec) {
     auto nodes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl persistence", "redisctl persistence -o wide", "redisctl persistence redis-0 --json"};
     spec.run = [nodes](Context& context) { return run_persistence(context, *nodes); };
 }
-
-}  // namespace
-
-extern const Command persistence_command{
-    "persistence",
-    Group::inspect,
-    "Show the persistence of each node: age and result of the last RDB, state and size of the AOF",
-    Uses::target,
-    {"lastsave"},
-    bind_persistence,
-    "Persistence"};
 
 }  // namespace redisctl

@@ -1,5 +1,6 @@
 #include "commands/inspect/reply_text.h"
 
+#include "base/json_values.h"
 #include "base/text.h"
 
 #include <fmt/core.h>
@@ -67,7 +68,7 @@ nlohmann::ordered_json reply_json(const redis::Value& reply) {
             return {{"error", reply.text}};
         case Type::status:
         case Type::string:
-            return reply.text;
+            return bytes_json(reply.text);
         case Type::array:
             break;
     }

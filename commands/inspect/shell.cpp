@@ -1,8 +1,8 @@
 #include "base/reasons.h"
 #include "base/shell_words.h"
+#include "commands/command.h"
 #include "commands/inspect/shell_session.h"
 #include "report/console.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "session/node_container.h"
 #include "session/node_names.h"
@@ -176,11 +176,13 @@ class Shell {
     std::string instance_;
 };
 
+}  // namespace
+
 void bind_shell(Spec& spec) {
     auto options = std::make_shared<ShellOptions>();
     spec.options = {
         {"-c,--container", "NAME", "Container of the pod (default: the one with Redis)", &options->container}};
-    spec.positionals = {{"NODE", "Node whose pod to use (default: the master)", &options->node, false, false, "node"}};
+    spec.positionals = {{"NODE", "Node whose pod to use (default: the master)", &options->node}};
     spec.rest_is_argv = spec.rest_is_optional = true;
     spec.rest = &options->command;
     spec.examples = {"redisctl shell", "redisctl shell redis-1 -c metrics", "redisctl shell redis-1 -- df -h /data",
@@ -188,12 +190,5 @@ void bind_shell(Spec& spec) {
     spec.obeys_node = true;
     spec.run = [options](Context& context) { return Shell(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command shell_command{
-    "shell",      Group::change, "Open a shell in a node's pod, or run a command there and return its exit code",
-    Uses::target, {"bash"},      bind_shell,
-    "Shell"};
 
 }  // namespace redisctl

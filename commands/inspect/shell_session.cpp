@@ -96,8 +96,8 @@ Result<int> relay_streams(net::Loop& loop, kube::PodExec& exec, output::Output& 
         if (question.terminal) return fail(ErrorCode::interrupted, "the terminal was closed");
         if (!exec.closes_input())
             output.note(
-                "the API server cannot tell the command that its input ended (it speaks v4.channel.k8s.io; v5 needs "
-                "Kubernetes 1.30); if the command waits for more input, press Ctrl-C");
+                "the API server cannot close the command's stdin (that needs Kubernetes 1.30); if the command waits "
+                "for more input, press Ctrl-C");
     }
     return 0;
 }

@@ -1,15 +1,14 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "redis/reply_error.h"
 #include "redis/sensitive.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/command.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <map>
@@ -18,8 +17,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr int64_t kEntries = 20;
 constexpr size_t kShownArguments = 120;  // columns
@@ -96,7 +93,7 @@ output::Table by_command(const std::vector<Slow>& entries) {
     std::stable_sort(sorted.begin(), sorted.end(),
                      [](const auto& a, const auto& b) { return a.second.micros > b.second.micros; });
     output::Table table{
-        {}, {{"COMMAND"}, output::numbers("COUNT"), output::numbers("TOGETHER"), output::numbers("LONGEST")}, {}};
+        {}, {{"COMMAND"}, output::numbers("COUNT"), output::numbers("TOTAL"), output::numbers("LONGEST")}, {}};
     for (const auto& [name, sum] : sorted) table.rows.push_back({name, sum.count, took(sum.micros), took(sum.longest)});
     return table;
 }
@@ -117,7 +114,7 @@ Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
             row.json["entries"].push_back({{"id", entry.id},
                                            {"time", rfc3339(entry.time)},
                                            {"micros", entry.micros},
-                                           {"command", entry.command},
+                                           {"command", bytes_json(entry.command)},
                                            {"client", text_or_null(entry.client)},
                                            {"clientName", text_or_null(entry.client_name)}});
             all.push_back(std::move(entry));
@@ -131,24 +128,20 @@ Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
         table.heading = instance.full_name();
         document.add_table(std::move(table));
     }
-    document.set_if_empty("no command is in the slow log");
+    document.set_if_empty("the slow log is empty");
     return print_shown(context, document, answered);
 }
+
+}  // namespace
 
 void bind_slowlog(Spec& spec) {
     auto options = std::make_shared<SlowlogOptions>();
     spec.options = {{"--limit", "N", "Show the last N entries of each node (default: 20)", &options->limit},
-                    {"--by-command", "", "Sum up by command instead of listing by time", &options->by_command}};
+                    {"--by-command", "", "Group the entries by command", &options->by_command}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl slowlog", "redisctl slowlog --by-command --limit 128",
                      "redisctl slowlog redis-0 --json"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command slowlog_command{
-    "slowlog",    Group::inspect, "Show the slow commands of all nodes by time, passwords hidden", Uses::target, {},
-    bind_slowlog, "SlowLog"};
 
 }  // namespace redisctl

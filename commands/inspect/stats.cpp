@@ -1,16 +1,15 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "output/live.h"
 #include "output/spark.h"
 #include "report/node_rows.h"
-#include "session/command.h"
 #include "session/info_fields.h"
 #include "session/node_names.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <charconv>
 #include <deque>
@@ -20,7 +19,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using redis::InfoFields;
 
 struct StatsOptions {
@@ -200,8 +198,8 @@ class Stats {
         TRY(read_deadline(options_.duration, end_));
         TRY(read_duration(options_.over, over_));
         if (over_.count() > 0) return {};
-        return fail(ErrorCode::usage, "--over must be more than 0", "a rate is measured over a time",
-                    Hint::again("--over", "1s"));
+        return fail(ErrorCode::usage, "--interval must be more than 0", "rates are measured over this interval",
+                    Hint::again("--interval", "1s"));
     }
 
     void look_again() {
@@ -223,13 +221,13 @@ class Stats {
         std::vector<output::Column> columns{{"NODE"},
                                             {"ROLE"},
                                             output::numbers("CPU"),
-                                            output::numbers("MEMORY"),
+                                            output::numbers("RSS", output::Show::if_room),
                                             output::numbers("COMMANDS/S"),
                                             output::numbers("HITS"),
-                                            output::numbers("IN/S"),
-                                            output::numbers("OUT/S"),
+                                            output::numbers("IN/S", output::Show::if_room),
+                                            output::numbers("OUT/S", output::Show::if_room),
                                             output::numbers("CLIENTS"),
-                                            output::numbers("EXPIRED/S"),
+                                            output::numbers("EXPIRED/S", output::Show::if_room),
                                             output::numbers("EVICTED/S"),
                                             output::numbers("REJECTED", wide),
                                             output::numbers("FULL-SYNCS", wide),
@@ -263,22 +261,17 @@ class Stats {
     std::vector<Samples> samples_;  // as asked_.nodes
 };
 
+}  // namespace
+
 void bind_stats(Spec& spec) {
     auto options = std::make_shared<StatsOptions>();
-    spec.options = {{"--over", "DURATION", "Measure the rates over this long (default: 1s)", &options->over},
+    spec.options = {{"--interval,--over", "DURATION", "Measure the rates over this long (default: 1s)", &options->over},
                     {"--watch", "", "Repeat until Ctrl-C, with a graph of each node's commands", &options->watch},
                     {"--duration", "DURATION", "With --watch: stop after this long", &options->duration}};
     spec.positionals = {nodes_to_show(options->nodes)};
-    spec.examples = {"redisctl stats", "redisctl stats --over 10s redis-0", "redisctl stats -o wide",
-                     "redisctl stats --watch --over 2s"};
+    spec.examples = {"redisctl stats", "redisctl stats --interval 10s redis-0", "redisctl stats -o wide",
+                     "redisctl stats --watch --interval 2s"};
     spec.run = [options](Context& context) { return Stats(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command stats_command{
-    "stats",      Group::inspect, "Show commands per second, hit rate, traffic, CPU and memory of each node",
-    Uses::target, {"top"},        bind_stats,
-    "Stats"};
 
 }  // namespace redisctl

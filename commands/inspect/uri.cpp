@@ -2,21 +2,18 @@
 #include "client_config/haproxy_generate.h"
 #include "client_config/settings.h"
 #include "client_config/upstream_from_instance.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct UriOptions {
     std::string library, database, haproxy;
@@ -73,9 +70,9 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
     wish.with_secrets = options.with_secrets;
     wish.reads = options.reads;
     if (options.reads && !clients::has_reads(wish.library))
-        return fail(ErrorCode::usage, fmt::format("--reads cannot be used with --for {}", wish.library),
-                    "it writes to Redis, and replicas refuse writes", Hint("uri", "--reads", "--for", "redis-py"));
-    TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--database", options.database));
+        return fail(ErrorCode::usage, fmt::format("--reads cannot be used with --library {}", wish.library),
+                    "it writes to Redis, and replicas refuse writes", Hint("uri", "--reads", "--library", "redis-py"));
+    TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     if (database) wish.database = static_cast<int>(*database);
     TRY(read_haproxy_flags(options, wish));
     TRY_ASSIGN(const Look seen, wish.haproxy ? look_at_one(context, "--haproxy works on one at a time")
@@ -103,29 +100,25 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
     return print_shown(context, document, count_answers(seen));
 }
 
+}  // namespace
+
 void bind_uri(Spec& spec) {
     auto options = std::make_shared<UriOptions>();
     spec.options = {
-        {"--for", "CLIENT", "Client library or format (default: a plain URI)", &options->library,
+        {"--library,--for", "NAME", "Client library or format (default: uri)", &options->library,
          clients::client_libraries()},
-        {"--database", "NUMBER", "Database number (default: 0)", &options->database},
+        database_option(options->database),
         {"--reads", "", "Show how clients read from the replicas instead", &options->reads},
         {"--outside", "", "Show addresses that work outside the cluster: load balancers, node ports",
          &options->outside},
         {"--haproxy", "HOST[:PORT]",
          "Connect through the HAProxy at this address (default port: 6379, with --reads 6380)", &options->haproxy},
-        {"--haproxy-tls", "", "Use TLS to that HAProxy, for one generated with --bind-tls", &options->haproxy_tls},
+        {"--haproxy-tls", "", "Use TLS to HAProxy, as generated with --bind-tls", &options->haproxy_tls},
         {"--with-secrets", "", "Show passwords instead of the variables that hold them", &options->with_secrets}};
-    spec.examples = {"redisctl uri", "redisctl uri --for redis-py",
-                     "redisctl uri --for ioredis --haproxy haproxy.shop.svc", "redisctl uri --reads --outside",
-                     "redisctl uri --instance cache --for env --with-secrets"};
+    spec.examples = {"redisctl uri", "redisctl uri --library redis-py",
+                     "redisctl uri --library ioredis --haproxy haproxy.shop.svc", "redisctl uri --reads --outside",
+                     "redisctl uri --instance cache --library env --with-secrets"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command uri_command{
-    "uri",    Group::look,     "Show how clients connect to the master, as a URI or as code", Uses::target, {},
-    bind_uri, "ClientSettings"};
 
 }  // namespace redisctl

@@ -1,15 +1,15 @@
 #include "base/version.h"
 
+#include "base/json_values.h"
 #include "base/reasons.h"
+#include "commands/command.h"
 #include "generated/libraries.h"
 #include "redis/node_view.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/command.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <map>
 #include <memory>
@@ -19,16 +19,14 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 Json client_json() {
     Json libraries = Json::object();
     for (const auto& [name, version] : kLibraries) libraries[name] = version;
-    return {{"version", kVersion}, {"libraries", std::move(libraries)}};
+    return {{"version", kVersion}, {"commit", build_commit}, {"libraries", std::move(libraries)}};
 }
 
 output::Table client_table() {
-    output::Table table{"", {{"CLIENT"}, {"VERSION"}}, {{"redisctl", kVersion}}};
+    output::Table table{"", {{"CLIENT"}, {"VERSION"}}, {{"redisctl", fmt::format("{} ({})", kVersion, build_commit)}}};
     for (const auto& [name, number] : kLibraries) table.rows.push_back({name, number});
     return table;
 }
@@ -44,7 +42,7 @@ Result<ExitCode> run_version(Context& context, bool client_only) {
             asked = std::move(*servers);
         else
             context.output().note(
-                fmt::format("no server was asked, because {}: {}", servers.error().message, servers.error().hint));
+                fmt::format("no server was contacted, because {}: {}", servers.error().message, servers.error().hint));
     }
     output::Document document("Version", context.kube_context());
     document.set("client", client_json());
@@ -78,17 +76,13 @@ Result<ExitCode> run_version(Context& context, bool client_only) {
     return print_shown(context, document, answered);
 }
 
+}  // namespace
+
 void bind_version(Spec& spec) {
     auto client_only = std::make_shared<bool>(false);
     spec.options = {{"--client", "", "Show only redisctl and its libraries; connect to nothing", client_only.get()}};
     spec.examples = {"redisctl version --client", "redisctl version", "redisctl version -A --json"};
     spec.run = [client_only](Context& context) { return run_version(context, *client_only); };
 }
-
-}  // namespace
-
-extern const Command version_command{
-    "version",    Group::look, "Show the version of redisctl, its libraries and all servers", Uses::target, {},
-    bind_version, "Version"};
 
 }  // namespace redisctl

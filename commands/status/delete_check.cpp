@@ -2,16 +2,16 @@
 #include "backup/identity.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
+#include "commands/flags.h"
 #include "health/deletion.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "topology/findings.h"
 #include "upgrade/gates.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <ctime>
@@ -20,8 +20,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr Millis newest_backup_within = std::chrono::hours(24);
 
@@ -47,9 +45,10 @@ void add_findings(output::Document& document, const Deletion& deletion, const st
     for (const DoomedVolume& one : deletion.volumes)
         if (one.data() == "lost") lost.push_back(one.claim.empty() ? one.pod : one.claim);
     if (what != "instance" && deletion.systems.size() > 1)
-        document.add_finding(
-            {"DELETE_TAKES_OTHERS", Severity::critical, "", "",
-             fmt::format("{} systems go with it: {}", deletion.systems.size(), fmt::join(deletion.systems, ", ")), ""});
+        document.add_finding({"DELETE_TAKES_OTHERS", Severity::critical, "", "",
+                              fmt::format("{} instances would be deleted with it: {}", deletion.systems.size(),
+                                          fmt::join(deletion.systems, ", ")),
+                              ""});
     for (size_t i = 0; i < backups.size(); i++)
         if (!backups[i].is_ok())
             document.add_finding({"DELETE_WITHOUT_BACKUP", Severity::critical, deletion.systems[i], "",
@@ -61,7 +60,7 @@ void add_findings(output::Document& document, const Deletion& deletion, const st
         const auto volume = std::ranges::find_if(
             deletion.volumes, [](const DoomedVolume& one) { return one.data() == "lost" && !one.name.empty(); });
         document.add_finding({"DELETE_LOSES_DATA", Severity::warning, first, "",
-                              fmt::format("data is lost: {}", topology::some_of(lost)),
+                              fmt::format("data would be lost: {}", topology::some_of(lost)),
                               volume == deletion.volumes.end()
                                   ? ""
                                   : "to keep a volume: " + Hint::kubectl("patch pv", volume->name, "-p", retain)});
@@ -77,7 +76,7 @@ output::Table table_of(const Deletion& deletion) {
     using output::Tone;
     output::Table table{
         deletion.command,
-        {{"CLAIM"}, {"POD"}, {"SIZE"}, {"VOLUME", output::Show::wide_only}, {"POLICY"}, {"DATA"}, {"WHY"}},
+        {{"PVC"}, {"POD"}, {"SIZE"}, {"VOLUME", output::Show::wide_only}, {"POLICY"}, {"DATA"}, {"WHY"}},
         {}};
     for (const DoomedVolume& one : deletion.volumes) {
         const std::string data(one.data());
@@ -96,27 +95,25 @@ output::Table table_of(const Deletion& deletion) {
 
 Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     const std::string what = options.what.empty() ? "instance" : options.what.front();
-    if (context.globals().without_kubernetes())
-        return fail(ErrorCode::usage, "delete-check is about objects of Kubernetes",
-                    "--host and --sentinel name plain hosts",
-                    Hint("delete-check", "-n", "NAMESPACE", "--instance", "NAME"));
+    TRY(require_kubernetes(context, "delete-check", Hint("delete-check", "-n", "NAMESPACE", "--instance", "NAME")));
     const std::string dir = options.dir.empty() ? "." : options.dir;
     TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, dir));
     context.begin_operation("delete-check");
-    TRY_ASSIGN(const Look seen, what == "instance" ? look_at_one(context, "delete-check is about one") : look(context));
+    TRY_ASSIGN(const Look seen,
+               what == "instance" ? look_at_one(context, "delete-check works on one at a time") : look(context));
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     if (instances.empty()) return fail(ErrorCode::not_found, "no Redis was found", {}, Hint("status", "-A"));
     const std::string& ns = instances.front().ns;
     if (what == "namespace" && std::ranges::any_of(instances, [&](const auto& one) { return one.ns != ns; }))
-        return fail(ErrorCode::usage, "delete-check namespace is about one namespace", "there are systems in several",
-                    Hint("delete-check", "namespace", "-n", ns));
+        return fail(ErrorCode::usage, "delete-check namespace works on one namespace at a time",
+                    "instances were found in several", Hint("delete-check", "namespace", "-n", ns));
     TRY_ASSIGN(const Deletion deletion, foresee_deletion(context, seen,
                                                          what == "crd"         ? Deleted::crd
                                                          : what == "namespace" ? Deleted::name_space
                                                                                : Deleted::instance));
     output::Document document("DeleteCheck", context.kube_context());
     if (deletion.systems.empty()) {
-        document.set_if_empty("no RedisFailover exists: nothing goes with the CRD");
+        document.set_if_empty("no RedisFailover exists, so deleting the CRD deletes no instance");
         TRY(context.output().print(document));
         return ExitCode::ok;
     }
@@ -154,31 +151,16 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     return print_judged(context, document, seen);
 }
 
+}  // namespace
+
 void bind_delete_check(Spec& spec) {
     auto options = std::make_shared<DeleteOptions>();
-    spec.options = {
-        {"--dir", "FOLDER", "Folder with the backups (default: current folder)", &options->dir, {}, "file"}};
-    spec.positionals = {{"WHAT",
-                         "What would be deleted (default: instance)",
-                         &options->what,
-                         false,
-                         false,
-                         {},
-                         {"instance", "crd", "namespace"}}};
+    spec.options = {{"--dir", "DIR", "Directory with the backups (default: current directory)", &options->dir}};
+    spec.positionals = {{"WHAT", "What would be deleted: instance (default), crd or namespace", &options->what}};
+    spec.positionals.front().choices = {"instance", "crd", "namespace"};
     spec.examples = {"redisctl delete-check --instance redis --dir /var/backups/redis", "redisctl delete-check crd",
                      "redisctl delete-check namespace -n staging"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command delete_check_command{
-    "delete-check",
-    Group::judge,
-    "Show what would be lost with an instance, a namespace or the operator's CRD; deletes nothing",
-    Uses::target,
-    {},
-    bind_delete_check,
-    "DeleteCheck"};
 
 }  // namespace redisctl

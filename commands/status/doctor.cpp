@@ -1,15 +1,13 @@
 #include "base/json_values.h"
+#include "commands/command.h"
 #include "health/examine.h"
 #include "migrate/explanation.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "topology/finding_codes.h"
 #include "topology/findings.h"
-
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
@@ -17,9 +15,7 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-// The areas of docs/findings.md that are about a system, with the worst that was found in each.
+// The areas of docs/reference/findings.md that are about a system, with the worst that was found in each.
 struct Area {
     std::string_view name;
     std::optional<Severity> worst;
@@ -92,17 +88,12 @@ Result<ExitCode> run_doctor(Context& context) {
     return print_judged(context, document, seen);
 }
 
+}  // namespace
+
 void bind_doctor(Spec& spec) {
     spec.examples = {"redisctl doctor", "redisctl doctor --instance redis --fail-on warning",
                      "redisctl doctor --host db1:6379"};
     spec.run = run_doctor;
 }
-
-}  // namespace
-
-extern const Command doctor_command{
-    "doctor",     Group::judge, "Run all health checks: replication, Sentinels, Services, persistence, memory, pods",
-    Uses::target, {"health"},   bind_doctor,
-    "Doctor"};
 
 }  // namespace redisctl

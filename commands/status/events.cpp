@@ -1,17 +1,17 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
+#include "commands/flags.h"
 #include "commands/status/instance_objects.h"
 #include "kube/collection_watch.h"
 #include "kube/pod_log.h"
 #include "kube/recorded_event.h"
 #include "kube/request.h"
 #include "kube/resource.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "session/node_names.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -21,7 +21,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using kube::RecordedEvent;
 
 // Events come in bursts, and each is a list of all.
@@ -66,10 +65,7 @@ class Events {
         : context_(context), options_(options), json_(output::is_document(context.output().settings().format)) {}
 
     Result<ExitCode> run() {
-        if (context_.globals().without_kubernetes())
-            return fail(ErrorCode::not_found, "plain hosts have no events",
-                        "events exist only in Kubernetes, which --host and --sentinel do not use",
-                        Hint("events", "-n", "NAMESPACE") + "; for plain hosts: " + Hint("watch"));
+        TRY(require_kubernetes(context_, "events", "for plain hosts: " + Hint("watch"), ErrorCode::not_found));
         TRY(find());
         TRY_ASSIGN(const std::vector<Told> events, list());
         if (!options_.follow) return print(events);
@@ -121,7 +117,7 @@ class Events {
                                  {"TYPE"},
                                  {"REASON"},
                                  {"OBJECT"},
-                                 output::numbers("COUNT"),
+                                 output::numbers("COUNT", output::Show::if_room),
                                  {"BY", output::Show::wide_only},
                                  {"MESSAGE"}},
                                 {}};
@@ -137,7 +133,7 @@ class Events {
             document.add_item(std::move(item));
             if (!table.rows.empty()) document.add_table(std::move(table));
         }
-        document.set_if_empty("Kubernetes has no events of these objects");
+        document.set_if_empty("no events found for these objects");
         TRY(context_.output().print(document));
         if (events.empty() && !json_) context_.output().note("no events; Kubernetes deletes them after about an hour");
         return ExitCode::ok;
@@ -191,24 +187,15 @@ class Events {
     std::set<std::tuple<std::string, int64_t, std::string>> told_;
 };
 
+}  // namespace
+
 void bind_events(Spec& spec) {
     auto options = std::make_shared<EventsOptions>();
     spec.options = {{"-f,--follow", "", "Show new events too, until Ctrl-C", &options->follow},
                     {"--warnings", "", "Show only events of type Warning", &options->warnings}};
-    spec.positionals = {
-        {"NODE", "Show only events of these nodes' pods and volumes", &options->nodes, false, true, "node"}};
+    spec.positionals = {{"NODE", "Show only events of these nodes' pods and volumes", &options->nodes, false, true}};
     spec.examples = {"redisctl events", "redisctl events redis-1 --warnings", "redisctl events -f --json"};
     spec.run = [options](Context& context) { return Events(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command events_command{"events",
-                                    Group::inspect,
-                                    "Show the Kubernetes events of pods, workload, volumes and Services, newest last",
-                                    Uses::target,
-                                    {},
-                                    bind_events,
-                                    "KubernetesEvents"};
 
 }  // namespace redisctl

@@ -1,12 +1,11 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "output/document.h"
-#include "session/command.h"
 #include "session/context.h"
 #include "topology/error_words.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -15,7 +14,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using topology::FindingCode;
 
 std::string severity_text(const FindingCode& code) {
@@ -33,8 +31,8 @@ Json code_json(const FindingCode& code) {
 
 std::string in_words(const FindingCode& code) {
     std::string out = fmt::format("{}  {}\n  means:  {}\n", code.code, severity_text(code), code.means);
-    if (!code.look.empty()) out += fmt::format("  look:   {}\n", code.look);
-    std::string_view label = "paste:";
+    if (!code.look.empty()) out += fmt::format("  check:  {}\n", code.look);
+    std::string_view label = "run:";
     for (const std::string_view line : code.paste) {
         out += fmt::format("  {:<6}  {}\n", label, line);
         label = "";
@@ -92,20 +90,16 @@ Result<ExitCode> run_explain(Context& context, const std::vector<std::string>& c
     return ExitCode::ok;
 }
 
+}  // namespace
+
 void bind_explain(Spec& spec) {
     auto codes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {{"CODE",
                          "Code of a finding, or the first word of a Redis error, such as READONLY (default: list all)",
-                         codes.get(), false, false, "finding"}};
+                         codes.get()}};
     spec.examples = {"redisctl explain", "redisctl explain REPLICA_LINK_DOWN", "redisctl explain READONLY",
                      "redisctl explain split-brain --json"};
     spec.run = [codes](Context& context) { return run_explain(context, *codes); };
 }
-
-}  // namespace
-
-extern const Command explain_command{
-    "explain",    Group::tool,  "Explain a finding or a Redis error, and show what to run", Uses::answer, {},
-    bind_explain, "Explanation"};
 
 }  // namespace redisctl

@@ -1,15 +1,13 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/status/log_sources.h"
 #include "redis/log_text.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "session/node_names.h"
 #include "session/operators.h"
-
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -17,8 +15,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 // Between two looks for pods that are new.
 constexpr Millis logs_looks_again{3'000};
@@ -34,7 +30,7 @@ Result<LogOptions> wish_of(const LogsOptions& options) {
     LogOptions wish = options.log;
     if (wish.follow && wish.previous)
         return fail(ErrorCode::usage, "--follow and --previous cannot be used together",
-                    "a container that has ended writes no more logs");
+                    "a terminated container writes no more logs");
     if (!options.tail.empty()) {
         TRY_ASSIGN(wish.tail, number_flag("--tail", options.tail, 0, 100));
     }
@@ -53,10 +49,8 @@ class Logs {
     Result<ExitCode> run() {
         TRY_ASSIGN(LogOptions wish, wish_of(options_));
         wish.by_name = !options_.nodes.empty() || !context_.globals().nodes.empty();
-        if (context_.globals().without_kubernetes())
-            return fail(ErrorCode::not_found, "plain hosts have no logs that redisctl can read",
-                        "redisctl reads the logs of pods, and --host and --sentinel do not use Kubernetes",
-                        "to see where a server writes its log: " + Hint("config get", "logfile"));
+        TRY(require_kubernetes(context_, "logs", "to find a server's log: " + Hint("config get", "logfile"),
+                               ErrorCode::not_found));
         TRY_ASSIGN(const fleet::Found found, context_.find());
         TRY_ASSIGN(const NodeNames wanted, wanted_among(found));
         LogSources sources(*context_.client(), wish);
@@ -141,26 +135,23 @@ class Logs {
     size_t width_ = 0;
 };
 
+}  // namespace
+
 void bind_logs(Spec& spec) {
     auto options = std::make_shared<LogsOptions>();
     spec.options = {
         {"-f,--follow", "", "Follow the logs, also across restarts, until Ctrl-C", &options->log.follow},
         {"--since", "DURATION", "Show only lines newer than this (5m, 1h)", &options->since},
         {"--tail", "N", "Show only the last N lines of each container", &options->tail},
-        {"--previous", "", "Show the logs of the container before the last restart", &options->log.previous},
+        {"--previous", "", "Show the logs from before the last restart", &options->log.previous},
         {"-c,--container", "NAME", "Container of the pods (default: the one with Redis)", &options->log.container},
         {"--sentinels", "", "Include the Sentinels", &options->log.sentinels},
         {"--operator", "", "Include the Spotahome operator", &options->operators}};
-    spec.positionals = {{"NODE", "Nodes to show (default: every Redis)", &options->nodes, false, true, "node"}};
+    spec.positionals = {{"NODE", "Nodes to show (default: all but the Sentinels)", &options->nodes, false, true}};
     spec.examples = {"redisctl logs --since 1h", "redisctl logs -f --sentinels --tail 20",
                      "redisctl logs redis-1 --previous", "redisctl logs -c metrics --json",
                      "redisctl logs -f --operator --sentinels"};
     spec.run = [options](Context& context) { return Logs(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command logs_command{
-    "logs", Group::inspect, "Show the logs of all pods, merged by time", Uses::target, {}, bind_logs, "LogLine"};
 
 }  // namespace redisctl

@@ -1,19 +1,15 @@
 #include "base/json_values.h"
+#include "commands/command.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
-#include "session/command.h"
 #include "session/look.h"
-
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 const topology::NodePicture* agreed_master(const topology::Picture& picture) {
     const auto found = std::find_if(picture.nodes.begin(), picture.nodes.end(),
@@ -51,7 +47,7 @@ output::Table master_table(const topology::Picture& picture) {
 // Every witness is printed where they disagree, and always with -o wide.
 output::Table witness_table(const topology::Picture& picture, bool agreed) {
     const output::Show show = agreed ? output::Show::wide_only : output::Show::always;
-    output::Table table{"", {{"SOURCE", show}, {"BY", show}, {"SAYS", show}}, {}};
+    output::Table table{"", {{"SOURCE", show}, {"BY", show}, {"MASTER", show}}, {}};
     for (const topology::Witness& witness : picture.witnesses)
         table.rows.push_back({witness.source, witness.by, witness.says});
     return table;
@@ -76,17 +72,12 @@ Result<ExitCode> run_master_info(Context& context) {
     return judged(answered, document.findings(), context.globals());
 }
 
+}  // namespace
+
 void bind_master_info(Spec& spec) {
     spec.examples = {"redisctl master-info", "redisctl master-info --instance redis -o name",
                      "redisctl master-info --json"};
     spec.run = run_master_info;
 }
-
-}  // namespace
-
-extern const Command master_info_command{
-    "master-info", Group::judge, "Show the master, and which nodes, Sentinels or Services disagree",
-    Uses::target,  {"master"},   bind_master_info,
-    "MasterInfo"};
 
 }  // namespace redisctl

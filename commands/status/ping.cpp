@@ -1,7 +1,7 @@
+#include "commands/command.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/command.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -45,17 +45,13 @@ Result<ExitCode> run_ping(Context& context, const std::vector<std::string>& node
     return answered.no > 0 && answered.yes + answered.spoke > 0 ? ExitCode::bad_answer : shown(answered);
 }
 
+}  // namespace
+
 void bind_ping(Spec& spec) {
     auto nodes = std::make_shared<std::vector<std::string>>();
-    spec.positionals = {{"NODE", "Nodes to ping (default: all)", nodes.get(), false, true, "node"}};
+    spec.positionals = {{"NODE", "Nodes to ping (default: all)", nodes.get(), false, true}};
     spec.examples = {"redisctl ping", "redisctl ping redis-0", "redisctl ping -A --json"};
     spec.run = [nodes](Context& context) { return run_ping(context, *nodes); };
 }
-
-}  // namespace
-
-extern const Command ping_command{
-    "ping",    Group::judge, "Ping every Redis and Sentinel, and show how long it took", Uses::target, {},
-    bind_ping, "Ping"};
 
 }  // namespace redisctl

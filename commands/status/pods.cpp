@@ -1,17 +1,14 @@
 #include "base/json_values.h"
+#include "commands/command.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "session/node_container.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 int64_t restarts(const kube::Pod& pod) {
     int64_t sum = 0;
@@ -53,8 +50,8 @@ Result<ExitCode> run_pods(Context& context) {
                              {"READY"},
                              output::numbers("RESTARTS"),
                              {"ADDRESS"},
-                             {"ROUTE"},
-                             {"TLS"},
+                             {"ROUTE", output::Show::if_room},
+                             {"TLS", output::Show::if_room},
                              {"K8S-NODE", output::Show::wide_only},
                              {"PASSWORD", output::Show::wide_only},
                              {"OWNER", output::Show::wide_only}},
@@ -87,21 +84,12 @@ Result<ExitCode> run_pods(Context& context) {
     return ExitCode::ok;
 }
 
+}  // namespace
+
 void bind_pods(Spec& spec) {
     spec.examples = {"redisctl pods", "redisctl pods -A -o wide",
                      "redisctl pods -l app.kubernetes.io/instance=cache -o name"};
     spec.run = run_pods;
 }
-
-}  // namespace
-
-extern const Command pods_command{
-    "pods",
-    Group::look,
-    "Show the nodes that were found, how they are reached and where their passwords come from",
-    Uses::target,
-    {"describe"},
-    bind_pods,
-    "PodList"};
 
 }  // namespace redisctl

@@ -3,23 +3,20 @@
 #include "base/text.h"
 #include "changes/runner/read_only.h"
 #include "client_config/upstream_from_instance.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/status/reach_job.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "session/node_container.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr Millis reach_wait{60'000};
 
@@ -42,7 +39,7 @@ std::string image_of(const fleet::Instance& instance) {
 // The connections of redisctl have read it already, so a pipe is empty now.
 Result<std::string> text_for_client(const std::string& file, std::string_view flag) {
     if (file.empty())
-        return fail(ErrorCode::refused, "the servers ask for a client certificate", "none is given for the test",
+        return fail(ErrorCode::refused, "the servers require a client certificate", "none was given",
                     "--cert FILE --key FILE");
     TRY_ASSIGN(std::string text, text_of_file(file));
     if (text.empty())
@@ -71,23 +68,22 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
     if (upstream.sentinel.login && upstream.sentinel.read) wish.sentinel_password = upstream.sentinel.login->password;
     if (wish.targets.empty())
         return fail(ErrorCode::not_found, fmt::format("{} has no address that clients could use", instance.full_name()),
-                    "neither a Service nor a node leads to the master", Hint("uri"));
+                    "no Service or node address routes to the master", Hint("uri"));
     if (access.client_certificate) {
         TRY_ASSIGN(wish.certificate, text_for_client(context.globals().cert, "--cert"));
         TRY_ASSIGN(std::string key, text_for_client(context.globals().key, "--key"));
         wish.certificate_key = Secret(std::move(key));
     }
     if (wish.image.empty())
-        return fail(ErrorCode::not_found, "no image with redis-cli is known", "no pod of Redis was found",
+        return fail(ErrorCode::not_found, "no image with redis-cli is known", "no Redis pod was found",
                     Hint::again("--image", "redis:7"));
     return wish;
 }
 
 Result<ExitCode> run(Context& context, const ReachOptions& options) {
     TRY(changes::changes_allowed(context.environment()));
-    if (context.globals().without_kubernetes())
-        return fail(ErrorCode::usage, "reach starts a client in Kubernetes", "--host and --sentinel name plain hosts",
-                    "from where the application runs: " + Hint("ping", "--host", "HOST:PORT"));
+    TRY(require_kubernetes(context, "reach",
+                           "from where the application runs: " + Hint("ping", "--host", "HOST:PORT")));
     for (const std::string& label : options.labels)
         if (label.find('=') == std::string::npos || label.starts_with("="))
             return fail(ErrorCode::usage, fmt::format("--label: invalid label '{}'", printable(label)), {},
@@ -95,14 +91,14 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
     Millis wait = reach_wait;
     TRY(read_duration(options.wait, wait));
     context.begin_operation("reach");
-    TRY_ASSIGN(const Look seen, look_at_one(context, "reach is about one"));
+    TRY_ASSIGN(const Look seen, look_at_one(context, "reach works on one at a time"));
     const topology::Picture& picture = seen.pictures.front();
     TRY_ASSIGN(const ReachWish wish, wish_of(context, seen, options));
     TRY_ASSIGN(const std::vector<std::string> said, ask_from(context, wish, Deadline::after(wait)));
 
     output::Document document("Reach", context.kube_context());
     output::Table table{fmt::format("{} from namespace {}", picture.full_name(), wish.ns),
-                        {{"ADDRESS"}, {"FOR"}, {"REACHED"}, {"FAILED-AT"}, {"SAYS"}},
+                        {{"ADDRESS"}, {"FOR"}, {"REACHED"}, {"FAILED-AT"}, {"DETAILS"}},
                         {}};
     Json item{{"instance", picture.name}, {"namespace", picture.ns}, {"from", wish.ns}, {"addresses", Json::array()}};
     for (size_t i = 0; i < wish.targets.size(); i++) {
@@ -124,7 +120,7 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
         if (!ok)
             document.add_finding(
                 {"CLIENTS_CANNOT_REACH", Severity::critical, picture.full_name(), "",
-                 fmt::format("from namespace {} clients do not get to {}: {}", wish.ns, address, reached.says),
+                 fmt::format("clients in namespace {} cannot reach {}: {}", wish.ns, address, reached.says),
                  reached.hint});
     }
     document.add_item(std::move(item));
@@ -132,33 +128,19 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
     return print_judged(context, document, seen);
 }
 
+}  // namespace
+
 void bind_reach(Spec& spec) {
     auto options = std::make_shared<ReachOptions>();
     spec.options = {
-        {"--from",
-         "NAMESPACE",
-         "Namespace of the application (default: that of the instance)",
-         &options->from,
-         {},
-         "namespace"},
-        {"--label", "KEY=VALUE", "Label of the application's pods, by which NetworkPolicies know them (repeatable)",
-         &options->labels},
+        {"--from-namespace,--from", "NAMESPACE", "Namespace of the application (default: the instance's)",
+         &options->from},
+        {"--label", "KEY=VALUE", "Label of the application's pods, for NetworkPolicies (repeatable)", &options->labels},
         {"--image", "IMAGE", "Image with sh and redis-cli (default: that of the Redis pods)", &options->image},
-        {"--wait", "DURATION", "Time for the pod to start and answer (default: 60s)", &options->wait}};
-    spec.examples = {"redisctl reach --instance redis --from shop",
-                     "redisctl reach --instance redis --from shop --label app=checkout"};
+        {"--wait", "DURATION", "Timeout for the pod to start and finish (default: 60s)", &options->wait}};
+    spec.examples = {"redisctl reach --instance redis --from-namespace shop",
+                     "redisctl reach --instance redis --from-namespace shop --label app=checkout"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command reach_command{
-    "reach",
-    Group::judge,
-    "Test from a temporary pod whether applications reach Redis: DNS, policies, TLS, login, role",
-    Uses::target,
-    {},
-    bind_reach,
-    "Reach"};
 
 }  // namespace redisctl

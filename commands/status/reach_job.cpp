@@ -170,7 +170,8 @@ class ReachJob {
                 return fail(Error{ErrorCode::timeout, fmt::format("the client in {} did not answer in time", wish_.ns),
                                   printable(answer.message), "--wait 5m, or another image: --image redis:7",
                                   "NOT_STARTED"});
-            context_.messages().progress(answer.message.empty() ? "the client asks" : printable(answer.message));
+            context_.messages().progress(answer.message.empty() ? "the client is connecting"
+                                                                : printable(answer.message));
             TRY(context_.loop().pause(Deadline::after(job_looks_again).earlier(deadline)));
         }
     }

@@ -1,13 +1,12 @@
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -16,8 +15,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct ReplicaLagOptions {
     std::string max_bytes, max_seconds;
@@ -136,6 +133,8 @@ Result<ExitCode> run(Context& context, const ReplicaLagOptions& options) {
     return limits.any() ? judged(answered, document.findings(), context.globals()) : shown(answered);
 }
 
+}  // namespace
+
 void bind_replica_lag(Spec& spec) {
     auto options = std::make_shared<ReplicaLagOptions>();
     spec.options = {
@@ -147,11 +146,5 @@ void bind_replica_lag(Spec& spec) {
                      "redisctl replica-lag --host db1:6379 --json"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }
-
-}  // namespace
-
-extern const Command replica_lag_command{
-    "replica-lag",    Group::judge, "Show the lag of each replica, in bytes and seconds", Uses::target, {"lag"},
-    bind_replica_lag, "ReplicaLag"};
 
 }  // namespace redisctl

@@ -1,7 +1,7 @@
+#include "commands/command.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <nlohmann/json.hpp>
@@ -32,20 +32,12 @@ Result<ExitCode> run_replication_info(Context& context) {
     return print_shown(context, document, count_answers(seen));
 }
 
+}  // namespace
+
 void bind_replication_info(Spec& spec) {
     spec.examples = {"redisctl replication-info", "redisctl replication-info -n redis -o wide",
                      "redisctl replication-info -A --json"};
     spec.run = run_replication_info;
 }
-
-}  // namespace
-
-extern const Command replication_info_command{"replication-info",
-                                              Group::look,
-                                              "Show the master, its replicas and their lag",
-                                              Uses::target,
-                                              {"replication", "topology"},
-                                              bind_replication_info,
-                                              "ReplicationInfo"};
 
 }  // namespace redisctl

@@ -1,21 +1,17 @@
 #include "base/json_values.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "session/node_names.h"
-
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 Json node_json(const topology::NodePicture& node) {
     Json json = to_json(node, {"name", "role", "masterHost", "masterPort", "masterNode", "linkStatus", "offset"});
@@ -48,16 +44,13 @@ Result<ExitCode> run_role(Context& context, const std::vector<std::string>& node
     return print_shown(context, document, answered);
 }
 
+}  // namespace
+
 void bind_role(Spec& spec) {
     auto nodes = std::make_shared<std::vector<std::string>>();
     spec.positionals = {nodes_to_show(*nodes)};
     spec.examples = {"redisctl role", "redisctl role redis-0 redis-1", "redisctl role --host 10.0.0.5:6379"};
     spec.run = [nodes](Context& context) { return run_role(context, *nodes); };
 }
-
-}  // namespace
-
-extern const Command role_command{"role",    Group::look, "Show the role that each node reports", Uses::target, {},
-                                  bind_role, "Role"};
 
 }  // namespace redisctl

@@ -1,14 +1,14 @@
 #include "base/json_values.h"
+#include "commands/command.h"
+#include "commands/flags.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
 #include "report/node_columns.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "topology/service_verdict.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
@@ -16,7 +16,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using topology::ServicePicture;
 using topology::ServiceVerdict;
 
@@ -113,10 +112,7 @@ void add_rows(output::Table& table, const ServicePicture& service, const Service
 }
 
 Result<ExitCode> run_services(Context& context) {
-    if (context.globals().without_kubernetes())
-        return fail(ErrorCode::not_found, "plain hosts have no Services",
-                    "Services exist only in Kubernetes, which --host and --sentinel do not use",
-                    Hint("services", "-n", "NAMESPACE") + "; for plain hosts: " + Hint("status"));
+    TRY(require_kubernetes(context, "services", "for plain hosts: " + Hint("status"), ErrorCode::not_found));
     TRY_ASSIGN(const Look seen, look(context, LookFor::routes));
     if (seen.found.services_error) return fail(*seen.found.services_error);
     output::Document document = begin_document("Services", context, seen);
@@ -138,17 +134,12 @@ Result<ExitCode> run_services(Context& context) {
     return print_judged(context, document, seen);
 }
 
+}  // namespace
+
 void bind_services(Spec& spec) {
     spec.examples = {"redisctl services", "redisctl services -A --fail-on warning",
                      "redisctl services --instance redis -o wide"};
     spec.run = run_services;
 }
-
-}  // namespace
-
-extern const Command services_command{
-    "services",   Group::judge, "Show each Service, its endpoints, and whether it routes to the right node",
-    Uses::target, {},           bind_services,
-    "Services"};
 
 }  // namespace redisctl

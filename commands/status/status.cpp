@@ -1,36 +1,94 @@
+#include "base/json_values.h"
+#include "base/reasons.h"
+#include "commands/command.h"
 #include "commands/status/mermaid.h"
 #include "commands/status/status_tables.h"
 #include "health/examine.h"
 #include "migrate/explanation.h"
 #include "report/answer.h"
 #include "report/instance_fields.h"
-#include "session/command.h"
 #include "session/left_changes.h"
 #include "session/look.h"
 #include "session/operators.h"
 
-#include <nlohmann/json.hpp>
+#include <fmt/core.h>
 
 #include <memory>
+#include <set>
 
 namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+// What -A has found in the systems of config.yaml.
+struct NamedInstances {
+    Look seen;
+    std::vector<std::string> names, contexts;  // by instance
+    std::vector<output::ErrorItem> errors;
+};
 
-Result<ExitCode> run_status(Context& context, bool draw) {
+Result<Look> observe_status(Context& context) {
     TRY_ASSIGN(Look seen, look(context, LookFor::routes));
     TRY(look_for_operator(context, seen.pictures));
     TRY(diagnose_trouble(context, seen));
     add_left_changes(context, seen);
     migrate::explain_migrations(context, seen);
+    return seen;
+}
+
+void add_named_system(Context& context, NamedInstances& named) {
+    const std::string name = context.globals().system_name;
+    const Result<Look> seen = observe_status(context);
+    std::vector<topology::Picture> states = seen ? seen->pictures : std::vector<topology::Picture>(1);
+    if (!seen) {
+        states.front().name = name;
+        states.front().system = "generic";
+        states.front().health = topology::Health::unknown;
+        Error error = seen.error();
+        error.message = fmt::format("{}: {}", name, error.message);
+        named.errors.push_back({name, "", error});
+    }
+    for (topology::Picture& state : states) {
+        named.seen.pictures.push_back(std::move(state));
+        named.names.push_back(name);
+        named.contexts.push_back(context.kube_context());
+    }
+}
+
+// Adds the instances of the target that no named system has shown.
+Result<void> add_target(Context& context, NamedInstances& all) {
+    Result<Look> seen = observe_status(context);
+    if (!seen) {
+        if (all.names.empty() || seen.error().code == ErrorCode::interrupted) return fail(seen.error());
+        if (seen.error().reason != reasons::no_kubeconfig && seen.error().code != ErrorCode::not_found)
+            all.errors.push_back({"", "", seen.error()});
+        return {};
+    }
+    std::set<std::string> shown;
+    for (size_t i = 0; i < all.names.size(); i++)
+        if (all.contexts[i] == context.kube_context()) shown.insert(all.seen.pictures[i].full_name());
+    for (topology::Picture& state : seen->pictures)
+        if (!shown.contains(state.full_name())) all.seen.pictures.push_back(std::move(state));
+    all.seen.found = std::move(seen->found);
+    return {};
+}
+
+Result<ExitCode> run_status(Context& context, NamedInstances& all, bool draw) {
+    TRY(add_target(context, all));
+    const Look& seen = all.seen;
     output::Document document = begin_document("Status", context, seen);
-    for (output::Table& table : status_tables(seen.pictures, context.kube_context()))
+    Answered answered = count_answers(seen);
+    for (const output::ErrorItem& item : all.errors) {
+        document.add_error(item);
+        answered.count(item.error);
+    }
+    for (output::Table& table : status_tables(seen.pictures, context.kube_context(), all.names))
         document.add_table(std::move(table));
-    for (const topology::Picture& picture : seen.pictures) {
+    for (size_t i = 0; i < seen.pictures.size(); i++) {
+        const topology::Picture& picture = seen.pictures[i];
         Json item = to_json(picture);
         item["verdict"] = verdict(picture);
+        if (i < all.names.size()) item["namedSystem"] = all.names[i];
         document.add_item(std::move(item));
         document.add_name(picture.full_name());
         if (seen.pictures.size() == 1 && context.output().settings().format == output::Format::wide) {
@@ -43,22 +101,20 @@ Result<ExitCode> run_status(Context& context, bool draw) {
         TRY_ASSIGN(const Places places, places_of(context, seen.found));
         document.set_text(mermaid(seen.pictures, places));
     }
-    return print_judged(context, document, seen);
+    TRY(context.output().print(document));
+    return judged(answered, document.findings(), context.globals());
 }
+
+}  // namespace
 
 void bind_status(Spec& spec) {
     auto draw = std::make_shared<bool>(false);
     spec.options = {{"--mermaid", "", "Draw a Mermaid diagram, with zones and volumes", draw.get()}};
     spec.examples = {"redisctl status", "redisctl status -A --fail-on warning",
                      "redisctl status --host db1:6379 -o wide", "redisctl status --mermaid"};
-    spec.run = [draw](Context& context) { return run_status(context, *draw); };
+    auto named = std::make_shared<NamedInstances>();
+    spec.visit_named_system = [named](Context& context) { add_named_system(context, *named); };
+    spec.run = [draw, named](Context& context) { return run_status(context, *named, *draw); };
 }
-
-}  // namespace
-
-extern const Command status_command{
-    "status",     Group::judge,          "Show the replication tree, its health and its problems",
-    Uses::target, {"check-replication"}, bind_status,
-    "Status"};
 
 }  // namespace redisctl

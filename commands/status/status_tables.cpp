@@ -84,7 +84,7 @@ output::Table node_table(const topology::Picture& picture, std::string_view cont
 output::Table sentinel_table(const topology::Picture& picture) {
     output::Table table{"",
                         {{"SENTINEL"},
-                         {"SAYS"},
+                         {"MASTER"},
                          output::numbers("EPOCH"),
                          output::numbers("QUORUM"),
                          {"KNOWS"},
@@ -126,12 +126,11 @@ output::Table service_table(const topology::Picture& picture) {
     return table;
 }
 
-// The sick first. No answer at all may hide anything.
+// An instance that does not answer may have any problem.
 constexpr std::array by_urgency{topology::Health::critical, topology::Health::unknown, topology::Health::degraded,
                                 topology::Health::healthy};
 
-// A line each, the sick first.
-output::Table overview_table(const std::vector<topology::Picture>& pictures) {
+output::Table overview_table(const std::vector<topology::Picture>& pictures, const std::vector<std::string>& names) {
     std::vector<const topology::Picture*> order;
     order.reserve(pictures.size());
     for (const topology::Picture& picture : pictures) order.push_back(&picture);
@@ -146,7 +145,7 @@ output::Table overview_table(const std::vector<topology::Picture>& pictures) {
                          {"MASTER"},
                          {"REPLICAS"},
                          output::numbers("LAG"),
-                         {"SYSTEM"}},
+                         {"SYSTEM", output::Show::if_room}},
                         {}};
     for (const topology::Picture* picture : order) {
         size_t replicas = 0, linked = 0;
@@ -158,7 +157,10 @@ output::Table overview_table(const std::vector<topology::Picture>& pictures) {
             linked += node.view && node.view->link_up.value_or(false);
             if (node.lag_bytes && (last == nullptr || *node.lag_bytes > *last->lag_bytes)) last = &node;
         }
-        table.rows.push_back({picture->full_name(),
+        std::string name = picture->full_name();
+        if (const auto i = static_cast<size_t>(picture - pictures.data()); i < names.size() && names[i] != name)
+            name = fmt::format("{} ({})", names[i], name);
+        table.rows.push_back({name,
                               {topology::health_name(picture->health), tone_of(picture->health)},
                               without_master ? fmt::format("{}s ago", *without_master) : std::string(),
                               picture->master,
@@ -175,9 +177,10 @@ std::string verdict(const topology::Picture& picture) {
     return fmt::format("{}: {}", topology::health_name(picture.health), sentence(picture));
 }
 
-std::vector<output::Table> status_tables(const std::vector<topology::Picture>& pictures, std::string_view context) {
+std::vector<output::Table> status_tables(const std::vector<topology::Picture>& pictures, std::string_view context,
+                                         const std::vector<std::string>& names) {
     if (pictures.empty()) return {};
-    if (pictures.size() > 1) return {overview_table(pictures)};
+    if (pictures.size() > 1 || !names.empty()) return {overview_table(pictures, names)};
     const topology::Picture& picture = pictures.front();
     std::vector<output::Table> tables{node_table(picture, context)};
     if (!picture.sentinels.empty()) tables.push_back(sentinel_table(picture));

@@ -14,7 +14,8 @@ namespace redisctl {
 std::string verdict(const topology::Picture& picture);
 
 // Of one instance the verdict, the replication tree, the Sentinels and the Services, those that there are; of several a
-// line each, the sick first. `context`: of the kubeconfig; may be empty.
-std::vector<output::Table> status_tables(const std::vector<topology::Picture>& pictures, std::string_view context);
+// line each, unhealthy first. `context`: of the kubeconfig; may be empty. `names`: of the first ones, in config.yaml.
+std::vector<output::Table> status_tables(const std::vector<topology::Picture>& pictures, std::string_view context,
+                                         const std::vector<std::string>& names = {});
 
 }  // namespace redisctl

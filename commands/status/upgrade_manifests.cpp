@@ -1,21 +1,19 @@
 #include "base/json_values.h"
+#include "commands/command.h"
+#include "commands/flags.h"
 #include "health/manifest_findings.h"
 #include "kube/login/local_file.h"
 #include "kube/manifests.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <memory>
 
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr size_t most_of_manifests = 16 << 20;
 constexpr Millis tried_in{30'000}, compared_in{5'000};
@@ -49,9 +47,7 @@ Finding refused(Context& context, const kube::Manifest& manifest, const std::str
 
 Result<ExitCode> run_upgrade_manifests(Context& context, const std::vector<std::string>& files) {
     const std::string& file = files.front();
-    if (context.globals().without_kubernetes())
-        return fail(ErrorCode::usage, "manifests are for Kubernetes", "--host and --sentinel name plain hosts",
-                    Hint("upgrade check", "--host", "HOST:PORT"));
+    TRY(require_kubernetes(context, "upgrade manifests", Hint("upgrade check")));
     auto content = kube::read_local_text(file == "-" ? "/dev/stdin" : file, most_of_manifests);
     if (!content) {
         content.error().code = ErrorCode::usage;
@@ -105,23 +101,14 @@ Result<ExitCode> run_upgrade_manifests(Context& context, const std::vector<std::
     return judged(answered, document.findings(), context.globals());
 }
 
+}  // namespace
+
 void bind_upgrade_manifests(Spec& spec) {
     auto files = std::make_shared<std::vector<std::string>>();
     spec.positionals = {
-        {"FILE", "Manifests for kubectl apply; - reads what `helm template` prints", files.get(), true, false, "file"}};
+        {"FILE", "Manifests, such as the output of `helm template`, or - for stdin", files.get(), true}};
     spec.examples = {"redisctl upgrade manifests redis.yaml", "redisctl upgrade manifests redis.yaml -n shop"};
     spec.run = [files](Context& context) { return run_upgrade_manifests(context, *files); };
 }
-
-}  // namespace
-
-extern const Command upgrade_manifests_command{
-    "upgrade manifests",
-    Group::judge,
-    "Check manifests before they are applied: what would be refused, or would break Redis",
-    Uses::target,
-    {},
-    bind_upgrade_manifests,
-    "ManifestCheck"};
 
 }  // namespace redisctl

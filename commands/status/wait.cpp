@@ -1,14 +1,13 @@
 #include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -17,8 +16,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr Millis default_wait_interval{1'000}, default_timeout{10'000};
 
@@ -89,7 +86,7 @@ std::string missing(const WaitCondition& condition, const topology::Picture& pic
         case Awaited::replicas: {
             const auto linked = std::count_if(picture.nodes.begin(), picture.nodes.end(), is_linked_replica);
             return linked >= condition.limit ? ""
-                                             : fmt::format("{} of {} replicas are linked", linked, condition.limit);
+                                             : fmt::format("{} of {} replicas are connected", linked, condition.limit);
         }
         case Awaited::lag:
             return why_lagging(picture, condition.limit);
@@ -195,7 +192,7 @@ class WaitingFor {
         if (code == ExitCode::unreachable)
             document.add_error({"", "",
                                 Error{ErrorCode::timeout,
-                                      "the timeout passed before all conditions were met",
+                                      "the timeout expired before all conditions were met",
                                       fmt::format("{}", fmt::join(seen.missing, "; ")),
                                       "use a longer --timeout",
                                       {}}});
@@ -236,11 +233,13 @@ class WaitingFor {
     std::string told_;
 };
 
+}  // namespace
+
 void bind_wait(Spec& spec) {
     auto options = std::make_shared<WaitOptions>();
     spec.options = {{"--for", "CONDITION",
-                     "Condition: healthy, master=NODE, replicas=N (at least N linked) or lag<=SIZE (of every replica, "
-                     "at least one); repeat the flag to wait until all are met at once",
+                     "healthy, master=NODE, replicas=N (at least N connected) or lag<=SIZE (of every replica); repeat "
+                     "it to require several at once",
                      &options->conditions},
                     {"--interval", "DURATION", "Time between two checks (default: 1s)", &options->interval}};
     spec.examples = {"redisctl wait --for healthy --timeout 2m",
@@ -248,12 +247,5 @@ void bind_wait(Spec& spec) {
                      "redisctl wait --host db1:6379 --for 'lag<=1MiB'"};
     spec.run = [options](Context& context) { return WaitingFor(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command wait_command{
-    "wait",       Group::look, "Wait until conditions are met, or report what is missing after --timeout",
-    Uses::target, {},          bind_wait,
-    "Wait"};
 
 }  // namespace redisctl

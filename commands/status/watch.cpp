@@ -1,5 +1,6 @@
 #include "base/interrupt.h"
 #include "base/text.h"
+#include "commands/command.h"
 #include "commands/flags.h"
 #include "commands/status/status_tables.h"
 #include "commands/status/watch_sources.h"
@@ -7,7 +8,6 @@
 #include "output/live.h"
 #include "output/spark.h"
 #include "report/answer.h"
-#include "session/command.h"
 #include "session/look.h"
 #include "topology/changes.h"
 
@@ -112,7 +112,7 @@ class LiveView {
 
     // By replica; empty where there is none.
     output::Table lag_table(const Picture& picture) const {
-        output::Table table{{}, {{"REPLICA"}, {"LAG SO FAR"}}, {}};
+        output::Table table{{}, {{"REPLICA"}, {"LAG-HISTORY"}}, {}};
         for (const topology::NodePicture& node : picture.nodes) {
             const auto course = lags_.find(picture.full_name() + "/" + node.name);
             if (course == lags_.end() || (node.view && node.view->role != redis::Role::replica)) continue;
@@ -197,6 +197,8 @@ class LiveView {
     bool answered_ = false;
 };
 
+}  // namespace
+
 void bind_watch(Spec& spec) {
     auto options = std::make_shared<WatchOptions>();
     spec.options = {
@@ -206,11 +208,5 @@ void bind_watch(Spec& spec) {
                      "redisctl watch --duration 5m --json"};
     spec.run = [options](Context& context) { return LiveView(context, *options).run(); };
 }
-
-}  // namespace
-
-extern const Command watch_command{"watch",      Group::look, "Show the status live, and each change when it happens",
-                                   Uses::target, {},          bind_watch,
-                                   "WatchEvent"};
 
 }  // namespace redisctl

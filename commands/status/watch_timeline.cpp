@@ -13,8 +13,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 constexpr size_t events_shown = 15;
 
 // RFC 3339, of a moment of the steady clock that is `from_epoch` behind the wall's.

@@ -12,7 +12,7 @@ enum class Severity { info, warning, critical };
 std::string_view severity_name(Severity severity);  // "info", "warning", "critical"
 
 struct Finding {
-    std::string code;  // REPLICA_LINK_DOWN …; stable, listed in docs/findings.md
+    std::string code;  // REPLICA_LINK_DOWN …; stable, listed in docs/reference/findings.md
     Severity severity = Severity::warning;
     std::string instance;  // "default/redis"; the bare name without Kubernetes
     std::string node;      // empty when it is about the instance

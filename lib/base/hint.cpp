@@ -20,12 +20,11 @@ std::string Hint::text() const {
     return arguments_.empty() ? start : start + ' ' + shell_line(arguments_);
 }
 
-Hint::Renderer::Renderer(std::function<std::string(const Hint&)> render) {
-    hint_renderer = std::move(render);
-}
+Hint::Renderer::Renderer(std::function<std::string(const Hint&)> render)
+    : outer_(std::exchange(hint_renderer, std::move(render))) {}
 
 Hint::Renderer::~Renderer() {
-    hint_renderer = nullptr;
+    hint_renderer = std::move(outer_);
 }
 
 }  // namespace redisctl

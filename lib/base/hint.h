@@ -52,13 +52,16 @@ class Hint {
     std::string text() const;
     operator std::string() const { return text(); }
 
-    // A process has one target. While a Renderer exists, text() uses it; otherwise hints have no target.
+    // text() uses the innermost Renderer. Without one, hints have no target.
     class Renderer {
       public:
         explicit Renderer(std::function<std::string(const Hint&)> render);
         Renderer(const Renderer&) = delete;
         Renderer& operator=(const Renderer&) = delete;
         ~Renderer();
+
+      private:
+        std::function<std::string(const Hint&)> outer_;
     };
 
   private:

@@ -56,6 +56,12 @@ std::unique_ptr<net::Stream> Dialer::dial(const Node& node, const std::optional<
         options.connect_only = true;
         options.resolves_anew = true;  // a failover or a new pod gives a name another address
         options.connect_deadline = connect_deadline;
+        // A node that was given by its socket has the path as its name. Redis never uses TLS there.
+        if (net::is_socket_path(node.name)) {
+            options.url = "http://localhost";
+            options.unix_socket = node.name;
+            return std::make_unique<net::CurlStream>(loop_, options);
+        }
         if (its_tls) return std::make_unique<DirectTls>(loop_, options, *tls);
         tunnel = std::make_unique<net::CurlStream>(loop_, options);
     } else {

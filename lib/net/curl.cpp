@@ -113,7 +113,8 @@ Transfer::Transfer(Loop& loop, const TransferOptions& options, Task* owner)
     Curl& curl = loop.curl();
     easy_ = curl_easy_init();
     const Parts url = take_apart(options.url);
-    peer_ = url.host + ":" + url.port;
+    peer_ = options.unix_socket.empty() ? url.host + ":" + url.port : options.unix_socket;
+    if (!options.unix_socket.empty()) set(easy_, CURLOPT_UNIX_SOCKET_PATH, options.unix_socket.c_str());
     set(easy_, CURLOPT_PRIVATE, this);
     set(easy_, CURLOPT_NOSIGNAL, 1L);
     set(easy_, CURLOPT_ERRORBUFFER, error_text_);
@@ -273,7 +274,8 @@ Error Transfer::explain_way(int code) const {
     const std::string tls_hint = tls_ ? "check that it is a TLS port" : "";
     switch (code) {
         case CURLE_OPERATION_TIMEDOUT:
-            return {ErrorCode::timeout, fmt::format("no connection to {} in time", peer_), said, tls_hint, {}};
+            return {
+                ErrorCode::timeout, fmt::format("no connection to {} before the timeout", peer_), said, tls_hint, {}};
         case CURLE_COULDNT_RESOLVE_HOST:
             return {ErrorCode::unreachable, fmt::format("cannot resolve the name of {}", peer_), said, {}, "DNS"};
         case CURLE_COULDNT_RESOLVE_PROXY:

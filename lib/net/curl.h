@@ -27,6 +27,7 @@ struct AwsSignature {
 struct TransferOptions {
     std::string url;            // http(s)://host:port/path; of a connect only the part before the path counts
     bool connect_only = false;  // stop after TCP and TLS (HTTP/1.1 in the ALPN offer), then send() and receive()
+    std::string unix_socket;    // its path; if set, the URL's host and port are not used
     bool resolves_anew = false;  // else libcurl remembers the address of a name for 60 s
     const TlsOptions* tls =
         nullptr;  // for https; must outlive the transfer: certificates are used in place, never copied to a file

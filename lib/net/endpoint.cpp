@@ -4,9 +4,13 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
+
 namespace redisctl::net {
 
 Result<HostPort> parse_host_port(std::string_view text, uint16_t default_port) {
+    if (std::error_code ignored; is_socket_path(text) || text.starts_with("./") || text.starts_with("../"))
+        return HostPort{std::filesystem::absolute(text, ignored).lexically_normal().string(), 0};
     auto bad = [&](std::string_view why) {
         return fail(ErrorCode::usage, fmt::format("invalid address '{}'", printable(text)), std::string(why),
                     "write it as HOST:PORT, 10.1.2.3:6379 or [::1]:6379");
@@ -46,6 +50,7 @@ Result<HostPort> parse_host_port(std::string_view text, uint16_t default_port) {
 }
 
 std::string to_string(const HostPort& address) {
+    if (is_socket_path(address.host)) return address.host;
     bool ipv6 = address.host.find(':') != std::string::npos;
     return fmt::format("{}{}{}:{}", ipv6 ? "[" : "", address.host, ipv6 ? "]" : "", address.port);
 }

@@ -19,14 +19,17 @@ struct TlsOptions {
 };
 
 struct HostPort {
-    std::string host;  // name, IPv4, or IPv6 without brackets
+    std::string host;  // name, IPv4, IPv6 without brackets, or the absolute path of a Unix socket
     uint16_t port = 0;
     bool operator==(const HostPort&) const = default;
 };
 
-// "redis-0:6379", "10.1.2.3" (with a default port), "[::1]:6379", "::1". Errors: usage.
+// "redis-0:6379", "10.1.2.3" (with a default port), "[::1]:6379", "::1", "/run/redis.sock". Errors: usage.
 Result<HostPort> parse_host_port(std::string_view text, uint16_t default_port);
-// "10.1.2.3:6379", "[::1]:6379"
+inline bool is_socket_path(std::string_view text) {
+    return text.starts_with('/');
+}
+// "10.1.2.3:6379", "[::1]:6379", "/run/redis.sock"
 std::string to_string(const HostPort& address);
 
 }  // namespace redisctl::net

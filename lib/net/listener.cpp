@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/un.h>
 
 #include <array>
 #include <cerrno>
@@ -16,11 +17,16 @@ namespace redisctl::net {
 
 Result<Listener> listen_on(const HostPort& address, int queue) {
     const addrinfo hints{AI_PASSIVE | AI_NUMERICSERV, AF_UNSPEC, SOCK_STREAM, 0, 0, nullptr, nullptr, nullptr};
-    addrinfo* found = nullptr;
-    if (const int code = ::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found))
+    sockaddr_un path{AF_UNIX, {}};
+    addrinfo local{0, AF_UNIX, SOCK_STREAM, 0, sizeof path, reinterpret_cast<sockaddr*>(&path), nullptr, nullptr};
+    const bool is_local = is_socket_path(address.host) && address.host.size() < sizeof path.sun_path;
+    addrinfo* found = &local;
+    if (is_local)
+        address.host.copy(path.sun_path, address.host.size());
+    else if (const int code = ::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found))
         return fail(ErrorCode::usage, fmt::format("{} is not an address to listen on", address.host),
                     ::gai_strerror(code));
-    const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned(found, &::freeaddrinfo);
+    const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned(is_local ? nullptr : found, &::freeaddrinfo);
     Fd socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     const int on = 1;
     if (socket) ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
@@ -32,6 +38,7 @@ Result<Listener> listen_on(const HostPort& address, int queue) {
                           {},
                           error == EADDRINUSE ? "PORT_IN_USE" : ""});
     }
+    if (is_local) return Listener{std::move(socket), 0};
     sockaddr_storage bound{};
     socklen_t size = sizeof bound;
     ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&bound), &size);

@@ -1,4 +1,4 @@
-// A TCP socket that listens, and the IPs of those who connect.
+// A TCP or Unix socket that listens, and the IPs of those who connect.
 #pragma once
 
 #include "base/fd.h"

@@ -16,7 +16,7 @@ namespace redisctl::net {
 
 Result<Route> route_to(const HostPort& peer) {
     const auto failed = [&](const char* why) {
-        return fail(ErrorCode::unreachable, fmt::format("no way from this machine to {}", to_string(peer)), why);
+        return fail(ErrorCode::unreachable, fmt::format("no route from this machine to {}", to_string(peer)), why);
     };
     addrinfo hints{}, *found = nullptr;
     hints.ai_socktype = SOCK_DGRAM;

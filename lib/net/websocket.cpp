@@ -40,7 +40,7 @@ Result<std::optional<HttpHead>> parse_http_head(std::string_view bytes) {
     const size_t end = bytes.find("\r\n\r\n");
     if (end == std::string_view::npos) {
         if (bytes.size() > max_head_bytes)
-            return fail(ErrorCode::protocol, "the head of the server's answer is too large");
+            return fail(ErrorCode::protocol, "the server's response header is too large");
         return std::nullopt;
     }
     HttpHead head;
@@ -155,7 +155,7 @@ Result<void> WebSocket::feed(std::string_view bytes) {
     impl_->input = {};
     // wslay answers a violation with a close frame of its own making and reads no further.
     if (result != 0 || (!wslay_event_get_read_enabled(impl_->context) && !impl_->closed))
-        return fail(ErrorCode::protocol, "the server broke the WebSocket protocol",
+        return fail(ErrorCode::protocol, "the server violated the WebSocket protocol",
                     fmt::format("close status {}", wslay_event_get_status_code_sent(impl_->context)));
     return {};
 }

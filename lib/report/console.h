@@ -6,7 +6,6 @@
 #include "changes/runner/change.h"
 #include "changes/runner/observer.h"
 #include "output/output.h"
-#include "session/command.h"
 #include "session/context.h"
 
 #include <functional>

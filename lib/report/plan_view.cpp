@@ -74,7 +74,7 @@ Table candidate_table(const Plan& plan) {
 std::optional<Table> keys_table(const Json& baseline) {
     const auto databases = baseline.find("databases");
     if (databases == baseline.end()) return std::nullopt;
-    Table table{"", {{"DB"}, output::numbers("NOW"), output::numbers("IN FILE"), output::numbers("EXPIRED")}, {}};
+    Table table{"", {{"DB"}, output::numbers("NOW"), output::numbers("IN-FILE"), output::numbers("EXPIRED")}, {}};
     for (const auto& [name, keys] : databases->items())
         table.rows.push_back({name, integer_at(keys, "now"), integer_at(keys, "inFile"), integer_at(keys, "expired")});
     return table;
@@ -108,11 +108,12 @@ std::string text_of_steps(const Plan& plan, PlanDetail detail) {
             for (const std::string& line : changes::lines_of(action)) text += fmt::format("       undo  {}\n", line);
     }
     if (!commit.empty() && !plan.master.empty())
-        text += fmt::format("steps from {} on cannot be undone: what a {} forgot cannot be restored\n", commit,
-                            plan.command.starts_with("password") ? "server" : "Sentinel");
+        text += fmt::format("steps from {} on cannot be undone: the state that a {} discards cannot be restored\n",
+                            commit, plan.command.starts_with("password") ? "server" : "Sentinel");
     else if (!commit.empty())
         text += fmt::format(
-            "if a step up to {} fails, everything is rolled back; after it only another switch goes back\n", commit);
+            "if a step up to {} fails, everything is rolled back; after that, undoing it needs another failover\n",
+            commit);
     return text;
 }
 

@@ -35,14 +35,14 @@ std::string sentence_of(const changes::OperationResult& result) {
                                      result.from);
         case Outcome::incomplete:
             if (result.report.committed && !result.replica.empty())
-                return fmt::format("incomplete: {} was told to follow {}, but not all steps succeeded", result.replica,
-                                   to);
+                return fmt::format("incomplete: {} was reconfigured to follow {}, but not all steps succeeded",
+                                   result.replica, to);
             if (to.empty()) return "incomplete: not all steps succeeded, and the successful ones are not undone";
             return result.report.committed
                        ? fmt::format("incomplete: {} is the master, but not all steps succeeded", to)
                        : "incomplete: not everything could be undone";
         case Outcome::unknown:
-            return "unknown: the node that could confirm the change does not answer";
+            return "unknown: the node that could confirm the change is not responding";
     }
     return {};
 }
@@ -67,7 +67,7 @@ std::string discarded_text(const Json& result, const std::string& reason) {
         const std::string ns = text_at(result, "namespace");
         const Hint restore =
             file.ends_with(".rdb") ? Hint("restore rdb", file, "--merge") : Hint("restore aof", file, "--replay");
-        ways_back += fmt::format("to write them again: {}\n",
+        ways_back += fmt::format("to replay them: {}\n",
                                  ns.empty() ? restore.with("--host", text_at(result, "to"))
                                             : restore.with("-n", ns, "--instance", text_at(result, "instance")));
     }

@@ -16,6 +16,7 @@ Json status_item() {
     Json instance = definition("Instance");
     instance["properties"]["verdict"] = text("the state of the instance in one sentence");
     instance["required"].push_back("verdict");
+    instance["properties"]["namedSystem"] = text("with -A: its name in config.yaml");
     return instance;
 }
 
@@ -163,11 +164,11 @@ Json version_item() {
 }
 
 Members version_extra() {
-    return {{"client", object({{"version", text()}, {"libraries", map_of(text())}})}};
+    return {{"client", object({{"version", text()}, {"commit", text()}, {"libraries", map_of(text())}})}};
 }
 
 Json doctor_item() {
-    Json area = object({{"area", text("a heading of docs/findings.md")},
+    Json area = object({{"area", text("a heading of docs/reference/findings.md")},
                         {"verdict", one_of({"ok", "info", "warning", "critical", "unknown"})},
                         {"findings", integer()}});
     return per_instance({{"system", text()},
@@ -184,7 +185,7 @@ Json upgrade_item() {
     Json keys{{"type", Json::array({"object", "null"})}, {"additionalProperties", integer()}};
     Json node = object({{"name", text()}, {"version", text_or_null()}, {"keys", keys}});
     return per_instance({{"system", text()},
-                         {"ready", boolean("whether all gates are ok")},
+                         {"ready", boolean("whether all checks pass")},
                          {"gates", array(gate)},
                          {"time", text("RFC 3339")},
                          {"master", text_or_null()},

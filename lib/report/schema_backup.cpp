@@ -49,7 +49,7 @@ Json with_manifest(const Members& more) {
          array(object(
              {{"kind", one_of({"config", "sentinel", "k8s", "aof"})},
               {"name", text("the node, or the kind of objects; for an AOF: incr, manifest")},
-              {"file", text("name of the file, in the same folder or, for an AOF, in a subfolder")},
+              {"file", text("name of the file, in the same directory or, for an AOF, in a subdirectory")},
               {"bytes", integer()},
               {"sha256", text("checksum of the file as it is stored")},
               {"encrypted", boolean()},

@@ -10,7 +10,7 @@ using namespace pieces;
 Json haproxy_config_item() {
     return per_instance(
         {{"writePort", integer("port for the master")},
-         {"readPort", integer("port for the linked replicas")},
+         {"readPort", integer("port for the connected replicas")},
          {"passwordVariable", text_or_null("environment variable of HAProxy; null if no password is needed")},
          {"holdsPassword", boolean("whether the text contains the password")},
          {"servers",

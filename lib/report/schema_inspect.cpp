@@ -19,7 +19,8 @@ Json scanned(Members rest) {
 }
 
 Json big_keys_item() {
-    Json key = object({{"key", text()}, {"bytes", integer("estimated size of the key with its value (MEMORY USAGE)")}});
+    Json key =
+        object({{"key", bytes()}, {"bytes", integer("estimated size of the key with its value (MEMORY USAGE)")}});
     Json type = object(
         {{"type", text()}, {"keys", integer()}, {"bytes", integer("size of all keys")}, {"biggest", array(key)}});
     return scanned({{"keys", integer("number of keys that were read")}, {"types", array(type)}});
@@ -94,11 +95,13 @@ Json exec_item() {
         {{"nodes",
           nodes_of({{"kind", one_of({"redis", "sentinel"})},
                     {"role", role()},
-                    {"reply", {{"description", "text, number, null or list; an error in a list is {error}"}}}})}});
+                    {"reply",
+                     {{"description",
+                       "text, number, null or list; binary text is {base64}, and an error in a list is {error}"}}}})}});
 }
 
 Json keys_item() {
-    return scanned({{"keys", array(text())}});
+    return scanned({{"keys", array(bytes())}});
 }
 
 Json memory_item() {
@@ -139,7 +142,7 @@ Json slow_log_item() {
     Json entry = object({{"id", integer()},
                          {"time", text("RFC 3339, by the server's clock")},
                          {"micros", integer("how long the command ran")},
-                         {"command", array(text("passwords are \"(hidden)\""))},
+                         {"command", array(bytes("passwords are \"(hidden)\""))},
                          {"client", text_or_null()},
                          {"clientName", text_or_null()}});
     return per_instance({{"nodes", nodes_of({{"entries", or_null(array(entry))}})}});

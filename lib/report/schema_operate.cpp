@@ -94,41 +94,40 @@ Json kubernetes_events_item() {
 }
 
 Json drill_item() {
-    const Json client = object(
-        {{"name",
-          text("sentinel: asks the Sentinels; node: keeps to the address of the old master; a Service's name; else as "
-               "--client says")},
-         {"follows", boolean("whether it is meant to find the new master")},
-         {"writesAwayMs",
-          integer_or_null("longest time without an acknowledged write; 0: none that was unusual; null: not measured")},
-         {"readsAwayMs", integer_or_null()},
-         {"acknowledged", integer("writes")},
-         {"lost", integer_or_null("acknowledged writes that the master does not have at the end")},
-         {"cameBack", boolean("whether it was answered at the end")},
-         {"refusals", map_of(integer("by the first word of the error"))}});
+    const Json client =
+        object({{"name", text("sentinel: asks the Sentinels; node: stays on the old master's address; no-timeout; a "
+                              "Service's name; or a name from --add-client")},
+                {"follows", boolean("whether it is meant to find the new master")},
+                {"writesAwayMs",
+                 integer_or_null("longest time without an acknowledged write; 0: no unusual gap; null: not measured")},
+                {"readsAwayMs", integer_or_null()},
+                {"acknowledged", integer("writes")},
+                {"lost", integer_or_null("acknowledged writes that the master does not have at the end")},
+                {"cameBack", boolean("whether it had recovered at the end")},
+                {"refusals", map_of(integer("by the first word of the error"))}});
     const Json problem = object(
         {{"code", text()}, {"message", text()}, {"cause", text_or_null()}, {"hint", text_or_null("what mends it")}});
-    return object({{"id", text()},
-                   {"fault", one_of({"kill", "stop", "hang", "isolate", "switch"})},
-                   {"instance", text()},
-                   {"namespace", text_or_null()},
-                   {"context", text_or_null()},
-                   {"at", text("RFC 3339")},
-                   {"nodes", integer()},
-                   {"sentinels", integer()},
-                   {"clients", array(client)},
-                   {"events", array(object({{"afterMs", integer("after the fault")}, {"what", text()}}))},
-                   {"lateMs", integer_or_null("how late the machine let the clients go on, at most: times are no more "
-                                              "exact than that")},
-                   {"twoMastersMs", integer("how long two nodes called themselves master")},
-                   {"emptied", boolean("whether the data that were there before are gone")},
-                   {"endedEarly", text_or_null("why; null: it ran to its end")},
-                   {"master", text_or_null("at the end")},
-                   {"problems", array(problem)},
-                   {"expected", array(object({{"text", text("as --expect")}, {"holds", boolean()}}))},
-                   {"comparedWith", text_or_null("ID of the last drill with this fault")},
-                   {"worse", array(text())},
-                   {"better", array(text())}});
+    return object(
+        {{"id", text()},
+         {"fault", one_of({"kill", "stop", "hang", "isolate", "switch"})},
+         {"instance", text()},
+         {"namespace", text_or_null()},
+         {"context", text_or_null()},
+         {"at", text("RFC 3339")},
+         {"nodes", integer()},
+         {"sentinels", integer()},
+         {"clients", array(client)},
+         {"events", array(object({{"afterMs", integer("after the fault")}, {"what", text()}}))},
+         {"lateMs", integer_or_null("longest scheduling delay of the clients, which limits the accuracy of all times")},
+         {"twoMastersMs", integer("how long two nodes reported the master role")},
+         {"emptied", boolean("whether the previous data was lost")},
+         {"endedEarly", text_or_null("why it ended early; null if it did not")},
+         {"master", text_or_null("at the end")},
+         {"problems", array(problem)},
+         {"expected", array(object({{"text", text("as --expect")}, {"holds", boolean()}}))},
+         {"comparedWith", text_or_null("ID of the last drill with this fault")},
+         {"worse", array(text())},
+         {"better", array(text())}});
 }
 
 Json metrics_item() {
@@ -152,7 +151,7 @@ Json delete_check_item() {
                                 {"why", text()}});
     return object({{"what", one_of({"instance", "crd", "namespace"})},
                    {"command", text("the command that would delete it")},
-                   {"systems", array(text("namespace/name of what goes"))},
+                   {"systems", array(text("namespace/name of a deleted instance"))},
                    {"clients", integer("connected applications")},
                    {"backups", array(backup)},
                    {"volumes", array(volume)}});
@@ -199,7 +198,7 @@ Json migration_status_item() {
                          {"target", side},
                          {"follower", text_or_null("the side that follows the other")},
                          {"linkUp", boolean()},
-                         {"copying", boolean("whether a full copy is running")},
+                         {"copying", boolean("whether a full resync is running")},
                          {"behindBytes", integer_or_null()},
                          {"refusedCommands",
                           integer_or_null("commands that the follower did not know; null if it does not count them")},
@@ -207,13 +206,14 @@ Json migration_status_item() {
 }
 
 Members monitor_line_members() {
-    return {{"time", text("RFC 3339 with microseconds, by the server's clock")},
-            {"instance", text("namespace/name")},
-            {"node", text()},
-            {"database", integer()},
-            {"client", text("HOST:PORT, unix:PATH, or lua: by a script")},
-            {"key", text_or_null("the first key; null if there is none, or if its position is unknown")},
-            {"command", array(text("an argument; \"(12 bytes)\" replaces a value, \"(hidden)\" a possible password"))}};
+    return {
+        {"time", text("RFC 3339 with microseconds, by the server's clock")},
+        {"instance", text("namespace/name")},
+        {"node", text()},
+        {"database", integer()},
+        {"client", text("HOST:PORT, unix:PATH, or lua: by a script")},
+        {"key", or_null(bytes("the first key; null if there is none, or if its position is unknown"))},
+        {"command", array(bytes("an argument; \"(12 bytes)\" replaces a value, \"(hidden)\" a possible password"))}};
 }
 
 Json shell_item() {

@@ -53,6 +53,11 @@ Json text(std::string_view description) {
 Json text_or_null(std::string_view description) {
     return typed({"string", "null"}, description);
 }
+Json bytes(std::string_view description) {
+    return {
+        {"anyOf", Json::array({text(description), object({{"base64", text("the bytes, if they are not UTF-8")}})})}};
+}
+
 Json integer(std::string_view description) {
     return typed("integer", description);
 }

@@ -17,6 +17,7 @@ using Members = std::vector<std::pair<std::string, Json>>;
 
 Json text(std::string_view description = {});
 Json text_or_null(std::string_view description = {});
+Json bytes(std::string_view description = {});  // see bytes_json()
 Json integer(std::string_view description = {});
 Json integer_or_null(std::string_view description = {});
 Json number_or_null(std::string_view description = {});

@@ -30,7 +30,7 @@ Json snapshot_item() {
                          {"aof", boolean("whether the server writes an AOF and loads it at startup")},
                          {"saved", text_or_null("RFC 3339; time of its RDB; null in a plan")},
                          {"synced", boolean_or_null("whether all earlier writes are on the disk; null in a plan")},
-                         {"holds", text_or_null("a sentence: the data that it contains for certain")},
+                         {"holds", text_or_null("a sentence: the data that it is known to contain")},
                          {"taken", text_or_null("RFC 3339; when the driver took it")},
                          {"restoreSize", text_or_null("minimum size of a volume made from it, as a quantity")},
                          {"restoreBytes", integer_or_null()},

@@ -2,7 +2,9 @@
 
 #include "base/input_text.h"
 #include "base/shell_words.h"
+#include "base/text.h"
 #include "output/output.h"
+#include "redis/info_fields.h"
 #include "session/choice.h"
 #include "session/membership.h"
 
@@ -200,8 +202,22 @@ Result<fleet::Found> Context::find(Services services) {
         if (!limited) deadline_ = Deadline::after(looking_timeout);
     }
     wiring_->keyring->trust_nodes(!wiring_->client || found.inventory.instances.size() == 1);
+    if (!wiring_->client) read_tcp_addresses(found.inventory.instances.front());
     if (other_.given()) TRY(find_other(found));
     return found;
+}
+
+// Other nodes know a node that was given by its Unix socket under its TCP port.
+void Context::read_tcp_addresses(fleet::Instance& instance) {
+    for (std::vector<fleet::Node>* nodes : {&instance.nodes, &instance.sentinels})
+        for (fleet::Node& node : *nodes) {
+            if (!net::is_socket_path(node.name)) continue;
+            const fleet::Call call{&node, {{"INFO", "server"}}};
+            const fleet::Outcome outcome = std::move(wiring_->fleet->exec({&call, 1}, deadline_).front());
+            if (!outcome.replies) continue;
+            const redis::InfoFields info = redis::parse_info(outcome.replies->front().text);
+            if (const auto port = parse_port(redis::text_of(info, "tcp_port"))) node.address = {"127.0.0.1", *port};
+        }
 }
 
 Result<void> Context::find_other(fleet::Found& found) {
@@ -224,7 +240,7 @@ Result<void> Context::find_other(fleet::Found& found) {
     if (!other) {
         Error& error = other.error();
         if (error.code == ErrorCode::not_found)
-            error.hint = "name the new system: --to-namespace NAMESPACE --to-instance NAME";
+            error.hint = "name the new instance: --to-namespace NAMESPACE --to-instance NAME";
         return fail(std::move(error));
     }
     std::string place = instances.front().ns == selection.ns ? "" : selection.ns;
@@ -303,6 +319,7 @@ void Context::aim_at_instance(const std::string& kube_context, const std::string
 }
 
 void Context::choose(const std::string& ns, const std::string& instance) {
+    globals_.system_name.clear();
     globals_.all_namespaces = false;
     globals_.ns = ns;
     globals_.instance = instance;
@@ -331,6 +348,7 @@ void Context::add_system(fleet::OtherSystem other) {
 }
 
 void Context::add_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels) {
+    globals_.system_name.clear();
     for (const net::HostPort& sentinel : sentinels) {
         if (std::ranges::find(globals_.sentinels, sentinel) != globals_.sentinels.end()) continue;
         globals_.sentinels.push_back(sentinel);

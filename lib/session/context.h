@@ -130,6 +130,7 @@ class Context {
     struct Wiring;
 
     Result<void> wire();
+    void read_tcp_addresses(fleet::Instance& instance);
     Result<void> find_other(fleet::Found& found);
 
     std::string command_, operation_;

@@ -57,6 +57,10 @@ struct Globals {
     std::vector<std::string> typed;
     std::vector<std::string> own_typed;  // the flags and arguments that are the command's own
 
+    // The system of config.yaml that the target came from, and the flags that it supplied. Hints use the name instead.
+    std::string system_name, config_file;
+    std::vector<std::string> system_flags;
+
     // The answer; -o, --color, -q and -v are in output::Settings.
     bool fail_on_warning = false;
     std::vector<std::string> ignored;  // codes of findings

@@ -98,7 +98,7 @@ class Passphrase::Decryptor final : public MessageStage {
         unsigned char tag = 0;
         if (::crypto_secretstream_xchacha20poly1305_pull(&stream_, sodium_bytes(plain_), nullptr, &tag,
                                                          sodium_bytes(message), message.size(), nullptr, 0) != 0) {
-            if (key_is_right_) return not_decrypted("the file was changed or cut");
+            if (key_is_right_) return not_decrypted("the file was modified or truncated");
             return fail(Error{ErrorCode::unauthenticated, "the file cannot be decrypted",
                               "the passphrase is wrong, or the file is damaged",
                               "use the passphrase of the backup: --passphrase-file FILE", reasons::wrong_passphrase});

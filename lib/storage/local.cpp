@@ -29,7 +29,7 @@ Error not_created(const std::string& path) {
     return {ErrorCode::io,
             fmt::format("{} could not be created", printable(path)),
             why,
-            "use another folder: --dir FOLDER",
+            "use another directory: --dir DIR",
             {}};
 }
 
@@ -119,7 +119,7 @@ class LocalUpload final : public Upload {
         return fail(Error{
             ErrorCode::io, fmt::format("{} could not be written", printable(path_)),
             fmt::format("{} after {}; the incomplete file was removed", std::strerror(number), human_bytes(written_)),
-            is_full ? "free disk space, or use another folder: --dir FOLDER" : "", is_full ? reasons::no_space : ""});
+            is_full ? "free disk space, or use another directory: --dir DIR" : "", is_full ? reasons::no_space : ""});
     }
 
     const std::string directory_, name_, path_, unfinished_;
@@ -159,8 +159,8 @@ class LocalStorage final : public Storage {
         }
         if (!error) return entries;
         return fail(error == std::errc::no_such_file_or_directory ? ErrorCode::not_found : ErrorCode::io,
-                    fmt::format("the folder {} cannot be read", printable(directory)), error.message(),
-                    "name the folder of the backups: --dir FOLDER");
+                    fmt::format("the directory {} cannot be read", printable(directory)), error.message(),
+                    "name the backup directory: --dir DIR");
     }
 
     Result<void> read(const std::string& path, const Consumer& consume) override {

@@ -139,12 +139,15 @@ class Proofs:
     def test_3_hints_lose_no_more_than_waiting(self):
         walk = Walk(self.target, environment(XDG_STATE_HOME=self.state))
 
-        def follow_hints(status) -> None:
-            for line in dict.fromkeys(COMMAND.findall(status.said)):
-                walk.paste(line)
+        def follow(text: str, pasted: set) -> None:
+            """Also the hints that a hint prints: `heal` only shows its plan, and then names `heal --apply`."""
+            for line in COMMAND.findall(text):
+                if line not in pasted and "--override" not in line:
+                    pasted.add(line)
+                    follow(walk.paste(line).text, pasted)
 
         by_waiting = self.lost_by_deletion("master deleted", lambda status: None)
-        by_hints = self.lost_by_deletion("master deleted, hints followed", follow_hints)
+        by_hints = self.lost_by_deletion("master deleted, hints followed", lambda status: follow(status.said, set()))
         print("pasted:", sorted({(pasted.line.partition(" -n ")[0], pasted.code) for pasted in walk.seen}))
         self.assertLessEqual(by_hints, by_waiting, walk)
 

@@ -187,5 +187,5 @@ def documents_in(text):
     return documents
 
 
-for name in changing_commands(REDISCTL):
+for name in changing_commands():
     setattr(Contract, "test_" + name.replace(" ", "_").replace("-", "_"), lambda self, command=name: self.check_contract(command))

@@ -36,10 +36,45 @@ class Named(Asking):
         self.assertIn(self.other.address, self.named("config", "get", "cache", "maxmemory").out)
         self.assertIn("PONG", self.named("ping", "orders").out)
 
-    def test_what_is_printed_to_be_typed_leads_there_without_the_file(self):
+    def test_hints_keep_the_name(self):
         self.other.command("CONFIG", "SET", "min-replicas-to-write", 1)
         self.addCleanup(self.other.command, "CONFIG", "SET", "min-replicas-to-write", 0)
-        self.assertRegex(self.named("status", "cache", code=1).out, f"hint: redisctl config set .* --host {self.other.address}")
+        for words in (["cache"], ["-A"]):
+            hint = self.named("status", *words, code=1).out.partition("hint: ")[2]
+            self.assertIn("--instance cache", hint)
+            self.assertNotIn("--host", hint)
+
+    def test_listed_completed_and_suggested(self):
+        self.assertRegex(self.named("help", "systems").out, rf"(?s)Your systems:.*orders +--host {self.server.address}.*cache")
+        self.assertEqual(self.named("__complete", "config", "get", "o").out.split(), ["orders"])
+        self.assertEqual(self.named("__complete", "ping", "cache", "").out.split(), [self.other.address])
+        self.assertIn("did you mean 'orders'?", self.named("status", "order", code=2).err)
+        self.assertIn("(orders, cache)", self.named("status", code=2).err)
+
+    def test_status_shows_them_together(self):
+        env = {"HOME": str(self.home)}
+        items = self.document("status", "Status", "-A", env=env)["items"]
+        self.assertEqual([(item["namedSystem"], item["master"]) for item in items], [("orders", self.server.address), ("cache", self.other.address)])
+        self.write(f"systems: {{cache: {{host: {self.other.address}}}, gone: {{context: nowhere}}}}")
+        answer = self.named("status", "-A", code=7)
+        self.assertRegex(answer.out, r"gone +unknown(?s:.*)cache +healthy")
+        self.assertIn("gone: ", answer.err)
+
+    def test_a_default_and_a_backup_directory(self):
+        self.write(f"shared: &shared {{dir: ~/backups}}\ndefault: cache\nsystems:\n  cache: {{<<: *shared, host: {self.other.address}}}\n")
+        self.assertIn(self.other.address, self.named("status").out)
+        self.named("backup", "rdb")
+        self.assertEqual(len(list((self.home / "backups").glob("cache-*.rdb"))), 1)
+        self.assertIn("cache", self.named("backup", "list", "cache").out)
+        self.named("backup", "verify", "latest")
+        self.assertNotIn(self.other.address, self.named("status", "unknown", code=2).out)
+        self.assertNotIn(self.other.address, self.named("ping", "--host", self.server.address, REDISCLI_AUTH=PASSWORD).out)
+
+    def test_a_broken_file_stops_every_command(self):
+        self.write(f"systems:\n  cache: {{host: {self.other.address}}}\n  orders: {{hots: db1}}\n")
+        for words in (["config", "get", "cache", "maxmemory"], ["keys", "orders"], ["status"], ["ping", "--host", self.other.address]):
+            self.assertIn("config.yaml, line 3", self.named(*words, code=2).err)
+        self.named("ping", "--host", self.other.address, "--config", "/dev/null")
 
     def test_a_target_that_is_typed_stays(self):
         self.assertIn(self.other.address, self.named("status", "orders", "--host", self.other.address).out)
@@ -63,6 +98,8 @@ class Named(Asking):
                  ("systems:\n  orders: db1\n", "system 'orders' has no flags", "line 2"),
                  ("systems:\n  orders: {tls: perhaps}\n", "must be true or false", "line 2"),
                  ("systems:\n  orders: {host: {a: b}}\n", "--host of system 'orders' has no value", "line 2"),
+                 ("default: x\nsystems: {orders: {host: a}}\n", "the default system 'x' is not defined", "line 1"),
+                 ("systems:\n  orders: &a {<<: *a}\n", "system 'orders' has no flags", "line 2"),
                  ("instances: {}\n", "has no 'systems'", "line 1"),
                  ("systems: [\n", "cannot read the configuration file", "line 2"),
                  ("[" * 100_000, "cannot read the configuration file", "")]

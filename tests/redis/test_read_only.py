@@ -3,7 +3,6 @@ import unittest
 
 from asking import Asking
 from command_coverage import changing_commands
-from program import REDISCTL
 from servers import Server
 
 # What a command needs to be understood; a new one that needs something is to be added here.
@@ -14,7 +13,7 @@ ARGUMENTS = {"config set": ["hz", "20"], "flush": ["--all"], "heal": ["--apply"]
 
 class ReadOnly(Asking):
     def test_every_changing_command_refuses(self):
-        commands = changing_commands(REDISCTL)
+        commands = changing_commands()
         self.assertGreater(len(commands), 15)
         self.assertEqual(set(ARGUMENTS) - set(commands), set())
         with Server() as server:

@@ -1,16 +1,16 @@
-"""Checks that a test run has made a change with every changing command. The list comes from the program's help, so a new command is included.
+"""Checks that a test run has made a change with every changing command. The list comes from the command table, so a new command is included.
 
-usage: command_coverage.py PROGRAM     after the tests, with the same $REDISCTL_TEST_RESULTS
+usage: command_coverage.py     after the tests, with the same $REDISCTL_TEST_RESULTS
 """
 import json
 import re
-import subprocess
 import sys
 from pathlib import Path
 
 import results
 
 LOG = "commands.log"
+TABLE = Path(__file__).resolve().parents[2] / "commands" / "commands.def"
 UNCHANGED = re.compile(r'"kind": ?"Plan"|"outcome": ?"noop"')
 
 
@@ -22,10 +22,13 @@ def record(arguments: list[str], code: int, output: str) -> None:
             log.write(json.dumps(arguments[:2]) + "\n")
 
 
-def changing_commands(program: Path) -> list[str]:
-    text = subprocess.run([program, "help", "all"], capture_output=True, text=True, check=True).stdout
-    section = text.partition("\nChange (")[2].partition("\n\n")[0]
-    return re.findall(r"^  (\S+(?: \S+)?)  +[A-Z]", section, re.MULTILINE)
+def command_table() -> dict[str, str]:
+    """The group of each command."""
+    return dict(re.findall(r'^(?:COMMAND|VARIANT)\(\w+, "([^"]+)", (\w+)', TABLE.read_text(), re.MULTILINE))
+
+
+def changing_commands() -> list[str]:
+    return [name for name, group in command_table().items() if group == "change"]
 
 
 def uncovered(commands: list[str], log: Path) -> list[str]:
@@ -33,8 +36,8 @@ def uncovered(commands: list[str], log: Path) -> list[str]:
     return [command for command in commands if not any(words[:len(command.split())] == command.split() for words in runs)]
 
 
-def main(program: Path) -> int:
-    commands = changing_commands(program)
+def main() -> int:
+    commands = changing_commands()
     missing = uncovered(commands, results.directory() / LOG)
     if missing:
         print(f"No test made a change with: {', '.join(missing)}. Add a short test of each to tests/tiers/quick.txt.")
@@ -43,4 +46,4 @@ def main(program: Path) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(Path(sys.argv[1])))
+    sys.exit(main())

@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+import command_coverage
 import results
 
 LOG = "provoked-hints.jsonl"
@@ -74,8 +75,7 @@ def with_values(line: str) -> str:
 
 def problems(build: Path, entries: set[tuple[str, str, bool]]) -> tuple[int, list[str]]:
     """The number of commands, and what is wrong with them. "redisctl" that no command follows is the subject of a sentence."""
-    listing = subprocess.run([build / "redisctl", "help", "all"], capture_output=True, text=True, check=True).stdout
-    names = {*re.findall(r"^  ([a-z-]+)", listing, re.MULTILINE), "switchover", "promote-replica"}
+    names = {name.split()[0] for name in command_coverage.command_table()}
     commands = sorted(entry for entry in entries if entry[0] != "redisctl" or entry[1].split(" ")[0] in names)
     lines = "".join(with_values(line).replace("\n", " ") + "\n" for _, line, _ in commands)
     parsed = subprocess.run([build / "tests/parse_hints"], input=lines, capture_output=True, text=True, check=True).stdout.splitlines()

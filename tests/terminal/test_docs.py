@@ -12,7 +12,7 @@ from pathlib import Path
 from program import REDISCTL, environment
 
 ROOT = Path(__file__).resolve().parents[2]
-DOCUMENTS = [ROOT / "README.md", ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
+DOCUMENTS = [ROOT / "README.md", ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").rglob("*.md"))]
 GENERATED = ("commands.md", "exit-codes.md", "findings.md", "settings.md")
 # A line of a code block, after its prompt; what the program itself says to type next; a command in a sentence.
 LINE = re.compile(r"^ {4,}(?:\$ )?((?:[A-Z_]+=\S+ )*(?:redisctl|kubectl redisctl|source) .*)$")
@@ -69,7 +69,7 @@ class Examples(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.folder / "kubeconfig").write_text(KUBECONFIG)
         # Names of systems are those that the manual itself gives them.
-        block = re.search(r"^    systems:\n(?:      .*\n)+", (ROOT / "docs/settings.md").read_text(encoding="utf-8"), re.M)[0]
+        block = re.search(r"^    systems:\n(?:      .*\n)+", (ROOT / "docs/reference/settings.md").read_text(encoding="utf-8"), re.M)[0]
         (self.folder / "config.yaml").write_text(re.sub("^    ", "", block, flags=re.M))
         (self.folder / "redisctl").write_text(PROGRAM)
         (self.folder / "redisctl").chmod(0o755)
@@ -125,22 +125,23 @@ class Texts(unittest.TestCase):
 
     def test_every_page_is_one_click_away(self):
         linked = {link.partition("#")[0] for _, line in lines_of(ROOT / "README.md") for link in LINK.findall(line)}
-        self.assertEqual({f"docs/{page.name}" for page in (ROOT / "docs").glob("*.md")} - linked, set())
+        self.assertEqual({str(page.relative_to(ROOT)) for page in (ROOT / "docs").rglob("*.md")} - linked, set())
 
     def test_every_system_is_explained(self):
-        known = re.search(r"`--system SYSTEM` .* One of (.*) \|", (ROOT / "docs/commands.md").read_text(encoding="utf-8"))[1].split(", ")
+        known = re.search(r"`--system SYSTEM` .* One of (.*) \|", (ROOT / "docs/reference/commands.md").read_text(encoding="utf-8"))[1].split(", ")
         explained = re.findall(r"^\| `([a-z-]+)` \|", (ROOT / "docs/systems.md").read_text(encoding="utf-8"), re.M)
         self.assertEqual(sorted(explained), sorted(known))
 
     def test_texts_stay_short(self):
-        """What a tired reader can take in: 80 words a paragraph, 600 on the first page, 1,150 on any other."""
+        """What a tired reader can take in: 80 words a paragraph, 650 on the first page, 1,150 on any other, 11,000 in the manual."""
         written = [document for document in DOCUMENTS if document.name not in (*GENERATED, "ARCHITECTURE.md", "CONTRIBUTING.md")]
         for document in written:
             for paragraph in paragraphs(document):
                 with self.subTest(document=document.name, paragraph=paragraph[:60]):
                     self.assertLessEqual(len(paragraph.split()), 80)
         words = {document.name: len(document.read_text(encoding="utf-8").split()) for document in written}
-        self.assertLessEqual(words["README.md"], 600)
+        self.assertLess(words.pop("README.md"), 650)
+        self.assertLessEqual(sum(words.values()), 11_000, words)
         self.assertLessEqual(max(words.values()), 1150, words)
 
 

@@ -13,6 +13,7 @@ from program import REDISCTL, environment
 
 ROOT = Path(__file__).resolve().parents[2]
 UPDATE = os.environ.get("UPDATE_GOLDEN") == "1"
+PATH = f"{REDISCTL.parent}:{os.environ['PATH']}"
 COMPLETIONS = {"bash": "redisctl.bash", "zsh": "_redisctl", "fish": "redisctl.fish"}
 
 
@@ -55,11 +56,7 @@ class Generated(unittest.TestCase):
     def test_the_reference_pages_are_fresh(self):
         pages = [page for page in answer("man").split() if page.endswith(".md")]
         self.assertEqual(pages, ["commands.md", "exit-codes.md", "findings.md", "settings.md"])
-        for page in pages:
-            with self.subTest(page):
-                if UPDATE:
-                    (ROOT / "docs" / page).write_text(answer("man", page), encoding="utf-8")
-                self.assertEqual((ROOT / "docs" / page).read_text(encoding="utf-8"), answer("man", page))
+        self.check_folder("docs/reference", {page: answer("man", page) for page in pages})
 
     def test_the_findings_are_documented_as_explain_has_them(self):
         rows = answer("man", "findings.md").replace("\\|", "|").splitlines()
@@ -93,7 +90,7 @@ class Generated(unittest.TestCase):
 
     def test_the_version_is_one_line(self):
         version = next(line.split()[2] for line in (ROOT / "CMakeLists.txt").read_text().splitlines() if line.startswith("project("))
-        self.assertEqual(answer("--version"), f"redisctl {version}\n")
+        self.assertRegex(answer("--version"), rf"^redisctl {version} \(([0-9a-f]{{7,}}(-dirty)?|unknown)\)\n$")
 
 
 class Scripts(unittest.TestCase):
@@ -108,7 +105,7 @@ class Scripts(unittest.TestCase):
             _redisctl
             printf '%s\\n' "${{COMPREPLY[@]}}"
         """
-        done = subprocess.run(["bash", "--norc", "-c", script], env=environment(REDISCTL=str(REDISCTL)), capture_output=True, text=True, timeout=30)
+        done = subprocess.run(["bash", "--norc", "-c", script], env=environment(REDISCTL=str(REDISCTL), PATH=PATH), capture_output=True, text=True, timeout=30)
         self.assertEqual(done.stderr, "")
         return done.stdout.split()
 
@@ -123,15 +120,16 @@ class Scripts(unittest.TestCase):
                                "redisctl redis-status --fail-on w": ["warning"],
                                "redisctl role --fail": [],
                                "redisctl hap": ["haproxy"],
-                               "redisctl haproxy ": ["check", "generate"],
+                               "redisctl haproxy ": ["generate", "check"],
                                "redisctl -n x haproxy g": ["generate"],
                                "redisctl haproxy generate --wri": ["--write-port"],
                                "redisctl haproxy check --off": ["--offline"],
-                               "redisctl sentinel ": ["masters", "replicas", "sentinels", "check", "reset", "set", "sync"],
+                               "redisctl sentinel ": ["masters", "replicas", "sentinels", "check", "set", "sync", "reset"],
                                "redisctl -n x sentinel ch": ["check"],
                                "redisctl sentinel -n x check --fail": ["--fail-on"],
                                "redisctl sentinel reset --ov": ["--override"],
                                "redisctl sentinel --fail": [],
+                               "redisctl monitor --ma": ["--master", "--master-name"],
                                "redisctl completion ": ["bash", "zsh", "fish"],
                                "redisctl help exit": ["exit-codes"],
                                "redisctl schema Repl": ["ReplicaLag", "ReplicationInfo"],
@@ -155,7 +153,7 @@ class Scripts(unittest.TestCase):
                                "redisctl haproxy ": ["check", "generate"], "redisctl haproxy check --off": ["--offline"], "redisctl sentinel check --off": [],
                                "redisctl sentinel ": ["check", "masters", "replicas", "reset", "sentinels", "set", "sync"], "redisctl sentinel check --fail": ["--fail-on"], "redisctl sentinel --fail": []}.items():
             with self.subTest(line):
-                done = subprocess.run(["fish", "--no-config", "-c", f"source {ROOT}/completions/redisctl.fish; complete -C '{line}'"], capture_output=True, text=True, timeout=30)
+                done = subprocess.run(["fish", "--no-config", "-c", f"source {ROOT}/completions/redisctl.fish; complete -C '{line}'"], env=environment(PATH=PATH), capture_output=True, text=True, timeout=30)
                 self.assertEqual(sorted(offer.split("\t")[0] for offer in done.stdout.splitlines()), expected)
 
     def test_man_pages_are_good_roff(self):

@@ -158,7 +158,7 @@ class Known(Completing):
 
     def test_words_flags_and_choices(self):
         for line, expected in {"repl": ["replica-lag", "replication-info"], "-n x statu": ["status"], "status -o j": ["json", "jsonpath="], "status --output=y": ["yaml"], "--via=d": ["direct"],
-                               "lag --max": ["--max-bytes", "--max-seconds"], "redis-status --fail-on w": ["warning"], "haproxy ": ["check", "generate"],
+                               "lag --max": ["--max-bytes", "--max-seconds"], "redis-status --fail-on w": ["warning"], "haproxy ": ["generate", "check"],
                                "-n x haproxy g": ["generate"], "haproxy check --off": ["--offline"], "sentinel ch": ["check"], "sentinel -n x check --fail": ["--fail-on"],
                                "completion ": ["bash", "zsh", "fish"], "schema ReplicaL": ["ReplicaLag"], "explain NO_M": ["NO_MASTER"], "completion bash ": []}.items():
             with self.subTest(line):
@@ -211,6 +211,7 @@ class Shells(Completing):
                                    f"redisctl ping --host {master.address} 127.0": f"redisctl ping --host {master.address} {master.address} ",
                                    f"redisctl --host {master.address} replica-l": f"redisctl --host {master.address} replica-lag ",
                                    f"redisctl --context {BLUE[:-2]}": f"redisctl --context {BLUE} ",
+                                   f"redisctl status --kubeconfig {ROOT}/CMakeLi": f"{ROOT}/CMakeLists.txt",
                                    "redisctl haproxy che": "redisctl haproxy check "}.items():
                 with self.subTest(line):
                     self.offered(keyboard, line, expected)

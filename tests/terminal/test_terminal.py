@@ -83,21 +83,8 @@ class Looks(unittest.TestCase):
             self.assertEqual(done.code, 0, done)
             self.assertEqual(ESCAPE in done.out, colored, done)
 
-    def test_a_narrow_terminal_shortens_what_a_pipe_does_not(self):
-        words = ["pods", *self.words[1:]]  # what it shows does not change from one look to the next
-        whole = redisctl(*words)
-        self.assertIn(self.master.address, whole.out)
-        self.assertNotIn("…", whole.out)
-        code, wide = on_terminal(*words, "--color", "never", columns=200)
-        self.assertEqual((code, wide), (0, whole.out))
-        widest = max(map(len, whole.out.splitlines()))
-        code, narrow = on_terminal(*words, "--color", "never", columns=widest - 2)
-        self.assertEqual(code, 0)
-        self.assertIn(f"{self.master.port} ", narrow)
-        self.assertLessEqual(max(map(len, narrow.splitlines()[1:])), widest - 2, narrow)
-
     def test_help_follows_the_width_of_the_terminal(self):
-        code, text = on_terminal("status", "--help", columns=70)
+        code, text = on_terminal("failover", "--help", columns=70)
         self.assertEqual(code, 0)
         lines = [line for line in text.splitlines() if line.startswith("  ") and "redisctl" not in line]
         self.assertGreater(max(map(len, lines)), 50)

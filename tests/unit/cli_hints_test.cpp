@@ -95,6 +95,17 @@ TEST_CASE("again repeats the typed line with one more flag") {
     CHECK(rendered(confirm, typed({std::string(not_repeatable)}), "config set") == "run it again with --confirm shop");
 }
 
+TEST_CASE("a named system stands for its flags, unless the hint is for another target") {
+    Globals globals = staging();
+    globals.system_name = "payments";
+    globals.system_flags = {"--context", "--namespace", "--instance"};
+    globals.redis.user = "typed";
+    CHECK(rendered(Hint("heal", "-n", "shop", "--instance", "cart"), globals) ==
+          "redisctl heal --user typed --instance payments");
+    CHECK(rendered(Hint("heal", "-n", "other"), globals) ==
+          "redisctl heal -n other --context staging --instance cart --user typed");
+}
+
 TEST_CASE("a plugin of kubectl names itself so") {
     CHECK(rendered(Hint("status"), staging(), "status", "kubectl redisctl") ==
           "kubectl redisctl status --context staging --namespace shop --instance cart");

@@ -1,5 +1,5 @@
 #include "cli/parser.h"
-#include "session/command.h"
+#include "commands/command.h"
 
 #include <doctest/doctest.h>
 
@@ -20,15 +20,15 @@ std::shared_ptr<Seen> seen;
 
 void bind_lag(Spec& spec) {
     seen = std::make_shared<Seen>();
-    spec.options = {{"--max,-m", "SIZE", "Limit", &seen->max},
+    spec.options = {{"-m,--max,--most", "SIZE", "Limit", &seen->max},
                     {"--tag", "TAG", "Tags", &seen->tags},
                     {"--dry-run", "", "Change nothing", &seen->dry}};
-    spec.positionals = {{"NODE", "Nodes", &seen->nodes, false, true, "node"}};
+    spec.positionals = {{"NODE", "Nodes", &seen->nodes, false, true}};
 }
 
 void bind_exec(Spec& spec) {
     seen = std::make_shared<Seen>();
-    spec.positionals = {{"NODE", "The node", &seen->nodes, true, false, "node"}};
+    spec.positionals = {{"NODE", "The node", &seen->nodes, true, false}};
     spec.rest_is_argv = true;
     spec.rest = &seen->rest;
 }
@@ -45,7 +45,7 @@ void bind_group(Spec& spec) {
 void bind_reset(Spec& spec) {
     seen = std::make_shared<Seen>();
     spec.options = {{"--wait", "DURATION", "How long", &seen->max}};
-    spec.positionals = {{"NODE", "Nodes", &seen->nodes, false, true, "node"}};
+    spec.positionals = {{"NODE", "Nodes", &seen->nodes, false, true}};
 }
 
 void never(Spec&) {
@@ -138,6 +138,7 @@ TEST_CASE("the first word of a command of two may be a command too") {
 TEST_CASE("values come as they were typed, however they are attached") {
     for (const auto& words : std::vector<std::vector<const char*>>{{"lag", "--max", "1MiB"},
                                                                    {"lag", "--max=1MiB"},
+                                                                   {"lag", "--most", "1MiB"},
                                                                    {"lag", "-m", "1MiB"},
                                                                    {"lag", "-m1MiB"},
                                                                    {"lag", "-m=1MiB"},
@@ -150,7 +151,7 @@ TEST_CASE("values come as they were typed, however they are attached") {
         REQUIRE(parse_words({"lag", "--max", value, "--tag", value, "--tag", "z"}));
         CHECK(seen->max == value);
         CHECK(seen->tags == std::vector<std::string>{value, "z"});
-        REQUIRE(parse_words({"lag", (std::string("--max=") + value).c_str(), "node"}));
+        REQUIRE(parse_words({"lag", (std::string("--max=") + value).c_str()}));
         CHECK(seen->max == value);
         CHECK(seen->nodes == std::vector<std::string>{"node"});
     }

@@ -10,6 +10,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 using namespace redisctl;
@@ -36,10 +37,8 @@ std::vector<std::string> shell_words(const std::string& line) {
 
 }  // namespace
 
-TEST_CASE("commands are sorted, and no two answer to the same word") {
+TEST_CASE("no two commands answer to the same word") {
     const Commands& commands = all_commands();
-    CHECK(std::is_sorted(commands.begin(), commands.end(),
-                         [](const Command* a, const Command* b) { return a->name < b->name; }));
     std::set<std::string> words;
     for (const Command* command : commands) {
         CHECK(words.insert(std::string(command->name)).second);
@@ -122,5 +121,31 @@ TEST_CASE("the kind that a command names has a schema") {
         CAPTURE(command->name);
         CHECK(command->kind.empty() == (command->uses == Uses::nothing));
         if (!command->kind.empty()) CHECK(schema::text_of(command->kind));
+    }
+}
+
+TEST_CASE("help all has at most 60 entries and names every command, and no command's help exceeds 40 lines") {
+    const Commands& commands = all_commands();
+    CHECK(std::ranges::count_if(commands, [](const Command* one) { return one->variant_of.empty(); }) <= 60);
+    const std::string all = topic_help("all", 200);
+    for (const Command* command : commands) {
+        CAPTURE(command->name);
+        CHECK(all.find(command->name) != std::string::npos);
+        for (const size_t width : {size_t{80}, size_t{100}})
+            CHECK(std::ranges::count(command_help(*command, commands, width), '\n') <= 40);
+    }
+}
+
+TEST_CASE("a flag takes the same kind of value in every command, and no released spelling is shown") {
+    std::map<std::string, std::string> values;
+    for (const Command* command : all_commands()) {
+        const std::string help = command_help(*command, all_commands(), 200) + ' ';
+        for (const Option& option : shown_spec(*command, all_commands()).options) {
+            CAPTURE(command->name);
+            CAPTURE(option.names);
+            const std::vector<std::string> shown = shown_flag_names(option), names = flag_names(option);
+            CHECK(values.try_emplace(shown.back(), option.value).first->second == option.value);
+            for (size_t i = shown.size(); i < names.size(); i++) CHECK(help.find(names[i] + ' ') == std::string::npos);
+        }
     }
 }

@@ -1,0 +1,153 @@
+#include "cli/named_systems.h"
+
+#include "base/text.h"
+#include "cli/flags.h"
+#include "kube/login/local_file.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <yaml-cpp/yaml.h>
+
+#include <algorithm>
+#include <array>
+#include <exception>
+
+#include <unistd.h>
+
+namespace redisctl::cli {
+
+namespace {
+
+constexpr size_t max_config_bytes = 1 << 20;
+constexpr int max_merges = 16;  // an anchor can refer to itself
+
+class ConfigReader {
+  public:
+    ConfigReader(std::string path, std::string home) : home_(std::move(home)) {
+        file_.path = std::move(path);
+        TypedFlags unused;
+        for (const FlagGroup& group : shared_flags(unused, Uses::target, Group::judge))
+            if (group.title != kOutputFlags) known_.add(group.options);
+        known_.add({{"--dir", "DIR", "", &unused.config}});
+    }
+
+    Result<NamedSystems> read(const YAML::Node& root) {
+        if (root.IsNull()) return file_;
+        const YAML::Node systems = root.IsMap() ? root["systems"] : YAML::Node();
+        if (!systems.IsDefined() || !systems.IsMap())
+            return invalid(root, "the configuration file has no 'systems'",
+                           "for example: systems: {orders: {host: db1:6379}}");
+        for (const auto& entry : systems) {
+            if (file_.find(entry.first.Scalar()) != nullptr)
+                return invalid(entry.first, fmt::format("system '{}' is defined twice", entry.first.Scalar()));
+            TRY(read_system(file_.systems.emplace_back(NamedSystem{entry.first.Scalar(), {}, {}}), entry.second));
+        }
+        if (const YAML::Node name = root["default"]) {
+            file_.default_name = name.Scalar();
+            if (file_.find(file_.default_name) == nullptr)
+                return invalid(name, fmt::format("the default system '{}' is not defined", file_.default_name),
+                               fmt::format("use one of: {}", fmt::join(file_.names(), ", ")));
+        }
+        return file_;
+    }
+
+  private:
+    tl::unexpected<Error> invalid(const YAML::Node& node, std::string message, std::string hint = {}) const {
+        return fail(ErrorCode::usage, std::move(message), fmt::format("{}, line {}", file_.path, node.Mark().line + 1),
+                    hint.empty() ? "correct the file, or ignore it with --config /dev/null" : std::move(hint));
+    }
+
+    Result<void> read_system(NamedSystem& system, const YAML::Node& fields) {
+        merges_ = 0;
+        TRY(read_fields(system, fields));
+        const auto has = [&](std::string_view flag) { return std::ranges::count(system.flags, flag, &Word::name) > 0; };
+        if (system.flags.empty()) return invalid(fields, fmt::format("system '{}' has no flags", system.name), example);
+        if (has("--host") || has("--sentinel")) system.flags.push_back({Word::Kind::flag, "--instance", system.name});
+        for (const Word& flag : system.flags)
+            if (flag.name == "--dir") system.dir = *flag.value;
+        std::erase_if(system.flags, [](const Word& flag) { return flag.name == "--dir"; });
+        return {};
+    }
+
+    Result<void> read_fields(NamedSystem& system, const YAML::Node& fields) {
+        if (!fields.IsMap() || merges_++ > max_merges)
+            return invalid(fields, fmt::format("system '{}' has no flags", system.name), example);
+        if (const YAML::Node merged = fields["<<"]) TRY(read_fields(system, merged));
+        for (const auto& field : fields) {
+            const std::string key = field.first.Scalar(), flag = "--" + key;
+            if (key == "<<") continue;
+            if (!known_.has(flag)) {
+                const auto meant = nearest(key, known_.long_names());
+                return invalid(field.first,
+                               fmt::format("system '{}' has an unknown flag '{}'{}", system.name, key,
+                                           meant ? fmt::format("; did you mean '{}'?", *meant) : std::string()),
+                               "redisctl help flags");
+            }
+            std::erase_if(system.flags, [&](const Word& merged) { return merged.name == flag; });
+            if (!field.second.IsSequence()) TRY(add(system, flag, field.second));
+            if (field.second.IsSequence())
+                for (const YAML::Node& value : field.second) TRY(add(system, flag, value));
+        }
+        return {};
+    }
+
+    Result<void> add(NamedSystem& system, const std::string& flag, const YAML::Node& value) const {
+        if (!value.IsScalar()) return invalid(value, fmt::format("{} of system '{}' has no value", flag, system.name));
+        const std::string& text = value.Scalar();
+        bool is_set = false;
+        if (known_.takes_value(flag))
+            system.flags.push_back(
+                {Word::Kind::flag, flag, text.starts_with("~/") && !home_.empty() ? home_ + text.substr(1) : text});
+        else if (!YAML::convert<bool>::decode(value, is_set))
+            return invalid(value, fmt::format("{} of system '{}' must be true or false", flag, system.name));
+        if (is_set) system.flags.push_back({Word::Kind::flag, flag, std::nullopt});
+        return {};
+    }
+
+    static constexpr const char* example = "for example: orders: {host: db1:6379}";
+    std::string home_;
+    KnownFlags known_;
+    NamedSystems file_;
+    int merges_ = 0;
+};
+
+}  // namespace
+
+const NamedSystem* NamedSystems::find(std::string_view name) const {
+    const auto found = std::ranges::find(systems, name, &NamedSystem::name);
+    return found == systems.end() ? nullptr : &*found;
+}
+
+std::vector<std::string> NamedSystems::names() const {
+    std::vector<std::string> all(systems.size());
+    std::ranges::transform(systems, all.begin(), &NamedSystem::name);
+    return all;
+}
+
+Result<NamedSystems> read_named_systems(const std::string& path, const Environment& environment) {
+    const auto variable = [&](const char* name) { return environment(name).value_or(""); };
+    std::string file = path.empty() ? variable("REDISCTL_CONFIG") : path;
+    const bool is_named = !file.empty();
+    if (!is_named) {
+        const std::string directory = variable("XDG_CONFIG_HOME");
+        if (directory.empty() && variable("HOME").empty()) return NamedSystems{};
+        file = (directory.empty() ? variable("HOME") + "/.config" : directory) + "/redisctl/config.yaml";
+    }
+    // A container may run with the HOME of another user, which it cannot enter.
+    if (!is_named && ::access(file.c_str(), F_OK) != 0) return NamedSystems{file, {}, {}};
+    TRY_ASSIGN(const std::string text, kube::read_local_text(file, max_config_bytes));
+    try {
+        return ConfigReader(file, variable("HOME")).read(YAML::Load(text));
+    } catch (const std::exception& error) {
+        return fail(ErrorCode::usage, "cannot read the configuration file", fmt::format("{}: {}", file, error.what()),
+                    "check that it is valid YAML, or ignore it with --config /dev/null");
+    }
+}
+
+bool selects_target(std::string_view flag) {
+    constexpr std::array<std::string_view, 8> flags{"--host", "--sentinel",       "-n",        "--namespace",
+                                                    "-A",     "--all-namespaces", "--context", "--kubeconfig"};
+    return std::ranges::count(flags, flag) > 0;
+}
+
+}  // namespace redisctl::cli

@@ -1,0 +1,82 @@
+// What a command declares: its options as data, and the function that runs it. commands.def lists the commands.
+#pragma once
+
+#include "base/exit_code.h"
+#include "base/result.h"
+#include "base/text.h"
+#include "output/output.h"
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace redisctl {
+
+class Context;
+
+// cli/ makes the parser, the help, the completion and the man page from these. The targets must outlive parsing.
+struct Option {
+    using Target = std::variant<bool*, std::string*, std::vector<std::string>*>;
+    // "-n,--namespace". Long names after the first are released spellings: they are accepted, but never shown.
+    std::string names;
+    std::string value;  // the placeholder, which also selects the completion (cli/offers); empty for a switch
+    std::string help;   // one line, with a capital first letter and no final period
+    Target target;      // bool*: a switch; string*: the last value wins; vector*: repeatable
+    std::vector<std::string> choices = {};
+};
+
+struct Positional {
+    std::string name;  // the placeholder, as in Option
+    std::string help;
+    std::vector<std::string>* target;
+    bool required = false, repeatable = false;
+    std::vector<std::string> choices = {};
+};
+
+// bind_ID() fills it, the parser fills the targets, and then run() is called.
+struct Spec {
+    std::vector<Option> options;
+    std::vector<Positional> positionals;
+    std::vector<std::string> examples;  // the most useful first; a test parses each
+    std::function<Result<ExitCode>(Context&)> run;
+    // With -A, called before run() for each system in config.yaml.
+    std::function<void(Context&)> visit_named_system;
+    bool rest_is_argv = false;  // the words after -- go to `rest` unchanged
+    bool rest_is_optional = false;
+    std::vector<std::string>* rest = nullptr;
+    bool obeys_node = false;          // a changing command that does not is refused with --node
+    bool uses_default_system = true;  // false if the command finds its target in a journal
+};
+
+// look and judge accept a part of an instance's name, judge has --fail-on, and change has --dry-run, --yes, --confirm
+// and --step.
+enum class Group { look, judge, inspect, change, tool };
+enum class Uses {
+    nothing,
+    target,  // the target, connection and password flags apply, and -o
+    answer,  // -o applies, but it connects to nothing
+};
+
+struct Command {
+    std::string_view name;  // one or two words: "status", "sentinel check"
+    Group group;
+    std::string_view summary;
+    Uses uses;
+    std::vector<std::string_view> aliases;
+    void (*bind)(Spec&);
+    std::string_view kind = {};  // of the JSON document that a failure prints; empty: it prints none
+    std::string_view topic = {};
+    std::string_view variant_of = {};
+};
+
+#define TOPIC(title)
+#define COMMAND(id, ...) void bind_##id(Spec& spec);
+#define VARIANT COMMAND
+#include "commands/commands.def"
+#undef TOPIC
+#undef COMMAND
+#undef VARIANT
+
+}  // namespace redisctl
