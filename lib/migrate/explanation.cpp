@@ -1,35 +1,66 @@
 #include "migrate/explanation.h"
 
 #include "changes/plan/same_system.h"
+#include "changes/runner/new_findings.h"
 #include "migrate/history.h"
 #include "topology/findings.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 namespace redisctl::migrate {
 
 namespace {
 
+// The findings that follow from a detached master and its Sentinels.
+constexpr auto caused_by_finish = std::to_array<std::string_view>(
+    {"NO_MASTER", "MASTER_DISAGREEMENT", "ORPHAN", "REPLICA_LINK_DOWN", "REPLICA_OF_REPLICA", "LAG_UNKNOWN",
+     "HOME_DRIFT", "ROLE_LABEL_MISMATCH", "SERVICE_ROUTES_TO_REPLICA", "SERVICE_WITHOUT_ENDPOINTS", "PROXY_DOWN",
+     "SENTINEL_WATCHES_NOTHING"});
+
+// A hint with one of these would revert a role, a Sentinel or a temporary setting of the migration.
+constexpr auto reverting_hints = std::to_array<std::string_view>(
+    {"redisctl failover", "redisctl return-home", "redisctl resync-replica", "redisctl sentinel sync",
+     "redisctl password sync", "redisctl label sync", "REPLICAOF", "replicaof", "replica-priority", "masterauth",
+     "tls-replication", "bootstrapNode"});
+
+bool breaks_migration(const changes::Plan& plan, const Finding& finding) {
+    const auto suggests = [&](std::string_view text) { return finding.hint.find(text) != std::string::npos; };
+    if (suggests("redisctl heal")) return true;
+    return (finding.node.empty() || changes::is_intended(plan, finding)) &&
+           std::ranges::any_of(reverting_hints, suggests);
+}
+
+// nullopt if neither the old master nor one of its Sentinels is still as `finish` left it.
+std::optional<Finding> finished_finding(const changes::Plan& plan, const topology::Picture& picture) {
+    const auto detach = std::ranges::find(plan.steps, "let-go", &changes::Step::id);
+    if (detach == plan.steps.end()) return std::nullopt;
+    const auto finding = [&](const std::string& node, std::string message) {
+        return Finding{"MIGRATION_FINISHED", Severity::warning, picture.full_name(), node, std::move(message), ""};
+    };
+    for (const topology::NodePicture& node : picture.nodes)
+        // Under an operator the port is the node's own (parking_of).
+        if (node.view && !is_among(plan.new_nodes, node.name) && node.view->master_host == redis::parking_host &&
+            (redis::is_parked(*node.view) || node.view->master_port == node.view->tcp_port))
+            return finding(node.name, fmt::format("{} was migrated to {}: it is read-only and can be shut down",
+                                                  node.name, plan.master));
+    for (const topology::SentinelPicture& sentinel : picture.sentinels)
+        if (sentinel.view && !sentinel.master &&
+            std::ranges::count(plan.steps, "unwatch-" + sentinel.name, &changes::Step::id) > 0)
+            return finding(sentinel.name, fmt::format("{} was migrated to {}: Sentinel {} no longer monitors it",
+                                                      detach->node, plan.master, sentinel.name));
+    return std::nullopt;
+}
+
 // nullopt if the nodes no longer are as this change has left them.
 std::optional<Finding> migration_finding(const changes::Plan& plan, const topology::Picture& picture) {
     if (plan.command == cancel_command) return std::nullopt;
-    if (plan.command == finish_command) {
-        const auto parked = std::ranges::find_if(picture.nodes, [&](const topology::NodePicture& node) {
-            return node.view && redis::is_parked(*node.view) && !is_among(plan.new_nodes, node.name);
-        });
-        if (parked == picture.nodes.end()) return std::nullopt;
-        return Finding{
-            "MIGRATION_FINISHED",
-            Severity::warning,
-            picture.full_name(),
-            parked->name,
-            fmt::format("{} was migrated to {}: it is read-only, and can be shut down", parked->name, plan.master),
-            ""};
-    }
+    if (plan.command == finish_command) return finished_finding(plan, picture);
     const Sides sides = sides_in(plan);
     const std::string& follower = sides.stage == Stage::moved ? sides.source : sides.target;
     const auto node = std::ranges::find(picture.nodes, follower, &topology::NodePicture::name);
@@ -45,6 +76,21 @@ std::optional<Finding> migration_finding(const changes::Plan& plan, const topolo
 
 }  // namespace
 
+void explain_migration(const changes::Plan& plan, topology::Picture& picture) {
+    std::optional<Finding> explanation = migration_finding(plan, picture);
+    if (!explanation) return;
+    const bool has_new_master = std::ranges::count(picture.nodes, plan.master, &topology::NodePicture::name) > 0;
+    if (plan.command == finish_command)
+        std::erase_if(picture.findings, [&](const Finding& finding) {
+            return std::ranges::count(caused_by_finish, finding.code) > 0 &&
+                   (changes::is_intended(plan, finding) || !has_new_master);
+        });
+    for (Finding& finding : picture.findings)
+        if (breaks_migration(plan, finding)) finding.hint.clear();
+    picture.findings.insert(picture.findings.begin(), std::move(*explanation));
+    topology::judge(picture);
+}
+
 void explain_migrations(Context& context, Look& seen) {
     const std::vector<changes::Recorded> recorded = recorded_migrations(context.environment());
     for (size_t i = 0; i < seen.pictures.size() && !recorded.empty(); i++) {
@@ -53,18 +99,7 @@ void explain_migrations(Context& context, Look& seen) {
         system.context = context.kube_context();
         const auto last = std::ranges::find_if(
             recorded, [&](const changes::Recorded& change) { return changes::concerns(change, system); });
-        if (last == recorded.end() || !last->ended) continue;
-        std::optional<Finding> finding = migration_finding(last->plan, picture);
-        if (!finding) continue;
-        // Only the nodes beside the master are to be repaired: the others are as the migration has set them.
-        const changes::Plan& plan = last->plan;
-        for (Finding& other : picture.findings)
-            if (plan.command == finish_command || other.hint_command == "heal" ||
-                (other.node != plan.to && !(is_among(plan.others, other.node) &&
-                                            is_among(plan.new_nodes, other.node) == is_among(plan.new_nodes, plan.to))))
-                other.hint.clear();
-        picture.findings.insert(picture.findings.begin(), std::move(*finding));
-        topology::judge(picture);
+        if (last != recorded.end() && last->ended) explain_migration(last->plan, picture);
     }
 }
 

@@ -1,12 +1,18 @@
 // What `status` and `doctor` say of a system that is, or was, part of a migration from this machine.
 #pragma once
 
+#include "changes/plan/plan.h"
 #include "session/context.h"
 #include "session/look.h"
+#include "topology/picture.h"
 
 namespace redisctl::migrate {
 
-// Adds a finding that explains the state, and removes the hints that would tear the migration apart.
+// Adds a finding that explains the state, and removes the hints that would break the migration. After `finish` it
+// replaces the findings that only describe the read-only old instance.
 void explain_migrations(Context& context, Look& seen);
+
+// The same for one instance, given the plan of its last migration command. Pure.
+void explain_migration(const changes::Plan& plan, topology::Picture& picture);
 
 }  // namespace redisctl::migrate

@@ -229,6 +229,10 @@ class There(Migrating):
                 self.assertEqual(findings[0]["code"], code, verb)
                 self.assertNotIn("heal", str([finding["hint"] for finding in findings]), verb)
         self.assertEqual(self.start("status", nodes=[target, replicas[1]]).finish().code, 0)
+        for node in source, replicas[0]:
+            answer = self.start("status", nodes=[node]).finish()
+            self.assertEqual((answer.code, [finding["code"] for finding in answer.document["findings"]]), (0, ["MIGRATION_FINISHED"]), answer)
+            self.assertIn(f"degraded: {source.address} was migrated to {target.address}", answer.document["items"][0]["verdict"])
 
     def test_carried_by_redisctl(self):
         """As where no network leads from one to the other: each follows a port of the relay, which also translates, and is killed in the middle.
@@ -498,6 +502,9 @@ class Watched(Migrating):
         self.assertEqual([one.command("SENTINEL", "MASTERS") for one in sentinels], [[], [], []])
         self.assertTrue(is_master(target))
         self.assertEqual(source.info()["master_port"], "1")
+        answer = self.start("status", *named).finish()
+        self.assertEqual([(finding["code"], finding["hint"]) for finding in answer.document["findings"]], [("MIGRATION_FINISHED", None)], answer)
+        self.assertIn(f"{source.address} was migrated to {target.address}", answer.document["findings"][0]["message"])
 
 
 class Refused(Migrating):
