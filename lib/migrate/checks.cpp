@@ -277,8 +277,12 @@ Result<void> override_start_checks(std::vector<Check>& checks, const std::vector
     return failover::apply_overrides(checks, overrides, names);
 }
 
+bool drops_expiring_keys(const redis::NodeView& replica, const redis::NodeView& master) {
+    return failover::at_least(replica.version, "6.2") == false && failover::at_least(master.version, "7.0") == true;
+}
+
 // A newer master replicates some old commands in a new form (redis src/t_hash.c hincrbyfloatCommand, src/t_stream.c
-// streamPropagateGroupID).
+// streamPropagateGroupID and streamPropagateConsumerCreation).
 void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<Check>& out) {
     Verdicts way_back(out, "way-back", sides.source, "can replicate all writes from the new master",
                       "after the first such command `migrate back` is refused, because the old system lacks its data");
@@ -287,14 +291,21 @@ void check_way_back(const failover::Facts& facts, const Sides& sides, std::vecto
     const auto has_hsetex = [](const health::Inspection& server) {
         return server.command("hsetex") != nullptr && server.command("hsetex")->exists;
     };
-    const auto counts_entries_read = [&](const std::string& node) {
-        return failover::at_least(facts.view_of(node)->version, "7.0") == true;
+    const redis::NodeView &source = *facts.view_of(sides.source), &target = *facts.view_of(sides.target);
+    const auto crosses = [&](const char* version) {
+        return failover::at_least(target.version, version) == true &&
+               failover::at_least(source.version, version) != true;
     };
     std::vector<std::string> names = health::lacking_commands(*next, *old);
     for (const std::string& name : redis::commands_run(old->info))
         if ((name == "hincrbyfloat" && has_hsetex(*next) && !has_hsetex(*old)) ||
-            (name == "xreadgroup" && counts_entries_read(sides.target) && !counts_entries_read(sides.source)))
+            (name == "xreadgroup" && crosses("6.2")) || ((name == "xreadgroup" || name == "xclaim") && crosses("7.0")))
             if (!is_among(names, name)) names.push_back(name);
+    // The statistics do not show whether a SET had an expiry.
+    if (drops_expiring_keys(source, target)) {
+        names.emplace_back("set with an expiry (also setex, psetex)");
+        way_back.hint("the old instance drops such writes without an error, so `migrate back` could lose them");
+    }
     way_back.warn_unless(names.empty(), names.empty() ? "yes" : fmt::format("not {}", fmt::join(names, ", ")));
 }
 
@@ -349,7 +360,10 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     if (next == nullptr || !next->view || master == nullptr || !master->view) return checks;
     const auto refused = refused_commands(next->info);
     Verdicts stream(checks, "refused-commands", target, "none from the master's stream", way_out);
-    if (refused)
+    if (refused.value_or(0) == 0 && drops_expiring_keys(*next->view, *master->view))
+        stream.hint("such writes since the switch are lost; compare the data first: " + Hint("data-diff"))
+            .warn(fmt::format("{} drops SET with an expiry without counting it", release(*next)));
+    else if (refused)
         stream.good_if(*refused == 0, std::to_string(*refused));
     else
         stream.hint("compare some keys before you rely on it").warn(release(*next) + " does not count them");

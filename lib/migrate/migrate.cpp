@@ -221,6 +221,7 @@ class Migration {
         const std::string way_out = input.back ? fmt::format("{} lacks data: stay with {}", to, from)
                                                : sides_.line("cancel") + "\n" + sides_.line("start");
         failover::SwitchOptions options = options_.of_switch;
+        options.probe = options.probe && replicates_own_keys();
         if (failover::watched_by_sentinels(facts)) options.engine = engine_beside_sentinels(facts, to, options);
         TRY_ASSIGN(std::vector<Check> checks, switch_checks(facts, to, options, input.lending, way_out));
         std::erase_if(checks, [&](const Check& check) {
@@ -371,9 +372,15 @@ class Migration {
             if (!plan.other.hosts.empty()) plan.other.sentinels.push_back(name);
         }
         change_.examined(instance, one_->facts.picture);
-        return change_.run(
-            std::move(plan),
-            {.what = std::string(what), .consent = {std::move(warning)}, .supersedes = std::move(superseded_)});
+        return change_.run(std::move(plan), {.what = std::string(what),
+                                             .consent = {std::move(warning)},
+                                             .writes_lock_key = replicates_own_keys(),
+                                             .supersedes = std::move(superseded_)});
+    }
+
+    // Probe and lock keys have an expiry. If the old master drops one, the data check refuses the next switch.
+    bool replicates_own_keys() const {
+        return !drops_expiring_keys(*one_->facts.view_of(sides_.source), *one_->facts.view_of(sides_.target));
     }
 
     const fleet::Node& node(const std::string& name) const { return node_named(one_->facts, name); }

@@ -141,6 +141,16 @@ class There(Migrating):
                     self.assert_one_master([master, other], master)
                 self.assert_nothing_lost(writer, source)
 
+    def test_redis_6_0_drops_keys_with_an_expiry(self):
+        """Both switches warn of that, and write no such key. Without a writer the offsets are equal, so the data check sees one missing key."""
+        source, target = pair = self.pair("6.0", "valkey-8.1")
+        self.migrate("start", pair)
+        for verb, name in (("switch", "way-back"), ("back", "refused-commands"), ("switch", "way-back")):
+            check, = (one for one in self.plan(f"migrate {verb}", *self.places(pair), "--override", "latency")["checks"] if one["name"] == name)
+            self.assertEqual((check["verdict"], "with an expiry" in check["value"]), ("warn", True), check)
+            self.migrate(verb, pair)
+            self.assertEqual((source.command("DBSIZE"), target.command("DBSIZE")), (100, 100))
+
     def test_from_redis_8_to_valkey(self):
         """Valkey loads nothing of Redis 7.4 and later; redisctl translates the copy on its way. All types, and the way back. While it loads more than 2 MB
         the target sends newlines."""

@@ -55,6 +55,17 @@ TEST_CASE("An unknown pair of versions is refused unless it is overridden") {
     CHECK(verdict(checks, "format").starts_with("warn"));
 }
 
+TEST_CASE("The way back to Redis 6.0 loses keys with an expiry from 7.0 on") {
+    MigrationCase one;
+    one.world.view("redis-0").version = "6.0.16";
+    one.world.view("redis-1").version = "6.2.6";
+    CHECK(one.check("way-back") == "ok: yes");
+    one.world.view("redis-1").version = "7.0.15";
+    CHECK(one.check("way-back").starts_with("warn: not set with an expiry"));
+    one.world.view("redis-0").version = "6.2.6";
+    CHECK(one.check("way-back") == "ok: yes");
+}
+
 TEST_CASE("An ACL rule is dropped only if the user keeps the same rights") {
     CHECK(migrate::rules_of("user a on #12ab ~* (~logs:* +get) +@all") ==
           std::vector<std::string>{"on", "~*", "(~logs:* +get)", "+@all"});
