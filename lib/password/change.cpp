@@ -9,6 +9,7 @@
 #include "kube/resource.h"
 #include "password/plan.h"
 #include "redis/client_list.h"
+#include "redis/info_fields.h"
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>
@@ -48,10 +49,6 @@ bool mounts_secret(const kube::Pod& pod, const fleet::SecretRef& secret) {
 
 std::string user_or_default(std::string_view user) {
     return std::string(user.empty() ? "default" : user);
-}
-
-std::string value_in(const redis::Value& config_get) {
-    return config_get.elements.size() == 2 ? config_get.elements[1].text : std::string();
 }
 
 class PasswordChange {
@@ -169,7 +166,7 @@ class PasswordChange {
                 node.sends = settings->master_password;
             }
             if (const auto& replies = outcomes[i].replies) {
-                node.has_acl_file = !value_in((*replies)[1]).empty();
+                node.has_acl_file = !redis::config_get_value((*replies)[1]).empty();
                 TRY_ASSIGN(const auto clients, redis::read_client_list((*replies)[2]));
                 for (const redis::ConnectedClient& client : clients)
                     if (client.is_application() && user_or_default(client.user) == state.user &&
@@ -192,8 +189,8 @@ class PasswordChange {
             const fleet::SecretRef* secret = context_.password_secret(sentinels[i]);
             sentinel.shared = secret && secret_ && secret->name == secret_->name && secret->key == secret_->key;
             if (const auto& replies = outcomes[i].replies) {
-                sentinel.logs_in_as_user = user_or_default(value_in((*replies)[1])) == state.user;
-                sentinel.sends = Secret(value_in((*replies)[2]));
+                sentinel.logs_in_as_user = user_or_default(redis::config_get_value((*replies)[1])) == state.user;
+                sentinel.sends = Secret(redis::config_get_value((*replies)[2]));
             }
             state.sentinels.push_back(std::move(sentinel));
         }

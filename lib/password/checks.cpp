@@ -87,12 +87,21 @@ void check_sentinel_logins(const PasswordFacts& state, const RotateRequest& requ
                  "choose another password")
             .block("the new password has a blank or a quote");
     if (!request.sentinels && state.is_on_nodes()) return;
-    for (const SentinelLogins& sentinel : state.sentinels)
-        Verdicts(out, "sentinel-password", sentinel.name, "one, kept where the servers' is", "leave out --sentinels")
-            .good_if(sentinel.user && sentinel.count() > 0 && (!state.secret || sentinel.shared),
-                     !sentinel.user          ? sentinel.user.error().message
-                     : sentinel.count() == 0 ? "it needs none"
-                                             : "kept elsewhere");
+    for (const SentinelLogins& sentinel : state.sentinels) {
+        const Verdicts check(out, "sentinel-password", sentinel.name, "a password, stored with that of the servers",
+                             "omit --sentinels");
+        if (!sentinel.user)
+            check.block(sentinel.user.error().message);
+        else if (!sentinel.user->enabled)
+            check.hint("omit --sentinels, and rotate the Sentinels' own user separately with --acl-user NAME")
+                .block(fmt::format("user {} is disabled", state.user));
+        else if (sentinel.count() == 0)
+            check.block("no password is set");
+        else if (state.secret && !sentinel.shared)
+            check.block("stored elsewhere");
+        else
+            check.good_if(true, "set");
+    }
 }
 
 // The password to keep must be the one that was added last, and the one that replicas and Sentinels log in with.

@@ -5,6 +5,7 @@
 #include "redis/reply_error.h"
 
 #include <algorithm>
+#include <charconv>
 #include <span>
 
 #include <fnmatch.h>
@@ -135,7 +136,7 @@ std::vector<AclDenial> read_acl_log(const Value& reply) {
             if (name == "reason") denial.reason = text;
             if (name == "object") denial.object = text;
             if (name == "username") denial.user = text;
-            if (name == "age-seconds") denial.age_seconds = parse_int(text.substr(0, text.find('.'))).value_or(0);
+            if (name == "age-seconds") std::from_chars(text.data(), text.data() + text.size(), denial.age_seconds);
             if (name != "client-info") continue;
             denial.of_redisctl = text.find(" name=redisctl:") != std::string::npos;
             for (const std::string_view field : split(text, ' '))

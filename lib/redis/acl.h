@@ -5,7 +5,6 @@
 #include "base/secret.h"
 #include "redis/value.h"
 
-#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -59,7 +58,7 @@ struct AclDenial {
     std::string reason;  // auth, command, key or channel
     std::string object, user;
     std::string client;  // the address of the last client that was denied
-    int64_t age_seconds = 0;
+    double age_seconds = 0;  // exact to the millisecond
     bool of_redisctl = false;
 };
 

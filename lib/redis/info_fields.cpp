@@ -48,6 +48,10 @@ Result<InfoFields> read_pairs(const Value& reply, std::string_view command) {
     return fields;
 }
 
+std::string config_get_value(const Value& reply) {
+    return reply.elements.size() == 2 ? reply.elements[1].text : std::string();
+}
+
 std::string text_of(const InfoFields& fields, std::string_view key) {
     auto field = fields.find(key);
     return field == fields.end() ? std::string() : field->second;

@@ -247,10 +247,12 @@ class Logins(Rotating):
         nodes = self.protected(replicas=1)
         self.rotate(nodes)
         self.log_in_with(NEW, nodes)
-        with Client(nodes[1], PASSWORD):
-            change = self.change("password rotate", "--finish", "--yes", nodes=nodes, code=8, outcome="rolled-back")
-        self.assert_says(change, "LOGINS_FAIL", "127.0.0.1:")
-        self.assertTrue(all(lets_in(node, PASSWORD) and lets_in(node, NEW) for node in nodes))
+        for trial in (), ("--trial", "500ms"):
+            with Client(nodes[1], PASSWORD):
+                change = self.change("password rotate", "--finish", *trial, "--yes", nodes=nodes, code=8, outcome="rolled-back")
+            self.assert_says(change, "LOGINS_FAIL", "127.0.0.1:")
+            self.assertTrue(all(lets_in(node, PASSWORD) and lets_in(node, NEW) for node in nodes))
+        self.change("password rotate", *FINISH, nodes=nodes)  # failed logins from before the trial do not count
 
 
 class Refused(Rotating):

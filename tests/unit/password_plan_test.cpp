@@ -88,6 +88,15 @@ TEST_CASE("--sentinels adds no step to an instance without Sentinels") {
           step_ids(plan_rotate(state, {"/new-password", false, false})));
 }
 
+TEST_CASE("--sentinels names a user that is disabled on a Sentinel") {
+    PasswordFacts state = with_passwords(FactsWorld(), {"old"});
+    state.sentinels.push_back({{"sentinel-0", redis::UserPasswords{false, {}}}});
+    const RotateRequest request{"/new-password", false, true};
+    CHECK(verdict(rotate_checks(state, request), "sentinel-password") == "block: user default is disabled");
+    state.sentinels.front().user->enabled = true;
+    CHECK(verdict(rotate_checks(state, request), "sentinel-password") == "block: no password is set");
+}
+
 TEST_CASE("A sync is refused if only nodes with another password answer") {
     FactsWorld world;
     world.silence("redis-1");

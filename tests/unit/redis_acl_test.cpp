@@ -67,6 +67,12 @@ TEST_CASE("A user without channel rules is one of Redis 6.0, and may use all cha
     CHECK(may_greet("on resetchannels &__sentinel__:* +@all"));
 }
 
+TEST_CASE("The age of an ACL LOG entry keeps its milliseconds") {
+    redis::Value log;
+    log.elements.emplace_back().elements = {{.text = "age-seconds"}, {.text = "0.25"}};
+    CHECK(redis::read_acl_log(log).at(0).age_seconds == doctest::Approx(0.25));
+}
+
 TEST_CASE("An ACL user's rules are kept without its passwords") {
     CHECK(acl_user("on " + hash_of_abc + " ~a -@all (~b +set)").rules == "on ~a -@all (~b +set)");
 }
