@@ -41,9 +41,14 @@ json not_in(const char* label, const std::set<std::string>& values) {
     return {{"key", label}, {"operator", "NotIn"}, {"values", values}};
 }
 
-// All pods but these, in all namespaces, and every address outside the cluster. Some networks match an ipBlock against
-// pods too, so it excepts their IPs.
-json rules(const char* side, const json& kept_out, const std::set<std::string>& ips) {
+Error by_commands(std::string message, std::string cause) {
+    return {ErrorCode::refused, std::move(message), std::move(cause),
+            "cut it off by commands of yours: --fault-command COMMAND --undo-command COMMAND", "NOT_ISOLATED"};
+}
+
+}  // namespace
+
+json isolation_spec(const std::string& pod, const json& kept_out, const std::set<std::string>& ips) {
     json peers =
         json::array({{{"namespaceSelector", json::object()}, {"podSelector", {{"matchExpressions", kept_out}}}}});
     for (const bool is_v6 : {false, true}) {
@@ -53,15 +58,11 @@ json rules(const char* side, const json& kept_out, const std::set<std::string>& 
                 excepted.push_back(ip + (is_v6 ? "/128" : "/32"));
         peers.push_back({{"ipBlock", {{"cidr", is_v6 ? "::/0" : "0.0.0.0/0"}, {"except", excepted}}}});
     }
-    return json::array({{{side, peers}}});
+    return {{"podSelector", {{"matchLabels", {{pod_name, pod}}}}},
+            {"policyTypes", {"Ingress", "Egress"}},
+            {"ingress", json::array({{{"from", peers}}})},
+            {"egress", json::array({{{"to", peers}}})}};
 }
-
-Error by_commands(std::string message, std::string cause) {
-    return {ErrorCode::refused, std::move(message), std::move(cause),
-            "cut it off by commands of yours: --fault-command COMMAND --undo-command COMMAND", "NOT_ISOLATED"};
-}
-
-}  // namespace
 
 Isolation::Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
                      const std::string& operation)
@@ -134,11 +135,7 @@ Result<void> Isolation::make_policy() {
                        {{"name", name_},
                         {"labels", {{"app.kubernetes.io/managed-by", "redisctl"}}},
                         {"ownerReferences", json::array({kube::owned_by_job(name_, job_)})}}},
-                      {"spec",
-                       {{"podSelector", {{"matchLabels", {{pod_name, master_.pod}}}}},
-                        {"policyTypes", {"Ingress", "Egress"}},
-                        {"ingress", rules("from", kept_out, {helper_ip_})},
-                        {"egress", rules("to", kept_out, {helper_ip_})}}}};
+                      {"spec", isolation_spec(master_.pod, kept_out, {helper_ip_})}};
     TRY_ASSIGN(const std::string made,
                kube::create_object(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
                                    policy.dump(), Deadline::after(asked_in)));
@@ -184,12 +181,12 @@ Result<void> Isolation::begin(Millis lasts) {
     json kept_out = json::array({not_in(kube::helper_label, {operation_})});
     if (!names.empty()) kept_out.push_back(not_in(pod_name, names));
     if (!hashes.empty()) kept_out.push_back(not_in(template_hash, hashes));
-    TRY(kube::guarded_patch(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
-                            {{"test", "/metadata/uid", kube::json_text(policy_)},
-                             {"replace", "/spec/ingress", rules("from", kept_out, ips).dump()},
-                             {"replace", "/spec/egress", rules("to", kept_out, ips).dump()}},
-                            Deadline::after(asked_in)));
-    return {};
+    const json spec = isolation_spec(master_.pod, kept_out, ips);
+    return kube::guarded_patch(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
+                               {{"test", "/metadata/uid", kube::json_text(policy_)},
+                                {"replace", "/spec/ingress", spec["ingress"].dump()},
+                                {"replace", "/spec/egress", spec["egress"].dump()}},
+                               Deadline::after(asked_in));
 }
 
 void Isolation::cut() {

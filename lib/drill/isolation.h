@@ -8,9 +8,17 @@
 #include "fleet/node.h"
 #include "session/context.h"
 
+#include <nlohmann/json_fwd.hpp>
+
+#include <set>
 #include <string>
 
 namespace redisctl::drill {
+
+// The policy's spec, for the trial and for the fault. It admits the pods of all namespaces that match the expressions
+// `kept_out`, and every address outside the cluster. Some networks match an ipBlock against pods too, so the blocked
+// pods' `ips` are excepted.
+nlohmann::json isolation_spec(const std::string& pod, const nlohmann::json& kept_out, const std::set<std::string>& ips);
 
 class Isolation {
   public:
