@@ -129,6 +129,8 @@ std::optional<HaproxyStep> read_step(const HaproxyLine& line) {
     }
     if (verb != "expect") return std::nullopt;
     step.kind = Kind::expect;
+    for (size_t i = 2; i < words.size(); i++)
+        if (words[i] == "min-recv") step.min_recv = parse_int(word(words, i + 1)).value_or(-1);
     for (size_t i = 2; i + 1 < words.size(); i++) {
         std::string_view match = words[i];
         if (match.starts_with('!')) {

@@ -42,6 +42,7 @@ struct HaproxyStep {
     bool ssl = false;      // connect ssl
     bool bare_variable = false;
     bool is_regex = false;
+    int64_t min_recv = -1;        // bytes that an expect waits for; -1: not given
     std::string stray_word = {};  // after the text; HAProxy does not start with it
 };
 

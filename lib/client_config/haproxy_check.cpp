@@ -24,10 +24,10 @@ bool contains(std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
 }
 
-Lets lets_of(const HaproxyBackend& backend) {
+Lets lets_of(const HaproxyBackend& backend, const std::optional<Upstream>& upstream) {
     if (backend.external_check != 0) return Lets::unknown;
-    const bool master = !play_check(backend, redis::Role::master, nullptr),
-               replicas = !play_check(backend, redis::Role::replica, nullptr);
+    const bool master = !play_check(backend, redis::Role::master, upstream),
+               replicas = !play_check(backend, redis::Role::replica, upstream);
     return master && replicas ? Lets::all : master ? Lets::master : replicas ? Lets::replicas : Lets::none;
 }
 
@@ -79,7 +79,8 @@ class Judge {
     bool alone() const { return has_one_server(backend_); }
     // How the check fails on the role that it is to reject.
     CheckFailure rejection() const {
-        return play_check(backend_, judged_.lets == Lets::master ? redis::Role::replica : redis::Role::master, nullptr)
+        return play_check(backend_, judged_.lets == Lets::master ? redis::Role::replica : redis::Role::master,
+                          upstream_)
             .value_or(CheckFailure());
     }
     size_t count_of_servers() const {
@@ -104,10 +105,11 @@ class Judge {
 
     void never_succeeds() {
         // A missing AUTH has a finding of its own.
-        const bool knows_login = upstream_ && judged_.lets != Lets::none && (logs_in(backend_) || !asks());
+        const bool knows_login =
+            upstream_ && judged_.lets != Lets::none && (logs_in(backend_) || !asks() || !upstream_->redis.login);
         const auto failure =
-            play_check(backend_, judged_.lets == Lets::replicas ? redis::Role::replica : redis::Role::master,
-                       knows_login ? &upstream_->redis : nullptr);
+            play_check(backend_, judged_.lets == Lets::replicas ? redis::Role::replica : redis::Role::master, upstream_,
+                       knows_login);
         if (failure && std::ranges::any_of(backend_.servers, &HaproxyServer::check))
             add("HAPROXY_CHECK_FAILS", Severity::critical, failure->line,
                 fmt::format("the check of {} can never succeed, so no client gets through", title()), failure->cause,
@@ -366,7 +368,8 @@ std::string_view lets_name(Lets lets) {
 namespace {
 
 // A pool for reads is open to all on purpose, where another backend leads writes to the master among the same servers.
-bool has_writes_beside(const HaproxyBackend& backend, const std::vector<HaproxyBackend>& all) {
+bool has_writes_beside(const HaproxyBackend& backend, const std::vector<HaproxyBackend>& all,
+                       const std::optional<Upstream>& upstream) {
     const auto shares = [&](const HaproxyBackend& other) {
         return std::ranges::any_of(other.servers, [&](const HaproxyServer& server) {
             return std::ranges::any_of(backend.servers, [&](const HaproxyServer& own) {
@@ -374,8 +377,8 @@ bool has_writes_beside(const HaproxyBackend& backend, const std::vector<HaproxyB
             });
         });
     };
-    return lets_of(backend) == Lets::all && std::ranges::any_of(all, [&](const HaproxyBackend& other) {
-               return &other != &backend && other.used && lets_of(other) == Lets::master && shares(other);
+    return lets_of(backend, upstream) == Lets::all && std::ranges::any_of(all, [&](const HaproxyBackend& other) {
+               return &other != &backend && other.used && lets_of(other, upstream) == Lets::master && shares(other);
            });
 }
 
@@ -385,7 +388,7 @@ HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const 
     HaproxyVerdict verdict;
     for (const HaproxyBackend& backend : backends) {
         if (!backend.used || !leads_to_redis(backend, upstream)) continue;
-        HaproxyJudged judged{&backend, lets_of(backend), {}, has_writes_beside(backend, backends)};
+        HaproxyJudged judged{&backend, lets_of(backend, upstream), {}, has_writes_beside(backend, backends, upstream)};
         for (const HaproxyServer& server : backend.servers)
             judged.nodes.push_back(upstream ? node_of(server, *upstream) : std::string());
         verdict.backends.push_back(std::move(judged));

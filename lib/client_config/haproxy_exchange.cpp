@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -30,11 +31,30 @@ std::optional<bool> regex_finds(const std::string& pattern, const std::string& t
     return found;
 }
 
+bool has_variable(std::string_view word) {
+    return word.find_first_of("$%") != std::string_view::npos;
+}
+
+// No real command is this close to the usual commands of a check.
+bool is_misspelt_command(std::string_view name) {
+    const auto is_near = [&](std::string_view real) {
+        return name != real &&
+               (name.starts_with(real) || name == real.substr(0, 3) || std::ranges::is_permutation(name, real));
+    };
+    return std::ranges::any_of(std::array{"auth", "info", "ping", "quit", "role"}, is_near);
+}
+
 // One connection of the check.
 class ModelServer {
   public:
-    ModelServer(redis::Role role, const Credential* credential)
-        : is_master_(role == redis::Role::master), credential_(credential), logged_in_(!needs_login()) {}
+    // `credential`: nullptr if logins are not checked.
+    ModelServer(redis::Role role, const ServerRules& rules, const Credential* credential)
+        : is_master_(role == redis::Role::master),
+          rules_(&rules),
+          credential_(credential),
+          logged_in_(!needs_login()) {}
+
+    const std::set<std::string>& commands() const { return commands_; }
 
     void receive(const std::string& bytes) {
         // HAProxy discards what it has read when it sends again.
@@ -46,23 +66,48 @@ class ModelServer {
 
     std::optional<CheckFailure> expect(const HaproxyStep& step) {
         was_read_ = true;
+        if (!closed_ && !replies_.text.empty() && !replies_.has_unknown && !replies_.has_long_info &&
+            std::cmp_greater(step.min_recv, replies_.text.size() + replies_.unmodelled_bytes))
+            return CheckFailure{step.line,
+                                fmt::format("min-recv {} waits for more bytes than Redis sends", step.min_recv), true};
+        // With min-recv, HAProxy decides on the data that it has.
+        const bool waits = !closed_ && (step.min_recv < 0 || replies_.text.empty());
         const std::optional<bool> found = finds(step);
         if (step.negated && found != true) {
-            if (closed_) return std::nullopt;
+            if (!waits) return std::nullopt;
             return CheckFailure{step.line, "a negated expect waits until the server closes the connection: send QUIT",
                                 true};
         }
         if (!step.negated && found != false) return std::nullopt;
-        return CheckFailure{step.line, failure_cause(step), !closed_ && !step.negated};
+        return CheckFailure{step.line, failure_cause(step), waits && !step.negated};
     }
 
   private:
     struct Replies {
         std::string text;
-        bool has_info = false, has_unknown = false;
+        bool has_info = false, has_long_info = false, has_unknown = false;
+        size_t unmodelled_bytes = 0;  // the real replies are longer by at most this much
     };
 
-    bool needs_login() const { return credential_ != nullptr && credential_->login; }
+    // nullptr if there is no such user, or the users are unknown.
+    const redis::AclUser* user_named(const std::string& name) const {
+        const auto found = rules_->users.find(name);
+        return credential_ == nullptr || found == rules_->users.end() ? nullptr : &found->second;
+    }
+
+    bool needs_login() const {
+        if (const redis::AclUser* user = user_named("default")) return !user->enabled || !user->no_password;
+        return credential_ != nullptr && credential_->login;
+    }
+
+    // Only for commands without subcommands, which have ACL categories of their own.
+    bool is_denied(const std::string& name, const redis::Request& words) const {
+        const redis::AclUser* user = user_named(user_);
+        const auto command = rules_->commands.find(name);
+        if (user == nullptr || command == rules_->commands.end() || !command->second) return false;
+        return (name == "ping" || name == "role" || name == "set" || name == "info") &&
+               !user->lacks(words.size() > 1 ? name + "|" + lower(words[1]) : name, *command->second).empty();
+    }
 
     std::optional<bool> finds(const HaproxyStep& step) const {
         if (step.text.find("${") != std::string::npos || step.text.find("%[") != std::string::npos) return std::nullopt;
@@ -112,18 +157,28 @@ class ModelServer {
 
     void run(const redis::Request& words) {
         const std::string name = lower(words.front());
+        // A misspelt AUTH may contain the password, so it is neither sent to a server nor shown.
+        const bool is_login = name.starts_with("auth");
+        if (!is_login && !has_variable(name)) commands_.insert(name);
+        const auto command = rules_->commands.find(name);
         if (name == "quit") {
             close("+OK");
         } else if (name == "auth") {
             reply(log_in(words));
+        } else if (command != rules_->commands.end() ? !command->second : is_misspelt_command(name)) {
+            reply(is_login ? "-ERR unknown command" : fmt::format("-ERR unknown command '{}'", printable(words[0])));
         } else if (name == "hello") {
             logged_in_ = replies_.has_unknown = true;
+            user_.clear();
         } else if (!logged_in_) {
             reply("-NOAUTH Authentication required.");
+        } else if (is_denied(name, words)) {
+            reply(fmt::format("-NOPERM User {} has no permissions to run the '{}' command", printable(user_), name));
         } else if (name == "ping" && words.size() == 1) {
             reply("+PONG");
         } else if (name == "role") {
             reply(is_master_ ? "*3\r\n$6\r\nmaster" : "*5\r\n$5\r\nslave\r\n$9\r\nconnected");
+            replies_.unmodelled_bytes += replication_info_bytes();
         } else if (name == "set") {
             reply(is_master_ ? "+OK" : "-READONLY You can't write against a read only replica.");
         } else if (name == "info") {
@@ -137,18 +192,33 @@ class ModelServer {
         if (words.size() != 2 && words.size() != 3) return "-ERR wrong number of arguments for AUTH";
         if (credential_ != nullptr && !needs_login() && words.size() == 2)
             return "-ERR AUTH called without any password configured";
-        const std::string user = words.size() == 3 && words[1] != "default" ? words[1] : "";
-        // Only a password that is written out, of the user that redisctl logs in as, can be compared.
-        const bool is_known = needs_login() && credential_->read && user == credential_->login->user &&
-                              words.back().find_first_of("$%") == std::string::npos;
-        if (is_known && Secret(words.back()) != credential_->login->password)
-            return "-WRONGPASS: redisctl logs in with another password";
+        const std::string name = words.size() == 3 ? words[1] : "default";
+        const std::optional<Secret> password =
+            has_variable(words.back()) ? std::nullopt : std::optional(Secret(words.back()));
+        if (credential_ != nullptr && !rules_->users.empty() && !has_variable(name)) {
+            const redis::AclUser* user = user_named(name);
+            if (user == nullptr || !user->enabled || (password && !user->accepts(*password)))
+                return "-WRONGPASS invalid username-password pair or user is disabled.";
+        } else if (password && needs_login() && credential_->login && credential_->read) {
+            // Without the ACL, only the password of redisctl's own user can be compared.
+            const redis::Login& own = *credential_->login;
+            if (name == (own.user.empty() ? "default" : own.user) && *password != own.password)
+                return "-WRONGPASS: redisctl logs in with a different password";
+        }
+        user_ = name;
         logged_in_ = true;
         return "+OK";
     }
 
+    // An upper bound for INFO replication and for ROLE.
+    size_t replication_info_bytes() const {
+        return rules_->replication_info_bytes > 0 ? rules_->replication_info_bytes : 4096;
+    }
+
     void info(const redis::Request& words) {
         replies_.has_info = true;
+        replies_.has_long_info |= words.size() != 2 || lower(words[1]) != "replication";
+        replies_.unmodelled_bytes += replication_info_bytes();
         const auto has_role = [](const std::string& section) {
             const std::string name = lower(section);
             return name == "replication" || name == "all" || name == "default" || name == "everything";
@@ -171,16 +241,22 @@ class ModelServer {
     }
 
     bool is_master_;
+    const ServerRules* rules_;
     const Credential* credential_;
     bool logged_in_, closed_ = false, was_read_ = false;
-    std::string input_;
+    std::string input_, user_ = "default";
+    std::set<std::string> commands_;
     Replies replies_;
 };
 
 }  // namespace
 
-std::optional<CheckFailure> play_check(const HaproxyBackend& backend, redis::Role role, const Credential* credential) {
-    ModelServer server(role, credential);
+std::optional<CheckFailure> play_check(const HaproxyBackend& backend, redis::Role role,
+                                       const std::optional<Upstream>& upstream, bool with_login) {
+    const ServerRules unknown;
+    const ModelServer fresh(role, upstream ? upstream->rules : unknown,
+                            upstream && with_login ? &upstream->redis : nullptr);
+    ModelServer server = fresh;
     if (backend.redis_check != 0) {
         server.receive("PING\r\n");
         return server.expect({.kind = HaproxyStep::Kind::expect, .line = backend.redis_check, .text = "+PONG"});
@@ -190,12 +266,24 @@ std::optional<CheckFailure> play_check(const HaproxyBackend& backend, redis::Rol
         if (!step.stray_word.empty())
             return CheckFailure{step.line,
                                 "the text has a blank without quotes or a backslash, so HAProxy does not start"};
-        if (step.kind == HaproxyStep::Kind::connect) server = ModelServer(role, credential);
+        if (step.kind == HaproxyStep::Kind::connect) server = fresh;
         if (step.kind == HaproxyStep::Kind::send) server.receive(step.text);
         if (step.kind != HaproxyStep::Kind::expect) continue;
         if (std::optional<CheckFailure> failure = server.expect(step)) return failure;
     }
     return std::nullopt;
+}
+
+std::set<std::string> commands_of_checks(const std::vector<HaproxyBackend>& backends) {
+    const ServerRules unknown;
+    std::set<std::string> names{"ping"};  // of option redis-check
+    for (const HaproxyBackend& backend : backends) {
+        ModelServer server(redis::Role::master, unknown, nullptr);
+        for (const HaproxyStep& step : backend.steps)
+            if (step.kind == HaproxyStep::Kind::send) server.receive(step.text);
+        names.insert(server.commands().begin(), server.commands().end());
+    }
+    return names;
 }
 
 }  // namespace redisctl::clients

@@ -8,7 +8,9 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 namespace redisctl::clients {
 
@@ -19,7 +21,11 @@ struct CheckFailure {
 };
 
 // nullopt: the server counts as up. What the model does not know is assumed to match.
-// `credential`: what the server requires; nullptr: any login succeeds, and none is needed.
-std::optional<CheckFailure> play_check(const HaproxyBackend& backend, redis::Role role, const Credential* credential);
+// `upstream`: nullopt if no server was asked. Without `with_login` any login succeeds, and none is needed.
+std::optional<CheckFailure> play_check(const HaproxyBackend& backend, redis::Role role,
+                                       const std::optional<Upstream>& upstream, bool with_login = false);
+
+// The names, in lower case, of the commands that the checks send; without the logins.
+std::set<std::string> commands_of_checks(const std::vector<HaproxyBackend>& backends);
 
 }  // namespace redisctl::clients

@@ -3,9 +3,12 @@
 #pragma once
 
 #include "net/endpoint.h"
+#include "redis/acl.h"
 #include "redis/connection.h"
 #include "redis/node_view.h"
 
+#include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -41,6 +44,14 @@ struct Credential {
     std::string source;                 // "Secret redis:redis-password (env …)", "flag", "REDISCLI_AUTH"
 };
 
+// What decides the servers' replies to a health check. Each member is empty where it is unknown.
+struct ServerRules {
+    redis::AclUsers users;  // only if all nodes have the same
+    // The ACL categories by command name in lower case; nullopt: no node has that command.
+    std::map<std::string, std::optional<std::vector<std::string>>> commands;
+    size_t replication_info_bytes = 0;  // of the longest reply to INFO replication
+};
+
 struct Upstream {
     std::string name, ns;  // ns is empty without Kubernetes
     // Its addresses are those that work outside the cluster: of load balancers, machines and external IPs. Nodes that
@@ -61,6 +72,7 @@ struct Upstream {
     std::string master_name;             // what the Sentinels call it; empty without Sentinels
     std::optional<UpstreamService> master_service, replica_service, sentinel_service, proxy_service;
     std::vector<net::HostPort> cluster_ip_services;  // by their DNS names
+    ServerRules rules;                               // only read for `haproxy check`
 
     bool in_kubernetes() const { return !ns.empty(); }
     std::string full_name() const { return ns.empty() ? name : ns + "/" + name; }

@@ -1,7 +1,9 @@
 #include "client_config/upstream_from_instance.h"
 
+#include "client_config/haproxy_exchange.h"
 #include "client_config/ways_in.h"
 #include "net/certificate.h"
+#include "redis/command_facts.h"
 #include "topology/services.h"
 
 #include <fmt/core.h>
@@ -259,6 +261,38 @@ clients::Upstream upstream_of(Context& context, const Look& look, size_t i, From
         out.told_inside = told_inside(instance, picture);
     }
     return out;
+}
+
+clients::ServerRules read_server_rules(Context& context, const fleet::Instance& instance,
+                                       const std::vector<clients::HaproxyBackend>& backends) {
+    std::vector<redis::Request> requests{{"ACL", "LIST"}, {"INFO", "replication"}};
+    for (const std::string& name : clients::commands_of_checks(backends))
+        requests.push_back(redis::command_info_request({name}));
+    std::vector<fleet::Call> calls;
+    for (const fleet::Node& node : instance.nodes)
+        if (!node.not_running) calls.push_back({&node, requests});
+    clients::ServerRules rules;
+    std::optional<redis::AclUsers> common;
+    for (const fleet::Outcome& outcome : context.ask(calls)) {
+        if (!outcome.replies) continue;
+        const std::vector<redis::Value>& replies = *outcome.replies;
+        const redis::AclUsers users = redis::read_acl_users(replies[0]).value_or(redis::AclUsers());
+        common = !common || *common == users ? users : redis::AclUsers();
+        if (!replies[1].is_error())
+            rules.replication_info_bytes = std::max(rules.replication_info_bytes, replies[1].text.size());
+        for (size_t i = 2; i < replies.size(); i++) {
+            if (replies[i].elements.size() != 1) continue;
+            // [name, arity, flags, first key, last key, step, categories (from 6.0 on), …]
+            const redis::Value& entry = replies[i].elements.front();
+            auto& categories = rules.commands[requests[i].back()];
+            if (categories || !redis::is_known(entry)) continue;
+            categories.emplace();
+            if (entry.elements.size() > 6)
+                for (const redis::Value& one : entry.elements[6].elements) categories->push_back(one.text);
+        }
+    }
+    rules.users = common.value_or(redis::AclUsers());
+    return rules;
 }
 
 }  // namespace redisctl

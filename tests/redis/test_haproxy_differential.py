@@ -30,12 +30,23 @@ OPEN = [
     r"send SET\ probe\ 1\r\n | expect string +OK", "send-binary 2a310d0a24340d0a494e464f0d0a | expect binary 726f6c653a6d6173746572",
     f"send-binary 2a310d0a24340d0a494e464f | {MASTER}", rf"send AUTH\ secret\r\n | expect string +OK | {INFO} | {MASTER}",
     rf'send "AUTH secret\r\nINFO replication\r\n" | {MASTER}',
+    rf'send "INFOO replication\r\n" | {MASTER}', rf'send "STATUS\r\n" | {MASTER}', r"send PNIG\r\n | expect string +PONG", r"send DBSIZE\r\n | expect string :",
+    f"{INFO} | expect min-recv 20 string role:master", f"{INFO} | expect min-recv 1000 string role:master",
+    f"{INFO_QUIT} | expect min-recv 1000 string role:master", f"{INFO} | expect min-recv 100 ! string role:slave",
+    r"send PING\r\n | expect min-recv 7 string +PONG", r"send PING\r\n | expect min-recv 8 string +PONG",
+    r"send INFO\r\n | expect min-recv 1000 string role:master",
 ]
 LOGIN = f" | expect string +OK | {INFO} | {MASTER}"
 PROTECTED = [
     r'send "AUTH ${P}\r\n"' + LOGIN, r'send "AUTH default \"${P}\"\r\n"' + LOGIN, rf"send AUTH\ {PASSWORD}\r\n" + LOGIN, r"send AUTH\ wrong\r\n" + LOGIN,
     r"send AUTH\ ${P}\r\n" + LOGIN, r'send "AUTH ${P}"' + LOGIN, r'send "AUTH\r\n"' + LOGIN, f"{INFO} | {MASTER}", r"send PING\r\n | expect string +PONG",
     rf'{INFO} | {MASTER} | send "AUTH ${{P}}\r\n"',
+]
+USERS = ("user probe on >of-probe +info", "user pinger on >of-pinger +ping", "user careful on >of-careful +@all -@dangerous", "user retired off >of-retired +@all")
+OTHER_USERS = [
+    *(rf'send "AUTH {login}\r\n"' + LOGIN for login in ("probe of-probe", "probe wrong", "probe ${Q}", "pinger of-pinger", "careful of-careful",
+                                                         "retired of-retired", "nobody of-probe")),
+    r'send "AUTH pinger of-pinger\r\nPING\r\n" | expect string +PONG', r'send "AUTH probe of-probe\r\nPING\r\n" | expect string +PONG',
 ]
 NO_SERVER_IS_UP = {"HAPROXY_CHECK_FAILS", "HAPROXY_NO_AUTH", "HAPROXY_BARE_VARIABLE"}
 DEFAULTS = "defaults\n mode tcp\n timeout connect 5s\n timeout client 1h\n timeout server 1h\n timeout check 2s\n option log-health-checks\n"
@@ -46,9 +57,9 @@ class Differential(Asking):
         require_haproxy()
         self.file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "haproxy.cfg"
 
-    def system(self, password: str | None = None) -> dict:
-        master = self.enterContext(Server(password=password))
-        return {"master": master, "replica": self.enterContext(Server(password=password, replica_of=master)).wait_linked()}
+    def system(self, password: str | None = None, *options: str) -> dict:
+        master = self.enterContext(Server(*options, password=password))
+        return {"master": master, "replica": self.enterContext(Server(*options, password=password, replica_of=master)).wait_linked()}
 
     def check(self, text: str, nodes: dict) -> dict:
         self.file.write_text(text)
@@ -61,8 +72,8 @@ class Differential(Asking):
                     for number, rules in enumerate(checks)]
         port = free_port()
         head = f"{DEFAULTS}listen idle\n bind 127.0.0.1:{port}\n"
-        accepted = [backend for backend in backends if valid(head + backend, P=PASSWORD)[0]]
-        with Haproxy(head + "".join(accepted), port, P=PASSWORD) as haproxy:
+        accepted = [backend for backend in backends if valid(head + backend, P=PASSWORD, Q="of-probe")[0]]
+        with Haproxy(head + "".join(accepted), port, P=PASSWORD, Q="of-probe") as haproxy:
             def results() -> dict | None:
                 found = {(backend, role): word for backend, role, word in re.findall(r"server b(\d+)/(\w+) (succeeded|failed)", haproxy.log())}
                 return found if len(found) == 2 * len(accepted) else None
@@ -83,6 +94,9 @@ class Differential(Asking):
 
     def test_with_a_password(self):
         self.compare(PROTECTED, self.system(PASSWORD))
+
+    def test_as_another_user(self):
+        self.compare(OTHER_USERS, self.system(PASSWORD, *USERS))
 
     def test_one_backend_per_node(self):
         nodes = self.system()

@@ -197,3 +197,31 @@ TEST_CASE("What redisctl writes is right in its own eyes") {
             CHECK(verdict.problems.empty());
         }
 }
+
+TEST_CASE("A check with a misspelt command can never succeed") {
+    const std::string misspelt = without(kGood, "INFO", "INFOO") + kServers;
+    CHECK(found(misspelt, std::nullopt) == Texts{"critical HAPROXY_CHECK_FAILS 4"});
+    // A server may have it under that name.
+    Upstream renamed = pods(3);
+    renamed.rules.commands["infoo"].emplace();
+    CHECK(judged("backend redis\n" + misspelt, renamed).backends.at(0).lets != HaproxyJudged::Lets::none);
+}
+
+TEST_CASE("A check needs the password and the permissions of its user") {
+    Upstream upstream = pods(3);
+    set_password(upstream, "secret");
+    upstream.rules.commands["info"] = Texts{"@slow", "@dangerous"};
+    redis::AclUser& user = upstream.rules.users["probe"];
+    user = {.enabled = true, .no_password = true, .selectors = {{"+@all"}}};
+    const auto fails = [&](const std::string& login) {
+        return std::ranges::count(found(without(kGood, "${P}", login) + kServers, upstream),
+                                  "critical HAPROXY_CHECK_FAILS 4") > 0;
+    };
+    CHECK_FALSE(fails("probe any"));
+    CHECK(fails("nobody any"));
+    user.no_password = false;
+    CHECK(fails("probe wrong"));
+    CHECK_FALSE(fails("probe ${P}"));
+    user.selectors = {{"+@all -@dangerous"}};
+    CHECK(fails("probe ${P}"));
+}
