@@ -1,6 +1,7 @@
 #include "client_config/haproxy_exchange.h"
 
 #include "base/text.h"
+#include "client_config/haproxy_match.h"
 #include "redis/codec.h"
 #include "redis/directives.h"
 
@@ -274,10 +275,12 @@ std::optional<CheckFailure> play_check(const HaproxyBackend& backend, redis::Rol
     return std::nullopt;
 }
 
-std::set<std::string> commands_of_checks(const std::vector<HaproxyBackend>& backends) {
+std::set<std::string> commands_of_checks(const std::vector<HaproxyBackend>& backends,
+                                         const std::optional<Upstream>& upstream) {
     const ServerRules unknown;
     std::set<std::string> names{"ping"};  // of option redis-check
     for (const HaproxyBackend& backend : backends) {
+        if (!leads_to_redis(backend, upstream)) continue;
         ModelServer server(redis::Role::master, unknown, nullptr);
         for (const HaproxyStep& step : backend.steps)
             if (step.kind == HaproxyStep::Kind::send) server.receive(step.text);

@@ -25,7 +25,8 @@ struct CheckFailure {
 std::optional<CheckFailure> play_check(const HaproxyBackend& backend, redis::Role role,
                                        const std::optional<Upstream>& upstream, bool with_login = false);
 
-// The names, in lower case, of the commands that the checks send; without the logins.
-std::set<std::string> commands_of_checks(const std::vector<HaproxyBackend>& backends);
+// The names, in lower case, of the commands that the checks of Redis backends send; without the logins.
+std::set<std::string> commands_of_checks(const std::vector<HaproxyBackend>& backends,
+                                         const std::optional<Upstream>& upstream);
 
 }  // namespace redisctl::clients

@@ -263,15 +263,15 @@ clients::Upstream upstream_of(Context& context, const Look& look, size_t i, From
     return out;
 }
 
-clients::ServerRules read_server_rules(Context& context, const fleet::Instance& instance,
-                                       const std::vector<clients::HaproxyBackend>& backends) {
+void add_server_rules(Context& context, const fleet::Instance& instance,
+                      const std::vector<clients::HaproxyBackend>& backends, clients::Upstream& upstream) {
     std::vector<redis::Request> requests{{"ACL", "LIST"}, {"INFO", "replication"}};
-    for (const std::string& name : clients::commands_of_checks(backends))
+    for (const std::string& name : clients::commands_of_checks(backends, upstream))
         requests.push_back(redis::command_info_request({name}));
     std::vector<fleet::Call> calls;
     for (const fleet::Node& node : instance.nodes)
         if (!node.not_running) calls.push_back({&node, requests});
-    clients::ServerRules rules;
+    clients::ServerRules& rules = upstream.rules;
     std::optional<redis::AclUsers> common;
     for (const fleet::Outcome& outcome : context.ask(calls)) {
         if (!outcome.replies) continue;
@@ -292,7 +292,6 @@ clients::ServerRules read_server_rules(Context& context, const fleet::Instance& 
         }
     }
     rules.users = common.value_or(redis::AclUsers());
-    return rules;
 }
 
 }  // namespace redisctl

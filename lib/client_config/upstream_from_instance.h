@@ -17,7 +17,7 @@ enum class From { inside, outside };
 clients::Upstream upstream_of(Context& context, const Look& look, size_t i, From from = From::inside);
 
 // Asks the nodes about their users, and about the commands that the checks of these backends send.
-clients::ServerRules read_server_rules(Context& context, const fleet::Instance& instance,
-                                       const std::vector<clients::HaproxyBackend>& backends);
+void add_server_rules(Context& context, const fleet::Instance& instance,
+                      const std::vector<clients::HaproxyBackend>& backends, clients::Upstream& upstream);
 
 }  // namespace redisctl

@@ -361,7 +361,7 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     const auto refused = refused_commands(next->info);
     Verdicts stream(checks, "refused-commands", target, "none from the master's stream", way_out);
     if (refused.value_or(0) == 0 && drops_expiring_keys(*next->view, *master->view))
-        stream.hint("such writes since the switch are lost; compare the data first: " + Hint("data-diff"))
+        stream.hint("such writes since the switch are lost; compare the data first: " + Hint("data diff"))
             .warn(fmt::format("{} drops SET with an expiry without counting it", release(*next)));
     else if (refused)
         stream.good_if(*refused == 0, std::to_string(*refused));
