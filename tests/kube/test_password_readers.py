@@ -1,4 +1,5 @@
 """A rotation names every pod of the namespace that reads the Secret, and --finish waits for their restart."""
+import json
 import time
 
 from cluster import NAME
@@ -24,7 +25,9 @@ class SecretReaders(Switching):
             self.cluster.change("pods", pod, lambda thing: thing["metadata"].update(creationTimestamp=created))
 
     def pending(self, code: int) -> list:
-        plan = self.plan("password rotate", "--finish", "--kubeconfig", self.config, "--via", "port-forward", code=code)
+        answer = self.start("password rotate", "--finish", "--dry-run", "--kubeconfig", self.config, "--via", "port-forward").finish()
+        self.assertEqual(answer.code, code, answer)
+        plan = json.loads(answer.out.splitlines()[0])  # a refusal follows it
         check, = (one for one in plan["checks"] if one["name"] == "pods-restarted")
         return [] if check["verdict"] == "ok" else sorted(check["value"].partition(": ")[2].split(", "))
 
