@@ -30,34 +30,24 @@ Result<std::vector<ConnectedClient>> read_client_list(const Value& reply) {
     TRY_ASSIGN(const std::string_view text, reply.as_text());
     std::vector<ConnectedClient> clients;
     for (const std::string_view line : split(text, '\n')) {
-        InfoFields fields;
         // Names may hold no blanks: CLIENT SETNAME refuses them.
-        for (const std::string_view word : split(trim(line), ' '))
-            if (const size_t equals = word.find('='); equals != word.npos)
-                fields.emplace(word.substr(0, equals), word.substr(equals + 1));
+        const InfoFields fields = parse_assignments(trim(line), ' ');
         const auto id = count_of(fields, "id");
         if (!id) continue;
-        ConnectedClient client{*id,
-                               text_of(fields, "addr"),
-                               text_of(fields, "name"),
-                               text_of(fields, "user"),
-                               text_of(fields, "lib-name"),
-                               text_of(fields, "cmd"),
-                               {},
-                               0,
-                               false,
-                               {},
-                               {},
-                               {}};
         const std::string flags = text_of(fields, "flags");
-        client.type = type_of(flags, count_of(fields, "sub"));
-        client.blocked = flags.find('b') != flags.npos;
-        client.database = count_of(fields, "db").value_or(0);
-        client.age_seconds = count_of(fields, "age");
-        client.idle_seconds = count_of(fields, "idle");
-        client.output_bytes = count_of(fields, "omem");
-        client.local_address = text_of(fields, "laddr");
-        clients.push_back(std::move(client));
+        clients.push_back({.id = *id,
+                           .address = text_of(fields, "addr"),
+                           .name = text_of(fields, "name"),
+                           .user = text_of(fields, "user"),
+                           .library = text_of(fields, "lib-name"),
+                           .command = text_of(fields, "cmd"),
+                           .type = type_of(flags, count_of(fields, "sub")),
+                           .database = count_of(fields, "db").value_or(0),
+                           .blocked = flags.find('b') != flags.npos,
+                           .age_seconds = count_of(fields, "age"),
+                           .idle_seconds = count_of(fields, "idle"),
+                           .output_bytes = count_of(fields, "omem"),
+                           .local_address = text_of(fields, "laddr")});
     }
     return clients;
 }

@@ -4,66 +4,24 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace redisctl::redis {
 
 namespace {
 
-struct Known {
-    std::string_view name, sub;  // without sub: all of them
-    Danger danger;
-};
-
-constexpr std::array<Known, 50> kKnown{{{"replicaof", "", Danger::changes_roles},
-                                        {"slaveof", "", Danger::changes_roles},
-                                        {"failover", "", Danger::changes_roles},
-                                        {"cluster", "failover", Danger::changes_roles},
-                                        {"cluster", "replicate", Danger::changes_roles},
-                                        {"cluster", "reset", Danger::changes_roles},
-                                        {"cluster", "forget", Danger::changes_roles},
-                                        {"cluster", "meet", Danger::changes_roles},
-                                        {"cluster", "setslot", Danger::changes_roles},
-                                        {"cluster", "delslots", Danger::changes_roles},
-                                        {"cluster", "addslots", Danger::changes_roles},
-                                        {"cluster", "flushslots", Danger::changes_roles},
-                                        {"monitor", "", Danger::session},
-                                        {"subscribe", "", Danger::session},
-                                        {"psubscribe", "", Danger::session},
-                                        {"ssubscribe", "", Danger::session},
-                                        {"sync", "", Danger::session},
-                                        {"psync", "", Danger::session},
-                                        {"replconf", "", Danger::session},
-                                        {"quit", "", Danger::session},
-                                        {"reset", "", Danger::session},
-                                        {"auth", "", Danger::session},
-                                        {"hello", "", Danger::session},
-                                        {"select", "", Danger::session},
-                                        {"multi", "", Danger::session},
-                                        {"exec", "", Danger::session},
-                                        {"discard", "", Danger::session},
-                                        {"watch", "", Danger::session},
-                                        {"keys", "", Danger::blocks},
-                                        {"save", "", Danger::blocks},
-                                        {"debug", "", Danger::blocks},
-                                        {"client", "pause", Danger::blocks},
-                                        {"client", "reply", Danger::session},
-                                        {"client", "kill", Danger::destroys},
-                                        {"client", "unpause", Danger::destroys},
-                                        {"flushall", "", Danger::destroys},
-                                        {"flushdb", "", Danger::destroys},
-                                        {"swapdb", "", Danger::destroys},
-                                        {"shutdown", "", Danger::destroys},
-                                        {"config", "set", Danger::destroys},
-                                        {"config", "rewrite", Danger::destroys},
-                                        {"acl", "setuser", Danger::destroys},
-                                        {"acl", "deluser", Danger::destroys},
-                                        {"acl", "load", Danger::destroys},
-                                        {"script", "flush", Danger::destroys},
-                                        {"script", "kill", Danger::destroys},
-                                        {"function", "flush", Danger::destroys},
-                                        {"function", "kill", Danger::destroys},
-                                        {"function", "restore", Danger::destroys},
-                                        {"module", "", Danger::destroys}}};
+// "command" covers all its subcommands, "command|sub" only that one.
+constexpr std::pair<Danger, std::string_view> kDangerous[] = {
+    {Danger::changes_roles,
+     "replicaof slaveof failover cluster|failover cluster|replicate cluster|reset cluster|forget cluster|meet "
+     "cluster|setslot cluster|delslots cluster|addslots cluster|flushslots"},
+    {Danger::session,
+     "monitor subscribe psubscribe ssubscribe sync psync replconf quit reset auth hello select multi exec discard "
+     "watch client|reply"},
+    {Danger::blocks, "keys save debug client|pause"},
+    {Danger::destroys,
+     "client|kill client|unpause flushall flushdb swapdb shutdown config|set config|rewrite acl|setuser acl|deluser "
+     "acl|load script|flush script|kill function|flush function|kill function|restore module"}};
 
 constexpr std::array<std::string_view, 3> kScripts{"eval", "evalsha", "fcall"};
 
@@ -90,8 +48,9 @@ std::optional<bool> may_write(const Value& command_info, const Request& command)
 Danger danger_of(const Request& command) {
     if (command.empty()) return Danger::none;
     const std::string name = lower(command[0]), sub = command.size() > 1 ? lower(command[1]) : std::string();
-    for (const Known& known : kKnown)
-        if (known.name == name && (known.sub.empty() || known.sub == sub)) return known.danger;
+    for (const auto& [danger, names] : kDangerous)
+        for (const std::string_view known : split(names, ' '))
+            if (known == name || known == name + '|' + sub) return danger;
     return Danger::none;
 }
 

@@ -5,7 +5,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 namespace redisctl::redis {
@@ -98,8 +97,8 @@ Result<void> CommandStream::text_ends() {
     in_ = --arguments_ == 0 ? In::count : In::length;
     if (named_) return {};
     name_.resize(name_.size() - 2);
-    std::ranges::transform(name_, name_.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
     named_ = true;
+    name_ = upper(name_);
     return visitor_.command(name_);
 }
 

@@ -2,8 +2,12 @@
 
 #include "base/text.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
 namespace redisctl::redis {
@@ -15,7 +19,8 @@ constexpr std::array<std::string_view, 2> kAddUp{"save", "client-output-buffer-l
 constexpr std::string_view kPartly = "client-output-buffer-limit";
 constexpr std::string_view kBlanks = " \t\r";
 
-void add(Directives& directives, const std::string& name, const std::string& value) {
+void add(Directives& directives, const std::string& name, std::span<const std::string> words) {
+    const std::string value = fmt::format("{}", fmt::join(words, " "));
     std::string& known = directives[name];
     const bool adds_up = std::ranges::find(kAddUp, name) != kAddUp.end();
     known = adds_up && !known.empty() ? known + " " + value : value;
@@ -37,12 +42,6 @@ std::optional<std::string> take_word(std::string_view& line) {
     return word;
 }
 
-std::string joined(const std::vector<std::string>& words, size_t first) {
-    std::string value;
-    for (size_t i = first; i < words.size(); i++) value += (i > first ? " " : "") + words[i];
-    return value;
-}
-
 bool is_server(std::string_view word) {
     const std::string_view name = word.substr(word.rfind('/') + 1);
     return name == "redis-server" || name == "valkey-server";
@@ -58,7 +57,7 @@ Directives of_arguments(const std::vector<std::string>& words, size_t at) {
     std::string name;
     std::vector<std::string> value;
     const auto close = [&] {
-        if (!name.empty()) add(directives, name, joined(value, 0));
+        if (!name.empty()) add(directives, name, value);
         value.clear();
     };
     for (; at < words.size() && !ends_command(words[at]); at++) {
@@ -75,18 +74,11 @@ Directives of_arguments(const std::vector<std::string>& words, size_t at) {
 
 // As redis src/util.c memtoull: k, m and g are powers of 1000, kb, mb and gb of 1024.
 std::optional<double> bytes_of(std::string_view text) {
-    constexpr std::array<std::pair<std::string_view, double>, 8> units{{{"", 1},
-                                                                        {"b", 1},
-                                                                        {"k", 1e3},
-                                                                        {"kb", 1024},
-                                                                        {"m", 1e6},
-                                                                        {"mb", 1024.0 * 1024},
-                                                                        {"g", 1e9},
-                                                                        {"gb", 1024.0 * 1024 * 1024}}};
+    static const std::map<std::string, double> units{{"", 1},    {"b", 1},        {"k", 1e3}, {"kb", 1 << 10},
+                                                     {"m", 1e6}, {"mb", 1 << 20}, {"g", 1e9}, {"gb", 1 << 30}};
     const size_t end = std::min(text.find_first_not_of("0123456789"), text.size());
     const std::optional<int64_t> number = parse_int(text.substr(0, end));
-    const std::string unit = lower(text.substr(end));
-    const auto found = std::ranges::find(units, std::string_view(unit), &std::pair<std::string_view, double>::first);
+    const auto found = units.find(lower(text.substr(end)));
     if (!number || found == units.end()) return std::nullopt;
     return static_cast<double>(*number) * found->second;
 }
@@ -104,7 +96,7 @@ Directives directives_of_file(std::string_view text) {
     for (const std::string_view line : split(text, '\n')) {
         const std::vector<std::string> words = unquoted_words(line);
         if (words.size() < 2 || words[0].starts_with('#')) continue;
-        add(directives, lower(words[0]), joined(words, 1));
+        add(directives, lower(words[0]), std::span(words).subspan(1));
     }
     return directives;
 }

@@ -6,9 +6,6 @@ namespace redisctl::redis {
 
 namespace {
 
-using redis::NodeView;
-using redis::Role;
-
 // A master that never had a replica counts nothing, whatever it writes.
 bool counts_its_writes(const NodeView& view) {
     return view.role != Role::master || view.backlog_active == true;

@@ -48,6 +48,14 @@ Result<InfoFields> read_pairs(const Value& reply, std::string_view command) {
     return fields;
 }
 
+InfoFields parse_assignments(std::string_view text, char separator) {
+    InfoFields fields;
+    for (const std::string_view part : split(text, separator))
+        if (const size_t equals = part.find('='); equals != part.npos)
+            fields.emplace(part.substr(0, equals), part.substr(equals + 1));
+    return fields;
+}
+
 std::string config_get_value(const Value& reply) {
     return reply.elements.size() == 2 ? reply.elements[1].text : std::string();
 }
@@ -71,11 +79,7 @@ std::optional<bool> flag_of(const InfoFields& fields, std::string_view key) {
 }
 
 int64_t statistic_of(const InfoFields& fields, std::string_view key, std::string_view name) {
-    const std::string text = text_of(fields, key);
-    for (const std::string_view part : split(text, ','))
-        if (part.starts_with(name) && part.substr(name.size()).starts_with('='))
-            return parse_int(part.substr(name.size() + 1)).value_or(0);
-    return 0;
+    return parse_int(text_of(parse_assignments(text_of(fields, key)), name)).value_or(0);
 }
 
 std::vector<std::string> commands_run(const InfoFields& fields) {
@@ -112,12 +116,9 @@ std::optional<DataSummary> data_summary(const InfoFields& fields) {
 
 std::map<std::string, int64_t> keys_by_database(const InfoFields& keyspace) {
     std::map<std::string, int64_t> keys;
-    for (const auto& [name, value] : keyspace) {
-        constexpr std::string_view head = "keys=";
-        if (!name.starts_with("db") || !value.starts_with(head)) continue;
-        const std::string_view number = std::string_view(value).substr(head.size());
-        if (const auto count = parse_int(number.substr(0, number.find(',')))) keys[name] = *count;
-    }
+    for (const auto& [name, value] : keyspace)
+        if (name.starts_with("db") && value.starts_with("keys="))
+            if (const auto count = parse_int(text_of(parse_assignments(value), "keys"))) keys[name] = *count;
     return keys;
 }
 

@@ -23,6 +23,9 @@ Result<InfoFields> read_info(const Value& reply, std::string_view section);
 // A flat list of names and values, as RESP2 has for a map. Errors: an error reply of `command`, protocol.
 Result<InfoFields> read_pairs(const Value& reply, std::string_view command);
 
+// "keys=10,expires=2", or a line of CLIENT LIST. A repeated name keeps its first value.
+InfoFields parse_assignments(std::string_view text, char separator = ',');
+
 // The value in a reply to CONFIG GET of one parameter; empty for any other reply.
 std::string config_get_value(const Value& reply);
 

@@ -103,11 +103,8 @@ std::optional<double> number_of(const InfoFields& info, std::string_view field) 
 std::string escaped(std::string_view value) {
     std::string out;
     for (const char c : valid_utf8(value)) {
-        if (c == '\\' || c == '"') out += '\\';
-        if (c == '\n')
-            out += "\\n";
-        else
-            out += c;
+        if (c == '\\' || c == '"' || c == '\n') out += '\\';
+        out += c == '\n' ? 'n' : c;
     }
     return out;
 }
@@ -121,16 +118,6 @@ std::string value_text(double value) {
     constexpr double exact = 9007199254740992;  // 2^53
     if (value == std::floor(value) && value < exact) return fmt::format("{}", static_cast<int64_t>(value));
     return fmt::format("{}", value);
-}
-
-// "keys=10,expires=2,avg_ttl=1500"
-std::optional<double> part_of(std::string_view text, std::string_view name) {
-    for (const std::string_view part : split(text, ',')) {
-        const size_t equals = part.find('=');
-        if (equals == std::string_view::npos || part.substr(0, equals) != name) continue;
-        if (const auto number = parse_int(part.substr(equals + 1))) return static_cast<double>(*number);
-    }
-    return std::nullopt;
 }
 
 }  // namespace
@@ -245,10 +232,7 @@ void Metrics::add_replication(const InfoFields& info, const MetricLabels& labels
     for (const auto& [field, text] : info) {
         const std::string_view number = std::string_view(field).substr(std::min<size_t>(field.size(), 5));
         if (!field.starts_with("slave") || !parse_int(number)) continue;
-        std::map<std::string, std::string, std::less<>> parts;
-        for (const std::string_view part : split(text, ','))
-            if (const size_t equals = part.find('='); equals != std::string_view::npos)
-                parts.emplace(part.substr(0, equals), part.substr(equals + 1));
+        const InfoFields parts = parse_assignments(text);
         const MetricLabels of_replica = with(labels, {{"slave_ip", text_of(parts, "ip")},
                                                       {"slave_port", text_of(parts, "port")},
                                                       {"slave_state", text_of(parts, "state")}});
@@ -265,11 +249,12 @@ void Metrics::add_databases(const InfoFields& info, const MetricLabels& labels) 
     for (const auto& [field, text] : info) {
         if (!field.starts_with("db") || !parse_int(std::string_view(field).substr(2))) continue;
         const MetricLabels of_database = with(labels, {{"db", field}});
-        if (const auto keys = part_of(text, "keys"))
+        const InfoFields parts = parse_assignments(text);
+        if (const auto keys = number_of(parts, "keys"))
             add("db_keys", "Keys of the database", Type::gauge, of_database, *keys);
-        if (const auto expires = part_of(text, "expires"))
+        if (const auto expires = number_of(parts, "expires"))
             add("db_keys_expiring", "Keys with a time to live", Type::gauge, of_database, *expires);
-        if (const auto ttl = part_of(text, "avg_ttl"))
+        if (const auto ttl = number_of(parts, "avg_ttl"))
             add("db_avg_ttl_seconds", "Average time to live in seconds", Type::gauge, of_database, *ttl / 1000);
     }
 }

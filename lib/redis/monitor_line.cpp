@@ -26,28 +26,15 @@ std::optional<char> take_escaped(std::string_view& text) {
     if (text.empty()) return std::nullopt;
     const char kind = text.front();
     text.remove_prefix(1);
-    switch (kind) {
-        case 'n':
-            return '\n';
-        case 'r':
-            return '\r';
-        case 't':
-            return '\t';
-        case 'a':
-            return '\a';
-        case 'b':
-            return '\b';
-        case 'x': {
-            unsigned char byte = 0;
-            if (text.size() < 2) return std::nullopt;
-            const auto [end, error] = std::from_chars(text.data(), text.data() + 2, byte, 16);
-            if (error != std::errc() || end != text.data() + 2) return std::nullopt;
-            text.remove_prefix(2);
-            return static_cast<char>(byte);
-        }
-        default:
-            return kind;
-    }
+    constexpr std::string_view letters = "nrtab", controls = "\n\r\t\a\b";
+    if (const size_t at = letters.find(kind); at != letters.npos) return controls[at];
+    if (kind != 'x') return kind;
+    unsigned char byte = 0;
+    if (text.size() < 2) return std::nullopt;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + 2, byte, 16);
+    if (error != std::errc() || end != text.data() + 2) return std::nullopt;
+    text.remove_prefix(2);
+    return static_cast<char>(byte);
 }
 
 // A quoted word, taken from the front.
@@ -59,13 +46,9 @@ std::optional<std::string> take_quoted_word(std::string_view& text) {
         const char next = text.front();
         text.remove_prefix(1);
         if (next == '"') return word;
-        if (next != '\\') {
-            word += next;
-        } else if (const std::optional<char> escaped = take_escaped(text)) {
-            word += *escaped;
-        } else {
-            return std::nullopt;
-        }
+        const std::optional<char> character = next == '\\' ? take_escaped(text) : next;
+        if (!character) return std::nullopt;
+        word += *character;
     }
     return std::nullopt;
 }

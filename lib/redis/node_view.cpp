@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace redisctl::redis {
@@ -16,10 +17,7 @@ namespace {
 
 // slave0:ip=10.1.2.3,port=6379,state=online,offset=1234,lag=0[,type=replica]
 AttachedReplica parse_attached(std::string_view line) {
-    InfoFields fields;
-    for (auto part : split(line, ','))
-        if (auto equals = part.find('='); equals != part.npos)
-            fields.emplace(part.substr(0, equals), part.substr(equals + 1));
+    const InfoFields fields = parse_assignments(line);
     AttachedReplica replica;
     replica.host = text_of(fields, "ip");
     replica.port = static_cast<uint16_t>(parse_port(text_of(fields, "port")).value_or(0));
@@ -108,17 +106,8 @@ Role parse_role(std::string_view text) {
 }
 
 std::string_view role_name(Role role) {
-    switch (role) {
-        case Role::master:
-            return "master";
-        case Role::replica:
-            return "replica";
-        case Role::sentinel:
-            return "sentinel";
-        case Role::unknown:
-            break;
-    }
-    return "unknown";
+    constexpr std::array names{"unknown", "master", "replica", "sentinel"};
+    return names.at(static_cast<size_t>(role));
 }
 
 // One INFO per section: several sections in one INFO need Redis 7.0.

@@ -178,12 +178,8 @@ Result<void> Walk::begin_value(uint8_t type) {
     counted_++;
     key_.type = type;
     frames_.push_back({shape});
-    if (!visitor_) {
-        frames_.push_back({"s"});  // the key's name
-        in_ = In::value;
-    } else {
-        in_ = In::name;
-    }
+    if (!visitor_) frames_.push_back({"s"});  // the key's name
+    in_ = visitor_ ? In::name : In::value;
     return {};
 }
 

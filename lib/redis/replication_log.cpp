@@ -19,12 +19,9 @@ using Args = std::vector<std::string_view>;
 constexpr size_t most_prefixes = 1'000;
 constexpr size_t longest_prefix = 40;
 
-Error no_stream(size_t at) {
-    return Error{ErrorCode::protocol,
-                 "the replication stream cannot be read",
-                 fmt::format("there is no command at byte {}", at),
-                 {},
-                 {}};
+auto no_stream(size_t at) {
+    return fail(ErrorCode::protocol, "the replication stream cannot be read",
+                fmt::format("there is no command at byte {}", at));
 }
 
 // Commands one after the other. `at` is the beginning of the next.
@@ -48,7 +45,7 @@ class Stream {
             if (!length || bytes_.size() - at < static_cast<size_t>(*length) + 2) return std::optional<Args>();
             args.push_back(bytes_.substr(at, static_cast<size_t>(*length)));
             at += static_cast<size_t>(*length);
-            if (bytes_.substr(at, 2) != "\r\n") return fail(no_stream(at));
+            if (bytes_.substr(at, 2) != "\r\n") return no_stream(at);
             at += 2;
         }
         begin_ = at_;
@@ -60,14 +57,14 @@ class Stream {
     // "*3\r\n"; nullopt when it is not whole.
     Result<std::optional<int64_t>> number(size_t& at, char sign) const {
         if (at >= bytes_.size()) return std::optional<int64_t>();
-        if (bytes_[at] != sign) return fail(no_stream(at));
+        if (bytes_[at] != sign) return no_stream(at);
         const size_t end = bytes_.find("\r\n", at);
         if (end == std::string_view::npos) {
-            if (bytes_.size() - at > 32) return fail(no_stream(at));
+            if (bytes_.size() - at > 32) return no_stream(at);
             return std::optional<int64_t>();
         }
         const std::optional<int64_t> value = parse_int(bytes_.substr(at + 1, end - at - 1));
-        if (!value || *value < 0) return fail(no_stream(at));
+        if (!value || *value < 0) return no_stream(at);
         at = end + 2;
         return value;
     }

@@ -41,10 +41,8 @@ Request without_secrets(Request command) {
     if (name == "hello") hide_behind_auth(command, 2, 0);
     if (name == "migrate") hide_behind_auth(command, 1, 2);
     if (name == "acl" && second == "setuser") hide_from(command, 3);
-    if ((name == "config" || name == "sentinel") && second.starts_with("set"))
-        for (size_t i = 2; i + 1 < command.size(); i++)
-            if (is_secret_parameter(command[i])) command[++i] = hidden;
-    if (name == "sentinel" && second == "config")
+    if (((name == "config" || name == "sentinel") && second.starts_with("set")) ||
+        (name == "sentinel" && second == "config"))
         for (size_t i = 2; i + 1 < command.size(); i++)
             if (is_secret_parameter(command[i])) command[++i] = hidden;
     return command;

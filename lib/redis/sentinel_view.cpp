@@ -11,28 +11,15 @@
 
 namespace redisctl::redis {
 
-namespace {
-
-std::string host_of(const InfoFields& fields) {
-    const std::string host = text_of(fields, "ip");
-    return host == "?" ? std::string() : host;
-}
-
-std::optional<int64_t> port_of(const InfoFields& fields) {
-    const auto port = count_of(fields, "port");
-    return port == 0 ? std::nullopt : port;
-}
-
-}  // namespace
-
 Result<SentinelMaster> parse_sentinel_master(const Value& reply) {
     TRY_ASSIGN(const InfoFields fields, read_pairs(reply, "SENTINEL MASTER"));
     SentinelMaster master;
     master.name = text_of(fields, "name");
     if (master.name.empty())
         return fail(ErrorCode::protocol, "the reply to SENTINEL MASTERS has a master without a name");
-    master.host = host_of(fields);
-    master.port = port_of(fields);
+    master.link = read_remembered(fields);
+    if (master.link.host != "?") master.host = master.link.host;
+    if (master.link.port != 0) master.port = master.link.port;
     master.flags = text_of(fields, "flags");
     master.config_epoch = count_of(fields, "config-epoch");
     master.known_replicas = count_of(fields, "num-slaves");
@@ -49,7 +36,6 @@ Result<SentinelMaster> parse_sentinel_master(const Value& reply) {
     master.reported_role = text_of(fields, "role-reported");
     master.reported_role_ms = count_of(fields, "role-reported-time");
     master.failover_state = text_of(fields, "failover-state");
-    master.link = read_remembered(fields);
     return master;
 }
 
