@@ -8,6 +8,7 @@
 #include <ranges>
 #include <set>
 #include <string_view>
+#include <utility>
 
 namespace redisctl::clients {
 
@@ -24,20 +25,9 @@ const std::string& word(const Words& words, size_t at) {
     return at < words.size() ? words[at] : none;
 }
 
-bool has(const Words& words, std::string_view wanted, size_t from = 1) {
-    return from < words.size() &&
-           std::find(words.begin() + static_cast<std::ptrdiff_t>(from), words.end(), wanted) != words.end();
-}
-
 std::string from_hex(std::string_view text) {
     std::string out;
-    const auto digit = [](char c) {
-        return c >= '0' && c <= '9'   ? c - '0'
-               : c >= 'a' && c <= 'f' ? c - 'a' + 10
-               : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                      : 0;
-    };
-    for (size_t i = 0; i + 1 < text.size(); i += 2) out += static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1]));
+    for (size_t i = 0; i + 1 < text.size(); i += 2) out += hex_byte(text.substr(i)).value_or('\0');
     return out;
 }
 
@@ -56,57 +46,44 @@ void read_address(const std::string& text, HaproxyServer& server) {
     server.host = rest;
 }
 
+// False if `option` is none of those that take a value.
+bool read_valued_option(const std::string& option, const std::string& value, HaproxyServer& server) {
+    const std::optional<Millis> time = parse_haproxy_time(value);
+    const auto count = [&](int64_t before) {
+        return std::clamp<int64_t>(parse_int(value).value_or(before), 1, 1'000'000);
+    };
+    if (option == "inter")
+        server.inter = time.value_or(server.inter);
+    else if (option == "fastinter")
+        server.fastinter = time ? time : server.fastinter;
+    else if (option == "downinter")
+        server.downinter = time ? time : server.downinter;
+    else if (option == "fall")
+        server.fall = count(server.fall);
+    else if (option == "rise")
+        server.rise = count(server.rise);
+    else if (option == "port")
+        server.check_port = parse_port(value);
+    else if (option == "resolvers")
+        server.resolvers = value;
+    else if (option == "init-addr")
+        server.init_addr = value;
+    else if (option == "on-marked-down")
+        server.shutdown_sessions = value == "shutdown-sessions";
+    else
+        return false;
+    return true;
+}
+
 void read_options(const Words& words, size_t from, HaproxyServer& server) {
     for (size_t i = from; i < words.size(); i++) {
         const std::string& option = words[i];
-        const std::string& value = word(words, i + 1);
-        const auto time = [&](auto& target) {
-            if (const auto parsed = parse_haproxy_time(value)) target = *parsed;
-            i++;
-        };
-        const auto count = [&](int64_t& target) {
-            target = std::clamp<int64_t>(parse_int(value).value_or(target), 1, 1'000'000);
-            i++;
-        };
-        if (option == "check") {
-            server.check = true;
-        } else if (option == "no-check") {
-            server.check = false;
-        } else if (option == "ssl") {
-            server.ssl = true;
-        } else if (option == "no-ssl") {
-            server.ssl = false;
-        } else if (option == "check-ssl") {
-            server.check_ssl = true;
-        } else if (option == "no-check-ssl") {
-            server.check_ssl = false;
-        } else if (option == "backup") {
-            server.backup = true;
-        } else if (option == "disabled") {
-            server.disabled = true;
-        } else if (option == "inter") {
-            time(server.inter);
-        } else if (option == "fastinter") {
-            time(server.fastinter);
-        } else if (option == "downinter") {
-            time(server.downinter);
-        } else if (option == "fall") {
-            count(server.fall);
-        } else if (option == "rise") {
-            count(server.rise);
-        } else if (option == "port") {
-            server.check_port = parse_port(value);
-            i++;
-        } else if (option == "resolvers") {
-            server.resolvers = value;
-            i++;
-        } else if (option == "init-addr") {
-            server.init_addr = value;
-            i++;
-        } else if (option == "on-marked-down") {
-            server.shutdown_sessions = value == "shutdown-sessions";
-            i++;
-        }
+        if (option == "check" || option == "no-check") server.check = option == "check";
+        if (option == "ssl" || option == "no-ssl") server.ssl = option == "ssl";
+        if (option == "check-ssl" || option == "no-check-ssl") server.check_ssl = option == "check-ssl";
+        server.backup |= option == "backup";
+        server.disabled |= option == "disabled";
+        if (read_valued_option(option, word(words, i + 1), server)) i++;
     }
 }
 
@@ -118,7 +95,7 @@ std::optional<HaproxyStep> read_step(const HaproxyLine& line) {
     step.bare_variable = line.bare_variable;
     if (verb == "connect") {
         step.kind = Kind::connect;
-        step.ssl = has(words, "ssl", 2);
+        step.ssl = std::ranges::count(words, "ssl") > 0;
         return step;
     }
     if (verb == "send" || verb == "send-lf" || verb == "send-binary" || verb == "send-binary-lf") {
@@ -174,10 +151,7 @@ struct Reader {
             read_timeout(words, line.number);
         } else if (first == "tcp-check") {
             // A section's own rules replace those of its defaults.
-            if (!own_steps_) {
-                backend.steps.clear();
-                own_steps_ = true;
-            }
+            if (!std::exchange(own_steps_, true)) backend.steps.clear();
             if (auto step = read_step(line); step && backend.steps.size() < kMaxSteps)
                 backend.steps.push_back(std::move(*step));
         } else if (first == "default-server") {
@@ -193,9 +167,7 @@ struct Reader {
             backend.servers.back().count =
                 static_cast<size_t>(begin >= 0 && end >= begin && end < 100'000 ? end - begin + 1 : 1);
         }
-        if (std::any_of(words.begin(), words.end(),
-                        [](const std::string& one) { return one.find("nbsrv") != std::string::npos; }))
-            backend.counts_servers = true;
+        for (const std::string& one : words) backend.counts_servers |= one.find("nbsrv") != std::string::npos;
     }
 
     void read_option(const std::string& name, size_t line) {

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 namespace redisctl::clients {
@@ -123,17 +124,15 @@ class Judge {
                 "an external program decides, and redisctl does not read it",
                 "tcp-check can ask for the role itself: " + Hint("haproxy generate"));
         if (judged_.lets != Lets::all || alone() || judged_.for_reads) return;
-        const size_t line = backend_.redis_check  ? backend_.redis_check
-                            : backend_.tcp_check  ? backend_.tcp_check
-                            : backend_.http_check ? backend_.http_check
-                                                  : backend_.line;
+        // At most one of these options is set.
+        const size_t option = std::max({backend_.redis_check, backend_.tcp_check, backend_.http_check});
         const char* cause = backend_.redis_check ? "option redis-check sends PING, which every replica answers"
                             : backend_.tcp_check && backend_.steps.empty()
                                 ? "option tcp-check without send and expect asks only whether the port is open"
                             : backend_.tcp_check  ? "its check does not look for role:master"
                             : backend_.http_check ? "its check uses another protocol"
                                                   : "without option tcp-check no server is asked for its role";
-        add("HAPROXY_NO_ROLE_CHECK", Severity::critical, line,
+        add("HAPROXY_NO_ROLE_CHECK", Severity::critical, option != 0 ? option : backend_.line,
             fmt::format("{} sends clients to any of its {} servers, but only one of them accepts writes", title(),
                         count_of_servers()),
             cause,
@@ -347,26 +346,6 @@ class Judge {
     std::vector<HaproxyProblem>& problems_;
 };
 
-}  // namespace
-
-std::string_view lets_name(Lets lets) {
-    switch (lets) {
-        case Lets::master:
-            return "master";
-        case Lets::replicas:
-            return "replicas";
-        case Lets::all:
-            return "all";
-        case Lets::none:
-            return "none";
-        case Lets::unknown:
-            return "unknown";
-    }
-    return "unknown";
-}
-
-namespace {
-
 // A pool for reads is open to all on purpose, where another backend leads writes to the master among the same servers.
 bool has_writes_beside(const HaproxyBackend& backend, const std::vector<HaproxyBackend>& all,
                        const std::optional<Upstream>& upstream) {
@@ -384,6 +363,11 @@ bool has_writes_beside(const HaproxyBackend& backend, const std::vector<HaproxyB
 
 }  // namespace
 
+std::string_view lets_name(Lets lets) {
+    constexpr std::array names{"master", "replicas", "all", "none", "unknown"};
+    return names.at(static_cast<size_t>(lets));
+}
+
 HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const std::optional<Upstream>& upstream) {
     HaproxyVerdict verdict;
     for (const HaproxyBackend& backend : backends) {
@@ -399,8 +383,7 @@ HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const 
             {"HAPROXY_NO_BACKEND", Severity::critical, backends.empty() ? 1 : backends.front().line, "", "",
              "no backend of the file leads to Redis",
              "no backend has a server on a port of Redis, or a check for Redis", Hint("haproxy generate")});
-    std::stable_sort(verdict.problems.begin(), verdict.problems.end(),
-                     [](const HaproxyProblem& a, const HaproxyProblem& b) { return a.line < b.line; });
+    std::ranges::stable_sort(verdict.problems, {}, &HaproxyProblem::line);
     return verdict;
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 
 namespace redisctl::clients {
 
@@ -16,13 +17,6 @@ constexpr std::array<std::string_view, 18> kSections{
     "global", "defaults", "frontend",    "backend",     "listen", "resolvers", "peers",       "userlist",  "mailers",
     "cache",  "program",  "http-errors", "log-forward", "ring",   "fcgi-app",  "log-profile", "crt-store", "traces"};
 
-int hex_digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
-
 // What stands behind a backslash; `at` is moved behind it.
 void unescape(std::string_view line, size_t& at, std::string& word) {
     if (at >= line.size()) {
@@ -30,8 +24,8 @@ void unescape(std::string_view line, size_t& at, std::string& word) {
         return;
     }
     const char c = line[at++];
-    if (c == 'x' && at + 1 < line.size() && hex_digit(line[at]) >= 0 && hex_digit(line[at + 1]) >= 0) {
-        word += static_cast<char>(hex_digit(line[at]) * 16 + hex_digit(line[at + 1]));
+    if (const std::optional<char> byte = hex_byte(line.substr(at)); c == 'x' && byte) {
+        word += *byte;
         at += 2;
         return;
     }
@@ -80,6 +74,13 @@ std::vector<std::string> words_of(std::string_view line, bool& bare_variable) {
 }
 
 }  // namespace
+
+std::optional<char> hex_byte(std::string_view text) {
+    unsigned char byte = 0;
+    if (text.size() < 2 || std::from_chars(text.data(), text.data() + 2, byte, 16).ptr != text.data() + 2)
+        return std::nullopt;
+    return static_cast<char>(byte);
+}
 
 Result<std::vector<HaproxySection>> parse_haproxy(std::string_view text) {
     if (text.size() > kMaxBytes) return fail(ErrorCode::usage, "the file is too large for a haproxy.cfg", "over 1 MiB");

@@ -6,6 +6,7 @@
 #include "base/result.h"
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,5 +30,8 @@ struct HaproxySection {
 // Conditions (.if … .endif) are not decided: the lines of every branch count. Errors (usage): over 1 MiB, or no section
 // at all.
 Result<std::vector<HaproxySection>> parse_haproxy(std::string_view text);
+
+// The byte that the first two characters spell in hexadecimal.
+std::optional<char> hex_byte(std::string_view text);
 
 }  // namespace redisctl::clients

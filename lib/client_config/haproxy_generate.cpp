@@ -1,6 +1,7 @@
 #include "client_config/haproxy_generate.h"
 
 #include "base/text.h"
+#include "client_config/settings_text.h"
 
 #include <fmt/format.h>
 
@@ -14,24 +15,11 @@ namespace {
 // For so long a server may be busy and still count as up.
 constexpr std::chrono::seconds busy_at_most{2};
 
-// An argument of a Redis inline command, between double quotes: redis src/sds.c sdssplitargs.
-std::string inline_quoted(std::string_view text) {
+// An argument of a Redis inline command (redis src/sds.c sdssplitargs), inside double quotes of haproxy.cfg (its
+// configuration manual, section 2.2).
+std::string check_argument(std::string_view text) {
     std::string out;
-    for (const char c : text) {
-        if (c == '"' || c == '\\')
-            out += std::string("\\") + c;
-        else if (std::iscntrl(static_cast<unsigned char>(c)))
-            out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-        else
-            out += c;
-    }
-    return out;
-}
-
-// Between double quotes of haproxy.cfg: its configuration manual, section 2.2.
-std::string file_quoted(std::string_view text) {
-    std::string out;
-    for (const char c : text) {
+    for (const char c : escape_for_quotes(text, "\\x{:02x}")) {
         if (c == '"' || c == '\\' || c == '$') out += '\\';
         out += c;
     }
@@ -53,19 +41,36 @@ bool is_word(std::string_view host) {
     });
 }
 
+constexpr const char* kResolvers = R"(
+# A pod gets a new IP when it is recreated. Without resolvers a name is resolved only once, at
+# startup, and HAProxy does not start if it cannot resolve one of them.
+resolvers kubernetes
+    parse-resolv-conf
+    accepted_payload_size 8192
+    resolve_retries 3
+    timeout resolve 1s
+    timeout retry 1s
+    # A changed address applies immediately: no `hold obsolete`.
+    hold valid 1s
+    hold nx 10s
+    # While DNS does not answer, the last address stays in use.
+    hold timeout 1h
+    hold refused 1h
+    hold other 1h
+)";
+
 class Writer {
   public:
-    Writer(const Upstream& upstream, const HaproxyWish& wish) : upstream_(upstream), options_(wish) {
-        named_ = upstream_.in_kubernetes() &&
-                 std::any_of(upstream_.nodes.begin(), upstream_.nodes.end(),
-                             [](const UpstreamNode& node) { return !is_ip(node.address.host); });
-    }
+    Writer(const Upstream& upstream, const HaproxyWish& options)
+        : upstream_(upstream),
+          options_(options),
+          has_names_(std::ranges::any_of(upstream.nodes, [](const auto& node) { return !is_ip(node.address.host); })) {}
 
     std::string write() {
         head();
         global();
         defaults();
-        if (named_) resolvers();
+        if (has_names_ && upstream_.in_kubernetes()) out_ += kResolvers;
         frontends();
         write_backend();
         read_backend();
@@ -84,20 +89,20 @@ class Writer {
     void head() {
         std::string names;
         for (const UpstreamNode& node : upstream_.nodes) names += (names.empty() ? "" : ", ") + printable(node.name);
-        line("# HAProxy in front of Redis {}, written by redisctl haproxy generate.", printable(upstream_.full_name()));
-        line("# Nodes: {}. Generate it again when one is added or removed.", names);
-        line("# The checks below ask {} times a second which of them is the master.",
-             std::max<int64_t>(1, 1000 / std::max<int64_t>(1, options_.interval.count())));
-        line("#");
-        line("#   port {}: writes, and reads that must see them: the master alone", options_.write_port);
-        line("#   port {}: reads: the replicas whose link to the master is up", options_.read_port);
-        line("# HAProxy does not read the commands, so it needs two ports to tell writes from reads.");
-        line("#");
-        line(
-            "# Run at least two HAProxys, because clients lose their connections if the only one fails. Clients must "
-            "reconnect and");
-        line("# retry when a connection ends or a write gets READONLY: this happens during a switch.");
-        line("# For client settings that do: redisctl uri --haproxy HOST:{} --for LIBRARY", options_.write_port);
+        line(R"(# HAProxy in front of Redis {0}, written by redisctl haproxy generate.
+# Nodes: {1}. Generate it again when one is added or removed.
+# The checks below ask {2} times a second which of them is the master.
+#
+#   port {3}: writes, and reads that must see them: only the master
+#   port {4}: reads: the replicas whose link to the master is up
+# HAProxy does not read the commands, so it needs two ports to tell writes from reads.
+#
+# Run at least two HAProxys, because clients lose their connections if the only one fails. Clients must reconnect and
+# retry when a connection ends or a write gets READONLY: this happens during a switch.
+# For client settings that do: redisctl uri --haproxy HOST:{3} --for LIBRARY)",
+             printable(upstream_.full_name()), names,
+             std::max<int64_t>(1, 1000 / std::max<int64_t>(1, options_.interval.count())), options_.write_port,
+             options_.read_port);
         if (needs_variable()) password_comment();
         if (upstream_.redis.login && shows_password())
             line("#\n# This file contains the password: only HAProxy may be able to read it (chmod 600).");
@@ -128,65 +133,44 @@ class Writer {
     }
 
     void defaults() {
-        line("\ndefaults");
-        line("    log global");
-        line("    mode tcp");
-        line("    # Log one line for each change of the master.");
-        line("    option log-health-checks");
-        line("    timeout connect 1s");
-        line(
-            "    # How long a server may take to answer its check. A fork or a slow script must not disconnect its "
-            "clients.");
-        line("    timeout check {}s", busy_at_most.count());
-        line("    # Pools and subscribers are idle for long; keepalive finds those that are gone.");
-        line("    timeout client 1h");
-        line("    timeout server 1h");
-        line("    option clitcpka");
-        line("    option srvtcpka");
-    }
-
-    void resolvers() {
-        line(
-            "\n# A pod has another IP when it is created again. Without resolvers a name is resolved only once, at "
-            "the");
-        line("# start, and HAProxy does not start while it cannot resolve one of them.");
-        line("resolvers kubernetes");
-        line("    parse-resolv-conf");
-        line("    accepted_payload_size 8192");
-        line("    resolve_retries 3");
-        line("    timeout resolve 1s");
-        line("    timeout retry 1s");
-        line("    # A changed address counts at once: no `hold obsolete`.");
-        line("    hold valid 1s");
-        line("    hold nx 10s");
-        line("    # While DNS does not answer, the last address stays in use.");
-        line("    hold timeout 1h");
-        line("    hold refused 1h");
-        line("    hold other 1h");
+        line(R"(
+defaults
+    log global
+    mode tcp
+    # Log one line for each change of the master.
+    option log-health-checks
+    timeout connect 1s
+    # How long a server may take to answer its check. A fork or a slow script must not disconnect its clients.
+    timeout check {}s
+    # Pools and subscribers stay idle for a long time; keepalive detects dead peers.
+    timeout client 1h
+    timeout server 1h
+    option clitcpka
+    option srvtcpka)",
+             busy_at_most.count());
     }
 
     void frontends() {
-        const std::string tls =
-            options_.bind_tls ? fmt::format(" ssl crt {}/server.pem", options_.certificates) : std::string();
-        line("\nfrontend redis_write");
-        line("    bind {}:{}{}", options_.bind, options_.write_port, tls);
-        line(
-            "    # During a switch HAProxy sees no master, or two, until it has checked both nodes again. New "
-            "connections");
-        line("    # wait for that: some clients take seconds to recover from a connection that is closed at once.");
         // HAProxy evaluates the rules again only when data arrives or the delay ends, so the delay is kept short.
-        line("    tcp-request inspect-delay {}ms", std::min(options_.interval * 3 / 2, Millis(2000)).count());
-        line("    tcp-request content accept if {{ nbsrv(redis_write) eq 1 }}");
-        line(
-            "    # If two masters remain (a split brain), writes to the wrong one would be lost, so refuse the "
-            "connection.");
-        line("    tcp-request content reject if WAIT_END");
-        line("    default_backend redis_write");
-        line("\nfrontend redis_read");
-        line("    bind {}:{}{}", options_.bind, options_.read_port, tls);
-        line("    # Without any linked replica the master answers.");
-        line("    use_backend redis_write if {{ nbsrv(redis_read) eq 0 }}");
-        line("    default_backend redis_read");
+        const Millis delay = std::min(options_.interval * 3 / 2, Millis(2000));
+        line(R"(
+frontend redis_write
+    bind {0}:{1}{3}
+    # During a switch HAProxy sees no master, or two, until it has checked both nodes again. New connections
+    # wait for that: some clients take seconds to recover from a connection that is closed at once.
+    tcp-request inspect-delay {4}ms
+    tcp-request content accept if {{ nbsrv(redis_write) eq 1 }}
+    # If two masters remain (a split brain), writes to the wrong one would be lost, so refuse the connection.
+    tcp-request content reject if WAIT_END
+    default_backend redis_write
+
+frontend redis_read
+    bind {0}:{2}{3}
+    # If no replica is connected, the master serves the reads.
+    use_backend redis_write if {{ nbsrv(redis_read) eq 0 }}
+    default_backend redis_read)",
+             options_.bind, options_.write_port, options_.read_port,
+             options_.bind_tls ? fmt::format(" ssl crt {}/server.pem", options_.certificates) : "", delay.count());
     }
 
     // AUTH, PING, INFO and QUIT in one piece: the server closes behind its answers, so that an answer without the words
@@ -194,8 +178,8 @@ class Writer {
     std::string questions() const {
         std::string sent;
         if (const auto& login = upstream_.redis.login) {
-            const std::string user = login->user.empty() ? "" : file_quoted(inline_quoted(login->user)) + ' ';
-            const std::string password = shows_password() ? file_quoted(inline_quoted(login->password.reveal()))
+            const std::string user = login->user.empty() ? "" : check_argument(login->user) + ' ';
+            const std::string password = shows_password() ? check_argument(login->password.reveal())
                                                           : fmt::format("${{{}}}", options_.password_variable);
             sent = fmt::format("AUTH {}\\\"{}\\\"\\r\\n", user, password);
         }
@@ -212,23 +196,17 @@ class Writer {
 
     void servers() {
         if (upstream_.tls)
-            line(
-                "    # A TLS handshake has only `inter`, so a busy server fails checks; another role fails them "
-                "quickly.");
+            line("    # A TLS handshake has only `inter`, so a busy server fails checks; a wrong role fails faster.");
         line("    default-server check {}", haproxy_check_timing(options_.interval, upstream_.tls));
         line("    # Clients of the old master would get READONLY for every write, so their connections are closed.");
         line("    default-server on-marked-down shutdown-sessions");
-        if (named_) {
-            const bool ipv4 = std::all_of(upstream_.nodes.begin(), upstream_.nodes.end(), [](const UpstreamNode& node) {
-                return std::any_of(node.also.begin(), node.also.end(),
-                                   [](const net::HostPort& address) { return is_ipv4(address.host); });
+        if (has_names_ && upstream_.in_kubernetes()) {
+            const bool ipv4 = std::ranges::all_of(upstream_.nodes, [](const UpstreamNode& node) {
+                return std::ranges::any_of(node.also, is_ipv4, &net::HostPort::host);
             });
             line("    default-server resolvers kubernetes init-addr none{}", ipv4 ? " resolve-prefer ipv4" : "");
-        } else if (std::any_of(upstream_.nodes.begin(), upstream_.nodes.end(),
-                               [](const UpstreamNode& node) { return !is_ip(node.address.host); })) {
-            line(
-                "    # Host names are resolved when HAProxy starts or reloads; it starts even if one cannot be "
-                "resolved.");
+        } else if (has_names_) {
+            line("    # Host names are resolved at startup and on reload; HAProxy starts even if that fails.");
             line("    default-server init-addr libc,none");
         }
         if (upstream_.tls) tls_defaults();
@@ -271,7 +249,7 @@ class Writer {
 
     const Upstream& upstream_;
     const HaproxyWish& options_;
-    bool named_ = false;  // DNS names of pods are among the addresses
+    bool has_names_;  // not all addresses are IPs
     std::string out_;
 };
 

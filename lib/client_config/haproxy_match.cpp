@@ -19,32 +19,24 @@ bool same(const net::HostPort& known, const HaproxyServer& server, const std::st
 }
 
 // A check may ask Sentinels who the master is, for another backend to go by.
-bool asks_sentinels(const HaproxyBackend& backend) {
-    return std::any_of(backend.steps.begin(), backend.steps.end(), [](const HaproxyStep& step) {
-        return step.kind == HaproxyStep::Kind::send && lower(step.text).find("sentinel") != std::string::npos;
-    });
+bool asks_sentinels(const HaproxyStep& step) {
+    return step.kind == HaproxyStep::Kind::send && lower(step.text).find("sentinel") != std::string::npos;
 }
 
-bool speaks_redis(const HaproxyBackend& backend) {
-    if (backend.redis_check != 0) return true;
-    return std::any_of(backend.steps.begin(), backend.steps.end(), [](const HaproxyStep& step) {
-        const std::string text = lower(step.text);
-        return text.find("role:master") != std::string::npos || text.find("role:slave") != std::string::npos ||
-               text.find("info replication") != std::string::npos || text.find("+pong") != std::string::npos;
-    });
+bool speaks_redis(const HaproxyStep& step) {
+    const auto has = [text = lower(step.text)](const char* part) { return text.find(part) != std::string::npos; };
+    return has("role:master") || has("role:slave") || has("info replication") || has("+pong");
 }
 
 }  // namespace
 
 bool leads_to_redis(const HaproxyBackend& backend, const std::optional<Upstream>& upstream) {
-    if (backend.servers.empty()) return false;
-    const bool sentinels = std::all_of(backend.servers.begin(), backend.servers.end(),
-                                       [](const HaproxyServer& server) { return server.port == kSentinelPort; });
-    if (sentinels || asks_sentinels(backend)) return false;
-    if (speaks_redis(backend)) return true;
-    return std::any_of(backend.servers.begin(), backend.servers.end(), [&](const HaproxyServer& server) {
-        if (server.port == kRedisPort) return true;
-        return upstream && !node_of(server, *upstream).empty();
+    const auto is_sentinel = [](const HaproxyServer& server) { return server.port == kSentinelPort; };
+    if (std::ranges::all_of(backend.servers, is_sentinel) || std::ranges::any_of(backend.steps, asks_sentinels))
+        return false;
+    if (backend.redis_check != 0 || std::ranges::any_of(backend.steps, speaks_redis)) return true;
+    return std::ranges::any_of(backend.servers, [&](const HaproxyServer& server) {
+        return server.port == kRedisPort || (upstream && !node_of(server, *upstream).empty());
     });
 }
 

@@ -4,6 +4,7 @@
 #include "client_config/settings_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -22,23 +23,16 @@ struct Library {
     std::string_view retry_hint;  // empty: its settings retry a write that a switch interrupted
 };
 
-std::string only_uris(const Access& access) {
-    std::string out;
-    for (const std::string& uri : uris_of(access)) out += uri + '\n';
-    return out;
-}
-
-std::string only_read_uris(const Access& access) {
-    std::string out;
-    for (const std::string& uri : read_uris_of(access)) out += uri + '\n';
-    return out;
+template <auto uris>
+std::string uri_lines(const Access& access) {
+    return fmt::format("{}\n", fmt::join(uris(access), "\n"));
 }
 
 constexpr std::string_view kNameTheLibrary =
     "for settings that do this, name your library with --for: redis-py, celery, lettuce, go-redis or ioredis";
 
 constexpr std::array<Library, 8> kLibraries{
-    {{"uri", only_uris, only_read_uris, false, kNameTheLibrary},
+    {{"uri", uri_lines<uris_of>, uri_lines<read_uris_of>, false, kNameTheLibrary},
      {"env", env_text, env_reads, false, kNameTheLibrary},
      {"redis-py", redis_py_text, redis_py_reads, true, ""},
      {"celery", celery_text, nullptr, false, ""},
@@ -54,9 +48,7 @@ const Library& library_called(std::string_view name) {
 }
 
 Password password_of(const Credential& credential, const std::string& variable, bool shown) {
-    Password password;
-    password.used = credential.login.has_value();
-    password.variable = variable;
+    Password password{credential.login.has_value(), variable, {}};
     if (password.used && shown && credential.read) password.shown = credential.login->password;
     return password;
 }
@@ -247,15 +239,10 @@ class Findings {
                 fmt::format("only {1} of {0} Sentinels are listed: clients cannot find the master if those are down",
                             upstream_.known_sentinels, access.sentinels.size()),
                 "name the others with --sentinel HOST:PORT");
-        if (!upstream_.sentinel_service)
-            for (const UpstreamNode& node : upstream_.sentinels)
-                if (!node.stays) {
-                    add(Severity::warning, "CLIENTS_POD_IP",
-                        "the Sentinels have no Service, and the IPs of their pods change when the pods are created "
-                        "again",
-                        "create a Service for port 26379 of the Sentinels");
-                    break;
-                }
+        if (!upstream_.sentinel_service && !std::ranges::all_of(upstream_.sentinels, &UpstreamNode::stays))
+            add(Severity::warning, "CLIENTS_POD_IP",
+                "the Sentinels have no Service, and the IPs of their pods change when the pods are recreated",
+                "create a Service for port 26379 of the Sentinels");
     }
 
     const Upstream& upstream_;
@@ -265,17 +252,8 @@ class Findings {
 }  // namespace
 
 std::string_view way_name(Way way) {
-    switch (way) {
-        case Way::none:
-            return "none";
-        case Way::sentinel:
-            return "sentinel";
-        case Way::service:
-            return "service";
-        case Way::host:
-            return "host";
-    }
-    return "none";
+    constexpr std::array names{"none", "sentinel", "service", "host"};
+    return names.at(static_cast<size_t>(way));
 }
 
 const std::vector<std::string>& client_libraries() {

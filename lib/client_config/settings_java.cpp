@@ -21,16 +21,11 @@ std::string jedis_config(std::string_view name, const Password& password, const 
 
 // The address of one of the replicas: `pattern` with a host and a port as Java has them, and the lines before it.
 std::string any_replica(const Access& access, std::string_view pattern, std::string& before) {
-    if (access.replicas.size() == 1)
-        return fmt::format(fmt::runtime(pattern), literal(access.replicas.front().host), access.replicas.front().port);
-    std::string all;
-    for (const net::HostPort& address : access.replicas)
-        all += fmt::format("{}InetSocketAddress.createUnresolved({}, {})", all.empty() ? "" : ", ",
-                           literal(address.host), address.port);
+    if (access.replicas.size() == 1) return address_list(access.replicas, pattern);
     before = fmt::format(
         "List<InetSocketAddress> replicas = List.of({});\n"
         "InetSocketAddress replica = replicas.get(ThreadLocalRandom.current().nextInt(replicas.size()));\n",
-        all);
+        address_list(access.replicas, "InetSocketAddress.createUnresolved({}, {})"));
     return fmt::format(fmt::runtime(pattern), "replica.getHostString()", "replica.getPort()");
 }
 
@@ -125,12 +120,8 @@ std::string jedis_text(const Access& access) {
         return out + fmt::format("UnifiedJedis jedis = new JedisPooled(new HostAndPort({}, {}), config);\n",
                                  literal(access.writes.host), access.writes.port);
     out += jedis_config("sentinelConfig", access.sentinel_password, "", access.sentinel_tls, std::nullopt);
-    std::string addresses;
-    for (const net::HostPort& address : access.sentinels)
-        addresses += fmt::format("{}new HostAndPort({}, {})", addresses.empty() ? "" : ", ", literal(address.host),
-                                 address.port);
     return out + fmt::format("UnifiedJedis jedis = new JedisSentineled({}, config, Set.of({}), sentinelConfig);\n",
-                             literal(access.master_name), addresses);
+                             literal(access.master_name), address_list(access.sentinels, "new HostAndPort({}, {})"));
 }
 
 std::string jedis_reads(const Access& access) {

@@ -6,14 +6,7 @@ namespace redisctl::clients {
 
 namespace {
 
-constexpr std::string_view kNodeVariable = "process.env.{}";
-
-std::string ioredis_addresses(const std::vector<net::HostPort>& addresses) {
-    std::string out;
-    for (const net::HostPort& address : addresses)
-        out += fmt::format("{}{{ host: {}, port: {} }}", out.empty() ? "" : ", ", literal(address.host), address.port);
-    return out;
-}
+constexpr std::string_view kNodeVariable = "process.env.{}", kNodeAddress = "{{ host: {}, port: {} }}";
 
 std::string ioredis_host(const net::HostPort& address) {
     return fmt::format("  host: {},\n  port: {},\n", literal(address.host), address.port);
@@ -21,7 +14,7 @@ std::string ioredis_host(const net::HostPort& address) {
 
 std::string ioredis_sentinels(const Access& access) {
     std::string out = fmt::format("  sentinels: [{}],\n  name: {},\n  sentinelCommandTimeout: 500,\n",
-                                  ioredis_addresses(access.sentinels), literal(access.master_name));
+                                  address_list(access.sentinels, kNodeAddress), literal(access.master_name));
     if (access.sentinel_password.used)
         out += fmt::format("  sentinelPassword: {},\n", value_of(access.sentinel_password, kNodeVariable));
     if (access.sentinel_tls) out += "  sentinelTLS: tls,\n";
@@ -62,8 +55,8 @@ std::string ioredis_reads(const Access& access) {
     if (access.way == Way::sentinel)
         return ioredis_client(access, "", "reads", ioredis_sentinels(access) + "  role: \"slave\",\n");
     if (access.replicas.size() == 1) return ioredis_client(access, "", "reads", ioredis_host(access.replicas.front()));
-    return ioredis_client(access, fmt::format("const replicas = [{}];\n", ioredis_addresses(access.replicas)), "reads",
-                          "  ...replicas[Math.floor(Math.random() * replicas.length)],\n");
+    return ioredis_client(access, fmt::format("const replicas = [{}];\n", address_list(access.replicas, kNodeAddress)),
+                          "reads", "  ...replicas[Math.floor(Math.random() * replicas.length)],\n");
 }
 
 }  // namespace redisctl::clients

@@ -64,16 +64,9 @@ std::string import_os(const Access& access) {
     return variables ? "import os\n" : "";
 }
 
-std::string python_pairs(const std::vector<net::HostPort>& addresses) {
-    std::string out;
-    for (const net::HostPort& address : addresses)
-        out += fmt::format("{}({}, {})", out.empty() ? "" : ", ", literal(address.host), address.port);
-    return out;
-}
-
 std::string python_sentinel(const Access& access) {
     const std::string kwargs = sentinel_kwargs(access);
-    return fmt::format("sentinel = Sentinel([{}], socket_timeout=0.5{})\n", python_pairs(access.sentinels),
+    return fmt::format("sentinel = Sentinel([{}], socket_timeout=0.5{})\n", address_list(access.sentinels, "({}, {})"),
                        kwargs.empty() ? std::string() : fmt::format(", sentinel_kwargs={{{}}}", kwargs));
 }
 
@@ -160,7 +153,7 @@ std::string redis_py_reads(const Access& access) {
     if (access.replicas.size() == 1)
         return redis_py_preamble(access) + from_pool("reads", host_and_port(access.replicas.front()));
     return "import random\n" + redis_py_preamble(access) +
-           fmt::format("host, port = random.choice([{}])\n", python_pairs(access.replicas)) +
+           fmt::format("host, port = random.choice([{}])\n", address_list(access.replicas, "({}, {})")) +
            from_pool("reads", "host=host, port=port");
 }
 

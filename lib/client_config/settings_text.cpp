@@ -39,10 +39,15 @@ std::string uri_of(const Access& access, const net::HostPort& address) {
                        access.database);
 }
 
-std::string listed(const std::vector<net::HostPort>& addresses, std::string_view between) {
+std::string listed(const std::vector<net::HostPort>& addresses) {
     std::string out;
-    for (const net::HostPort& address : addresses)
-        out += (out.empty() ? std::string() : std::string(between)) + net::to_string(address);
+    for (const net::HostPort& address : addresses) out += (out.empty() ? "" : ",") + net::to_string(address);
+    return out;
+}
+
+std::string go_addresses(const std::vector<net::HostPort>& addresses) {
+    std::string out;
+    for (const net::HostPort& address : addresses) out += (out.empty() ? "" : ", ") + literal(net::to_string(address));
     return out;
 }
 
@@ -62,13 +67,10 @@ std::string env_login(const Access& access) {
 
 // The start of a client that asks Sentinels.
 std::string go_failover(std::string_view name, const Access& access) {
-    std::string addresses;
-    for (const net::HostPort& address : access.sentinels)
-        addresses += (addresses.empty() ? "" : ", ") + literal(net::to_string(address));
     std::string out = fmt::format(
         "{} := redis.NewFailoverClient(&redis.FailoverOptions{{\n\tMasterName: {},\n\tSentinelAddrs: "
         "[]string{{{}}},\n",
-        name, literal(access.master_name), addresses);
+        name, literal(access.master_name), go_addresses(access.sentinels));
     if (access.sentinel_password.used)
         out += fmt::format("\tSentinelPassword: {},\n", value_of(access.sentinel_password, "os.Getenv(\"{}\")"));
     return out;
@@ -104,22 +106,33 @@ std::string value_of(const Password& password, std::string_view variable) {
 }
 
 std::string literal(std::string_view text) {
-    std::string out = "\"";
+    return '"' + escape_for_quotes(text, "\\u{:04x}") + '"';
+}
+
+std::string address_list(const std::vector<net::HostPort>& addresses, std::string_view pattern) {
+    std::string out;
+    for (const net::HostPort& address : addresses)
+        out += (out.empty() ? "" : ", ") + fmt::format(fmt::runtime(pattern), literal(address.host), address.port);
+    return out;
+}
+
+std::string escape_for_quotes(std::string_view text, std::string_view control) {
+    std::string out;
     for (const char c : text) {
         if (c == '"' || c == '\\')
             out += std::string("\\") + c;
         else if (std::iscntrl(static_cast<unsigned char>(c)))
-            out += fmt::format("\\u{:04x}", static_cast<unsigned char>(c));
+            out += fmt::format(fmt::runtime(control), static_cast<unsigned char>(c));
         else
             out += c;
     }
-    return out + '"';
+    return out;
 }
 
 std::vector<std::string> uris_of(const Access& access) {
     if (access.way == Way::sentinel)
         return {fmt::format("{}://{}{}/{}#{}", access.tls ? "rediss-sentinel" : "redis-sentinel", login_of(access),
-                            listed(access.sentinels, ","), access.database, percent_encoded(access.master_name))};
+                            listed(access.sentinels), access.database, percent_encoded(access.master_name))};
     return {uri_of(access, access.writes)};
 }
 
@@ -133,7 +146,7 @@ std::string env_text(const Access& access) {
     std::string out;
     if (access.way == Way::sentinel) {
         out += "REDIS_SENTINEL_ENABLED=true\n";
-        out += fmt::format("REDIS_SENTINELS={}\n", listed(access.sentinels, ","));
+        out += fmt::format("REDIS_SENTINELS={}\n", listed(access.sentinels));
         out += fmt::format("REDIS_SENTINEL_HOST={}\n", access.sentinels.front().host);
         out += fmt::format("REDIS_SENTINEL_PORT={}\n", access.sentinels.front().port);
         out += fmt::format("REDIS_SENTINEL_MASTER={}\n", shell_quoted(access.master_name));
@@ -148,8 +161,8 @@ std::string env_text(const Access& access) {
 
 std::string env_reads(const Access& access) {
     const net::HostPort& first = access.replicas.front();
-    return fmt::format("REDIS_READS={}\nREDIS_READ_HOST={}\nREDIS_READ_PORT={}\n", listed(access.replicas, ","),
-                       first.host, first.port) +
+    return fmt::format("REDIS_READS={}\nREDIS_READ_HOST={}\nREDIS_READ_PORT={}\n", listed(access.replicas), first.host,
+                       first.port) +
            env_login(access);
 }
 
@@ -164,9 +177,7 @@ std::string go_redis_text(const Access& access) {
 std::string go_redis_reads(const Access& access) {
     if (access.way == Way::sentinel)
         return go_failover("reads", access) + "\tReplicaOnly: true,\n" + go_options(access);
-    std::string addresses;
-    for (const net::HostPort& address : access.replicas)
-        addresses += (addresses.empty() ? "" : ", ") + literal(net::to_string(address));
+    const std::string addresses = go_addresses(access.replicas);
     const bool several = access.replicas.size() > 1;
     return (several ? fmt::format("replicas := []string{{{}}}\n", addresses) : std::string()) +
            fmt::format("reads := redis.NewClient(&redis.Options{{\n\tAddr: {},\n",

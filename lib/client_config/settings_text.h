@@ -42,5 +42,9 @@ std::string in_uri(const Password& password);
 std::string value_of(const Password& password, std::string_view variable);
 // A string literal that Python, Java, Go and JavaScript read alike.
 std::string literal(std::string_view text);
+// Puts a backslash before quotes and backslashes, and formats control characters by the pattern `control`.
+std::string escape_for_quotes(std::string_view text, std::string_view control);
+// Each address by a pattern of its host as a literal and its port, separated by commas.
+std::string address_list(const std::vector<net::HostPort>& addresses, std::string_view pattern);
 
 }  // namespace redisctl::clients
