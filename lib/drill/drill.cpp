@@ -18,6 +18,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -121,19 +122,17 @@ class Drill {
         return all;
     }
 
-    Report begin_report() const {
-        Report report;
-        report.id = change_.id();
-        report.fault = fault_name(options_.fault);
-        report.instance = picture().name;
-        report.ns = picture().ns;
-        report.context = context_.kube_context();
-        report.at = rfc3339_now();
-        report.nodes = static_cast<int64_t>(instance().nodes.size());
-        report.sentinels = static_cast<int64_t>(instance().sentinels.size());
+    void begin_report() {
+        report_.id = change_.id();
+        report_.fault = fault_name(options_.fault);
+        report_.instance = picture().name;
+        report_.ns = picture().ns;
+        report_.context = context_.kube_context();
+        report_.at = rfc3339_now();
+        report_.nodes = static_cast<int64_t>(instance().nodes.size());
+        report_.sentinels = static_cast<int64_t>(instance().sentinels.size());
         for (const fleet::Node& node : instance().nodes)
-            if (node.pod.empty()) report.hosts.push_back(node.name);
-        return report;
+            if (node.pod.empty()) report_.hosts.push_back(node.name);
     }
 
     void make_clients() {
@@ -165,15 +164,12 @@ class Drill {
         }
         for (const Way& way : ways)
             for (const Client::Does does : {Client::Does::writes, Client::Does::reads})
-                clients_.push_back(std::make_unique<Client>(context_, *whereabouts_, way, does, prefix_of(way.name)));
-    }
-
-    std::string prefix_of(const std::string& client) const {
-        return fmt::format("redisctl:drill:{}:{}", change_.id(), client);
+                clients_.push_back(std::make_unique<Client>(
+                    context_, *whereabouts_, way, does, fmt::format("redisctl:drill:{}:{}", change_.id(), way.name)));
     }
 
     Result<void> baseline(changes::TaskRun& run) {
-        report_ = begin_report();
+        begin_report();
         report_.remedies = remedies_for(context_, subject_, options_);
         whereabouts_.emplace(context_, instance(), picture());
         make_clients();
@@ -292,19 +288,8 @@ class Drill {
 }  // namespace
 
 std::string_view fault_name(Fault fault) {
-    switch (fault) {
-        case Fault::kill:
-            return "kill";
-        case Fault::stop:
-            return "stop";
-        case Fault::hang:
-            return "hang";
-        case Fault::isolate:
-            return "isolate";
-        case Fault::switchover:
-            return "switch";
-    }
-    return {};
+    constexpr std::array names{"kill", "stop", "hang", "isolate", "switch"};
+    return names.at(static_cast<size_t>(fault));
 }
 
 Result<std::optional<Report>> run(Context& context, const Options& options, changes::ChangeObserver& observer) {

@@ -52,8 +52,8 @@ Result<void> FaultMaker::begin() {
                                 Deadline::after(pod_deleted_in),
                                 options_.fault == Fault::kill ? kube::Grace::shortest : kube::Grace::own);
     const Result<redis::Value> ended = ask_node(context_, master_, {"SHUTDOWN"});
-    const bool refused = !ended && ended.error().code == ErrorCode::server;
-    return refused ? Result<void>(fail(ended.error())) : Result<void>{};
+    if (!ended && ended.error().code == ErrorCode::server) return fail(ended.error());
+    return {};
 }
 
 Result<void> FaultMaker::switch_over() {
@@ -112,11 +112,8 @@ void FaultMaker::await_end() {
                         "foreground: --undo-command 'COMMAND &'",
                         shell_->process()));
     else if (*code != 0)
-        context_.messages().error({ErrorCode::conflict,
-                                   fmt::format("the --undo-command failed with exit code {}", *code),
-                                   shell_->last_words(),
-                                   options_.undo_command,
-                                   {}});
+        context_.messages().error({ErrorCode::conflict, fmt::format("--undo-command failed with exit code {}", *code),
+                                   shell_->last_words(), options_.undo_command, ""});
 }
 
 }  // namespace redisctl::drill

@@ -47,16 +47,9 @@ std::vector<std::string> names_of(const GuardFacts& facts) {
 }
 
 std::string allowance_text(const Allowance& allowance) {
-    switch (allowance.is) {
-        case Allowance::Is::none:
-            return "no";
-        case Allowance::Is::of_another:
-            return "the mark was made for another system";
-        case Allowance::Is::too_long:
-            return "the mark lives for more than 7 days";
-        case Allowance::Is::given:
-            break;
-    }
+    if (allowance.is == Allowance::Is::none) return "no";
+    if (allowance.is == Allowance::Is::of_another) return "they were allowed for a different instance";
+    if (allowance.is == Allowance::Is::too_long) return "the permission does not expire within 7 days";
     return "for " + counted(std::chrono::ceil<std::chrono::minutes>(allowance.left).count(), "more minute");
 }
 

@@ -224,10 +224,8 @@ Isolation::~Isolation() {
         if (!gone && gone.error().code != ErrorCode::not_found)
             context_.messages().error(
                 {ErrorCode::conflict,
-                 fmt::format("{} {} could not be deleted; Kubernetes does it within minutes", resource->plural, name_),
-                 gone.error().message,
-                 Hint::kubectl("delete", resource->plural, name_, "-n", instance_.ns),
-                 {}});
+                 fmt::format("cannot delete {} {}; Kubernetes will delete it within minutes", resource->plural, name_),
+                 gone.error().message, Hint::kubectl("delete", resource->plural, name_, "-n", instance_.ns), ""});
     }
 }
 

@@ -6,7 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <map>
+#include <algorithm>
+#include <array>
 #include <string_view>
 #include <utility>
 
@@ -17,14 +18,12 @@ namespace {
 constexpr Millis between_questions{50}, silent_after{500};
 
 // redis src/sentinel.c sentinelEvent; {} is whom it is about.
-const std::map<std::string_view, const char*>& meanings() {
-    static const std::map<std::string_view, const char*> all{{"+sdown", "a Sentinel takes {} for down"},
-                                                             {"+odown", "the Sentinels agree that {} is down"},
-                                                             {"+elected-leader", "a Sentinel is elected to replace {}"},
-                                                             {"+switch-master", "the Sentinels name {} as the master"},
-                                                             {"+convert-to-slave", "a Sentinel makes {} a replica"}};
-    return all;
-}
+constexpr std::array<std::pair<std::string_view, const char*>, 5> event_texts{
+    {{"+sdown", "a Sentinel marks {} as down"},
+     {"+odown", "the Sentinels agree that {} is down"},
+     {"+elected-leader", "a Sentinel is elected to replace {}"},
+     {"+switch-master", "the Sentinels announce {} as the master"},
+     {"+convert-to-slave", "a Sentinel makes {} a replica"}}};
 
 }  // namespace
 
@@ -91,8 +90,8 @@ void Phases::say_role(Asked& one, const std::string& role, TimePoint now) {
 void Phases::hear(fleet::Subscription& sentinel, const fleet::Node& speaker) {
     for (const fleet::Told& told : sentinel.take()) {
         const redis::SentinelEvent event = redis::read_sentinel_event(told.channel, told.message);
-        const auto meaning = meanings().find(event.channel);
-        if (meaning == meanings().end() ||
+        const auto meaning = std::ranges::find(event_texts, event.channel, [](const auto& one) { return one.first; });
+        if (meaning == event_texts.end() ||
             (event.kind != "master" && event.channel != "+switch-master" && event.channel != "+convert-to-slave"))
             continue;
         agreed_down_ |= event.channel == "+odown";

@@ -11,20 +11,12 @@ namespace {
 
 constexpr Millis shortest_baseline{1'000}, longest_drill{30 * 60'000}, held_longer{15'000}, given_longer{60'000};
 
-std::string what_happens(Fault fault, const std::string& master) {
-    switch (fault) {
-        case Fault::kill:
-            return fmt::format("Kill {}", master);
-        case Fault::stop:
-            return fmt::format("Stop {} as it is usually stopped", master);
-        case Fault::hang:
-            return fmt::format("Let {} answer nobody; nothing can end that early", master);
-        case Fault::isolate:
-            return fmt::format("Cut {} off from its replicas and Sentinels, while applications still reach it", master);
-        case Fault::switchover:
-            return fmt::format("Switch from {} to a replica", master);
-    }
-    return {};
+std::string describe_fault(Fault fault, const std::string& master) {
+    if (fault == Fault::kill) return fmt::format("Kill {}.", master);
+    if (fault == Fault::stop) return fmt::format("Shut {} down gracefully.", master);
+    if (fault == Fault::hang) return fmt::format("Freeze {}; the pause cannot be ended early.", master);
+    if (fault == Fault::switchover) return fmt::format("Switch from {} to a replica.", master);
+    return fmt::format("Isolate {} from its replicas and Sentinels; applications can still reach it.", master);
 }
 
 std::string command_of(const Options& options, const fleet::Node& master, Millis hold) {
@@ -80,12 +72,8 @@ std::vector<changes::Task> steps_of(const Options& options, const fleet::Node& m
         {"baseline",
          fmt::format("Let clients write and read for {} s, as applications do.", times.baseline.count() / 1000),
          {"SET redisctl:drill:…, GET: 100 of each in a second and client"}}};
-    steps.push_back({"fault",
-                     fmt::format("{}.", what_happens(options.fault, master.name)),
-                     {command_of(options, master, hold)},
-                     master.name,
-                     changes::Task::Kind::changes,
-                     true});
+    steps.push_back({"fault", describe_fault(options.fault, master.name),
+                     std::vector{command_of(options, master, hold)}, master.name, changes::Task::Kind::changes, true});
     if (hold > Millis(0)) {
         const bool undone = !options.undo_command.empty();
         // A pod comes back when Kubernetes has started it, a stopped server when somebody does.

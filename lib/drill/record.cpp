@@ -56,7 +56,7 @@ Report report_of(const nlohmann::json& json) {
     report.remedies = {text_at(remedies, "fence"), text_at(remedies, "save"), text_at(remedies, "follow"),
                        text_at(remedies, "pause")};
     for (const nlohmann::json& one : list_at(json, "clients")) {
-        Felt felt;
+        Felt& felt = report.clients.emplace_back();
         felt.client = text_at(one, "name");
         felt.writes_away_ms = number_at(one, "writesAwayMs");
         felt.reads_away_ms = number_at(one, "readsAwayMs");
@@ -67,7 +67,6 @@ Report report_of(const nlohmann::json& json) {
         if (const nlohmann::json& refusals = member(one, "refusals"); refusals.is_object())
             for (const auto& [word, times] : refusals.items())
                 if (times.is_number_integer()) felt.refusals[word] = times.get<int>();
-        report.clients.push_back(std::move(felt));
     }
     for (const nlohmann::json& one : list_at(json, "events"))
         report.happened.push_back({integer_at(one, "afterMs"), text_at(one, "what")});

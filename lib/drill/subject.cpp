@@ -59,11 +59,8 @@ const fleet::Node* master_of(const Look& seen) {
 }
 
 Error no_master(const topology::Picture& picture) {
-    return {ErrorCode::refused,
-            fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-            {},
-            Hint("status"),
-            "NO_MASTER"};
+    return {ErrorCode::refused, fmt::format("cannot determine the master of {}", picture.full_name()), "",
+            Hint("status"), "NO_MASTER"};
 }
 
 Result<redis::Value> ask_node(Context& context, const fleet::Node& node, redis::Request request) {

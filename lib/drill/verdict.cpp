@@ -3,10 +3,7 @@
 #include "base/text.h"
 
 #include <algorithm>
-#include <array>
 #include <iterator>
-#include <string_view>
-#include <utility>
 
 namespace redisctl::drill {
 
@@ -93,32 +90,17 @@ bool Expectation::holds(int64_t value) const {
 std::optional<Expectation> read_expectation(const std::string& text) {
     using About = Expectation::About;
     using Is = Expectation::Is;
-    constexpr std::array<std::pair<std::string_view, About>, 3> names{
-        {{"away", About::away}, {"readsaway", About::reads_away}, {"lost", About::lost}}};
-    constexpr std::array<std::pair<std::string_view, Is>, 3> signs{
-        {{"<=", Is::at_most}, {"<", Is::less}, {"=", Is::equal}}};
+    static const std::map<std::string, About> names{
+        {"away", About::away}, {"readsaway", About::reads_away}, {"lost", About::lost}};
     const size_t sign = text.find_first_of("<=");
-    if (sign == std::string::npos) return std::nullopt;
-    Expectation expectation;
-    expectation.text = text;
-    const std::string name = lower(text.substr(0, sign));
-    const auto about = std::ranges::find(names, name, &std::pair<std::string_view, About>::first);
-    const std::string_view rest = std::string_view(text).substr(sign);
-    const auto is = std::ranges::find_if(signs, [&](const auto& one) { return rest.starts_with(one.first); });
-    if (about == names.end() || is == signs.end()) return std::nullopt;
-    expectation.about = about->second;
-    expectation.is = is->second;
-    const std::string value(rest.substr(is->first.size()));
-    if (expectation.about == About::lost) {
-        const std::optional<int64_t> number = parse_int(value);
-        if (!number || *number < 0) return std::nullopt;
-        expectation.limit = *number;
-    } else {
-        const Result<Millis> time = parse_duration(value);
-        if (!time) return std::nullopt;
-        expectation.limit = time->count();
-    }
-    return expectation;
+    const auto about = names.find(lower(text.substr(0, sign)));
+    if (sign == std::string::npos || about == names.end()) return std::nullopt;
+    const Is is = text[sign] == '=' ? Is::equal : text[sign + 1] == '=' ? Is::at_most : Is::less;
+    const std::string value = text.substr(sign + (is == Is::at_most ? 2 : 1));
+    const int64_t limit = about->second == About::lost ? parse_int(value).value_or(-1)
+                                                       : parse_duration(value).value_or(Millis(-1)).count();
+    if (limit < 0) return std::nullopt;
+    return Expectation{about->second, is, limit, text};
 }
 
 }  // namespace redisctl::drill

@@ -70,15 +70,13 @@ void Whereabouts::tick(TimePoint now) {
     reading_.reset();
     next_at_ = now + (moved_ ? between_reads : between_first_reads);
     if (!pod || pod->ip.empty()) return;
-    bool moved = false;
     for (std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
         for (fleet::Node& node : *nodes)
             if (node.pod == pod_ && node.address.host != pod->ip) {
                 node.address.host = pod->ip;
-                moved = true;
+                moved_ = true;
+                book_ = topology::AddressBook(instance_, picture_);
             }
-    moved_ |= moved;
-    if (moved) book_ = topology::AddressBook(instance_, picture_);
 }
 
 }  // namespace redisctl::drill
