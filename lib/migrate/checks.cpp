@@ -14,6 +14,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <initializer_list>
 #include <set>
 
 namespace redisctl::migrate {
@@ -123,10 +124,7 @@ void check_lacking(const StartFacts& start, Checks& out) {
         modules.good_if(true, "none is missing");
     else if (start.untranslated)
         // Redis 8 has some of its own. A translation stops in front of the first value of one.
-        modules
-            .hint(
-                "their data outside keys, such as indexes, is left out; a key of theirs ends the copy, and everything "
-                "is undone")
+        modules.hint("module data outside keys, such as indexes, is skipped; a module key aborts and undoes the start")
             .warn(missing);
     else
         modules.block(missing);
@@ -212,12 +210,16 @@ void check_fence(const std::string& source, const NodeFacts& node, Checks& out) 
         .warn(release(node) + " does not stop them");
 }
 
+bool is_one_of(const Check& check, std::initializer_list<std::string_view> names) {
+    return std::ranges::count(names, check.name) > 0;
+}
+
 // Two systems differ on purpose: what the new one does otherwise is told, and refuses nothing.
 void only_tell(Checks& checks) {
+    using namespace failover::check_names;
     for (Check& check : checks)
-        if (check.name == failover::check_names::maxmemory_policy || check.name == failover::check_names::persistence ||
-            check.name == failover::check_names::features || check.name == failover::check_names::users)
-            if (refuses(check)) check.verdict = Verdict::warn;
+        if (is_one_of(check, {maxmemory_policy, persistence, features, users}) && refuses(check))
+            check.verdict = Verdict::warn;
 }
 
 }  // namespace
@@ -258,15 +260,14 @@ std::vector<Check> start_checks(const StartFacts& start) {
     const failover::SwitchOptions options;
     failover::check_pair({facts, options, start.sides.target, source, target}, pair);
     only_tell(pair);
-    for (Check& check : pair)
-        if (check.name == failover::check_names::maxmemory_policy || check.name == failover::check_names::settings)
-            check.hint = "clients will get the target's values: --copy-settings sets those that they notice";
-    // Versions and logins are judged above; whether enough replicas are left shows when it has some.
-    for (Check& check : pair)
-        if (check.name == failover::check_names::maxmemory || check.name == failover::check_names::maxmemory_policy ||
-            check.name == failover::check_names::persistence || check.name == failover::check_names::backlog_size ||
-            check.name == failover::check_names::maxclients || check.name == failover::check_names::settings)
+    for (Check& check : pair) {
+        using namespace failover::check_names;
+        if (is_one_of(check, {maxmemory_policy, settings}))
+            check.hint = "clients will get the target's values: --copy-settings copies the client-visible settings";
+        // Versions and logins are judged above; whether enough replicas are left shows when it has some.
+        if (is_one_of(check, {maxmemory, maxmemory_policy, persistence, backlog_size, maxclients, settings}))
             out.push_back(std::move(check));
+    }
     return out;
 }
 
@@ -345,10 +346,9 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(facts, options, target));
     // It follows, and that tells more than versions and pods do. The migration itself has barred it.
     std::erase_if(checks, [&](const Check& check) {
-        return check.name == failover::check_names::version || check.name == failover::check_names::pod ||
-               check.name == failover::check_names::target_priority ||
-               check.name == failover::check_names::replication_errors || check.name == failover::check_names::links ||
-               (check.name == failover::check_names::reverse_login && lending != Lending::refused);
+        using namespace failover::check_names;
+        return is_one_of(check, {version, pod, target_priority, replication_errors, links}) ||
+               (check.name == reverse_login && lending != Lending::refused);
     });
     only_tell(checks);
     for (Check& check : checks)

@@ -19,10 +19,9 @@ Lending lending_to(const failover::NodeFacts& replica, const std::optional<Resul
 
 void add_lending(changes::Plan& plan, Lending lending, const std::string& replica, const std::string& master) {
     if (lending == Lending::none) return;
-    changes::Step& step =
-        changes::add_step(plan, "lend-login", fmt::format("Let {} log in to {}, by its masterauth.", replica, master),
-                          replica, LogInAs{replica, master});
-    step.undo = {LogInAs{replica, lending == Lending::to_own ? replica : ""}};
+    changes::add_step(plan, "lend-login", fmt::format("Set the masterauth of {} for {}.", replica, master), replica,
+                      LogInAs{replica, master})
+        .undo = {LogInAs{replica, lending == Lending::to_own ? replica : ""}};
 }
 
 namespace {

@@ -31,6 +31,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <memory>
 #include <utility>
@@ -44,19 +45,8 @@ using changes::Plan;
 using failover::Facts;
 
 std::string name_of(Verb verb) {
-    switch (verb) {
-        case Verb::start:
-            return start_command;
-        case Verb::move:
-            return switch_command;
-        case Verb::back:
-            return back_command;
-        case Verb::finish:
-            return finish_command;
-        case Verb::cancel:
-            break;
-    }
-    return cancel_command;
+    return std::array{start_command, switch_command, back_command, finish_command, cancel_command}.at(
+        static_cast<size_t>(verb));
 }
 
 class Migration {
@@ -89,19 +79,10 @@ class Migration {
         // While both are masters the survey cannot know which one it is about.
         facts.master = returned_ ? sides_.target : sides_.master();
         TRY(failover::survey_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
-        switch (verb_) {
-            case Verb::start:
-                return start();
-            case Verb::move:
-                return move(Stage::follows, sides_.source, sides_.target);
-            case Verb::back:
-                return move(Stage::moved, sides_.target, sides_.source);
-            case Verb::finish:
-                return finish();
-            case Verb::cancel:
-                break;
-        }
-        return cancel();
+        if (verb_ == Verb::start) return start();
+        if (verb_ == Verb::move) return move(Stage::follows, sides_.source, sides_.target);
+        if (verb_ == Verb::back) return move(Stage::moved, sides_.target, sides_.source);
+        return verb_ == Verb::finish ? finish() : cancel();
     }
 
   private:
@@ -171,10 +152,8 @@ class Migration {
                 fmt::format("{} keys of {} are deleted, and no undo brings them back", keys, sides_.target));
         TRY_ASSIGN(changes::Ended started,
                    run_plan(std::move(plan), std::move(checks), "the start", keys > 0 ? keys_go() : ""));
-        if (started && translation && translation->error()) {
-            std::vector<Error>& errors = started->report.errors;
-            errors.insert(errors.begin(), *translation->error());
-        }
+        if (started && translation && translation->error())
+            started->report.errors.insert(started->report.errors.begin(), *translation->error());
         if (started && !started->report.steps.empty() && started->report.steps.back().id == "reached" &&
             started->report.steps.back().error)
             started->report.errors.front().hint =
@@ -388,8 +367,7 @@ class Migration {
     bool has_tls(const std::string& name) const { return context_.tls(node(name)).has_value(); }
 
     std::optional<redis::Login> login_at(const std::string& name) const {
-        Result<std::optional<redis::Login>> login = context_.login(node(name));
-        return login ? *login : std::nullopt;
+        return context_.login(node(name)).value_or(std::nullopt);
     }
 
     bool other_password() const {

@@ -1,8 +1,8 @@
 #include "migrate/services.h"
 
-#include "base/text.h"
 #include "kube/managed_by.h"
 #include "migrate/joined_instance.h"
+#include "redis/info_fields.h"
 #include "topology/services.h"
 
 #include <fmt/format.h>
@@ -24,14 +24,6 @@ std::string selector_text(const Selector& selector) {
     std::vector<std::string> pairs;
     for (const auto& [key, value] : selector) pairs.push_back(fmt::format("{}={}", key, value));
     return fmt::format("{}", fmt::join(pairs, ","));
-}
-
-Selector selector_in(const std::string& text) {
-    Selector selector;
-    for (const std::string_view pair : split(text, ','))
-        if (const size_t equals = pair.find('='); equals != pair.npos)
-            selector.emplace(pair.substr(0, equals), pair.substr(equals + 1));
-    return selector;
 }
 
 // A targetPort is a number, or the name of a container's port.
@@ -88,7 +80,8 @@ Routes routes_back(const Facts& facts, const kube::Pod& pod) {
     for (const kube::Service& service : facts.instance.movable_services) {
         const auto noted = service.meta.annotations.find(migrated_annotation);
         if (noted == service.meta.annotations.end()) continue;
-        const Selector own = selector_in(noted->second);
+        const redis::InfoFields pairs = redis::parse_assignments(noted->second);
+        const Selector own(pairs.begin(), pairs.end());
         if (own.empty()) continue;
         const kube::LabelSelector selector{true, {own.begin(), own.end()}, {}};
         (selector.selects(pod.meta.labels) ? routes.ahead : routes.behind)

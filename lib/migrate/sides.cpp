@@ -33,8 +33,7 @@ std::vector<std::string> chain_from(const Facts& facts, const std::string& node)
     for (;;) {
         const auto i = facts.index_of(chain.back());
         const std::string next = i ? facts.picture.nodes[*i].master_node : std::string();
-        if (next.empty() || facts.view_of(next) == nullptr || std::ranges::find(chain, next) != chain.end())
-            return chain;
+        if (next.empty() || facts.view_of(next) == nullptr || is_among(chain, next)) return chain;
         chain.push_back(next);
     }
 }
@@ -125,35 +124,26 @@ Result<Sides> sides_of(const Facts& facts, const Places& places) {
     TRY_ASSIGN(const std::string from, places.source ? named_node(facts, *places.source) : top_of(facts, false));
     TRY_ASSIGN(const std::string to, places.target ? named_node(facts, *places.target) : top_of(facts, true));
     if (same_process(facts, from, to))
-        return fail(Error{ErrorCode::refused,
-                          fmt::format("the old and the new system are the same server, {}", from),
-                          {},
-                          "name another system as the new one, with --to-host or --to-instance",
-                          "SAME_SERVER"});
+        return fail({ErrorCode::refused, fmt::format("the old and the new instance are the same server, {}", from), "",
+                     "specify a different new instance with --to-host or --to-instance", "SAME_SERVER"});
     Sides sides{from, to, Stage::apart, places.source.has_value(), places.to_instance};
     const std::vector<std::string> up = chain_from(facts, from), to_up = chain_from(facts, to);
     if (up.back() != to_up.back()) {
         sides.source = up.back(), sides.target = to_up.back();
         return sides;
     }
-    const auto door_of = [&](const std::string& node) -> std::optional<net::HostPort> {
-        const redis::NodeView& view = *facts.view_of(node);
-        if (!is_relay_port(view.master_port.value_or(0))) return std::nullopt;
-        return net::HostPort{view.master_host, static_cast<uint16_t>(*view.master_port)};
-    };
-    if (to_up.back() == from) {
+    if (to_up.back() == from)
         sides.target = to_up[to_up.size() - 2], sides.stage = Stage::follows;
-        sides.door = door_of(sides.target);
-        return sides;
-    }
-    if (up.back() == to) {
+    else if (up.back() == to)
         sides.source = up[up.size() - 2], sides.stage = Stage::moved;
-        sides.door = door_of(sides.source);
-        return sides;
-    }
-    return fail(Error{ErrorCode::refused, fmt::format("{} and {} are both replicas of {}", from, to, up.back()),
-                      "once a migration has begun the master has to be named, as the old one or as the new one",
-                      Hint::again("--host", up.back()), "BOTH_REPLICAS"});
+    else
+        return fail({ErrorCode::refused, fmt::format("{} and {} are both replicas of {}", from, to, up.back()),
+                     "once a migration has started, the master must be given as the old or the new instance",
+                     Hint::again("--host", up.back()), "BOTH_REPLICAS"});
+    const redis::NodeView& follower = *facts.view_of(sides.stage == Stage::moved ? sides.source : sides.target);
+    if (is_relay_port(follower.master_port.value_or(0)))
+        sides.door = net::HostPort{follower.master_host, static_cast<uint16_t>(*follower.master_port)};
+    return sides;
 }
 
 }  // namespace redisctl::migrate
