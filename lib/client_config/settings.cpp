@@ -1,6 +1,5 @@
 #include "client_config/settings.h"
 
-#include "base/text.h"
 #include "client_config/settings_text.h"
 
 #include <fmt/format.h>

@@ -1,7 +1,5 @@
 #include "client_config/settings_text.h"
 
-#include "base/text.h"
-
 #include <fmt/format.h>
 
 #include <cctype>

@@ -20,7 +20,7 @@ using clients::UpstreamService;
 bool has_dns_name(const fleet::Node& node, const fleet::Instance& instance) {
     if (node.dns_name.empty() || !instance.services_known) return !node.dns_name.empty();
     const std::string governing = node.dns_name.substr(node.pod.size() + 1);
-    return std::any_of(instance.services.begin(), instance.services.end(), [&](const kube::Service& service) {
+    return std::ranges::any_of(instance.services, [&](const kube::Service& service) {
         return service.meta.name + "." + service.meta.ns + ".svc" == governing;
     });
 }

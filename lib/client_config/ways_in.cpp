@@ -11,12 +11,6 @@ std::string_view pod_of(std::string_view node) {
     return node.substr(0, node.find('/'));
 }
 
-std::vector<std::string> all_behind(const topology::ServicePicture& service) {
-    std::vector<std::string> all = service.ready;
-    all.insert(all.end(), service.not_ready.begin(), service.not_ready.end());
-    return all;
-}
-
 }  // namespace
 
 std::vector<net::HostPort> ways_into(const kube::Service& service, uint16_t port, const fleet::Instance& instance,
@@ -39,7 +33,8 @@ std::vector<net::HostPort> ways_to_node(const fleet::Node& node, const fleet::In
                                         const topology::Picture& picture) {
     std::vector<net::HostPort> ways;
     for (const topology::ServicePicture& seen : picture.services) {
-        const std::vector<std::string> behind = all_behind(seen);
+        std::vector<std::string> behind = seen.ready;
+        behind.insert(behind.end(), seen.not_ready.begin(), seen.not_ready.end());
         // One for the master or the replicas leads to another pod tomorrow.
         if (behind.size() != 1 || pod_of(behind.front()) != node.pod || seen.type == "master" ||
             seen.type == "replicas" || seen.type == "proxy")

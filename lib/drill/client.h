@@ -8,7 +8,6 @@
 #include "drill/verdict.h"
 #include "drill/whereabouts.h"
 #include "fleet/node.h"
-#include "fleet/pipeline.h"
 #include "session/context.h"
 
 #include <cstdint>

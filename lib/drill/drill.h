@@ -9,7 +9,6 @@
 #include "net/endpoint.h"
 #include "session/context.h"
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

@@ -13,7 +13,6 @@
 
 #include <functional>
 #include <optional>
-#include <string>
 
 namespace redisctl::drill {
 

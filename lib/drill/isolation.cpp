@@ -1,8 +1,6 @@
 #include "drill/isolation.h"
 
 #include "base/interrupt.h"
-#include "base/json_values.h"
-#include "base/text.h"
 #include "kube/changes.h"
 #include "kube/helper_job.h"
 #include "kube/network_policy.h"

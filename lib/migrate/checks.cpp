@@ -216,9 +216,10 @@ bool is_one_of(const Check& check, std::initializer_list<std::string_view> names
 
 // Two systems differ on purpose: what the new one does otherwise is told, and refuses nothing.
 void only_tell(Checks& checks) {
-    using namespace failover::check_names;
+    namespace names = failover::check_names;
     for (Check& check : checks)
-        if (is_one_of(check, {maxmemory_policy, persistence, features, users}) && refuses(check))
+        if (is_one_of(check, {names::maxmemory_policy, names::persistence, names::features, names::users}) &&
+            refuses(check))
             check.verdict = Verdict::warn;
 }
 
@@ -261,11 +262,12 @@ std::vector<Check> start_checks(const StartFacts& start) {
     failover::check_pair({facts, options, start.sides.target, source, target}, pair);
     only_tell(pair);
     for (Check& check : pair) {
-        using namespace failover::check_names;
-        if (is_one_of(check, {maxmemory_policy, settings}))
+        namespace names = failover::check_names;
+        if (is_one_of(check, {names::maxmemory_policy, names::settings}))
             check.hint = "clients will get the target's values: --copy-settings copies the client-visible settings";
         // Versions and logins are judged above; whether enough replicas are left shows when it has some.
-        if (is_one_of(check, {maxmemory, maxmemory_policy, persistence, backlog_size, maxclients, settings}))
+        if (is_one_of(check, {names::maxmemory, names::maxmemory_policy, names::persistence, names::backlog_size,
+                              names::maxclients, names::settings}))
             out.push_back(std::move(check));
     }
     return out;
@@ -346,9 +348,10 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     TRY_ASSIGN(std::vector<Check> checks, failover::pre_checks(facts, options, target));
     // It follows, and that tells more than versions and pods do. The migration itself has barred it.
     std::erase_if(checks, [&](const Check& check) {
-        using namespace failover::check_names;
-        return is_one_of(check, {version, pod, target_priority, replication_errors, links}) ||
-               (check.name == reverse_login && lending != Lending::refused);
+        namespace names = failover::check_names;
+        return is_one_of(check, {names::version, names::pod, names::target_priority, names::replication_errors,
+                                 names::links}) ||
+               (check.name == names::reverse_login && lending != Lending::refused);
     });
     only_tell(checks);
     for (Check& check : checks)

@@ -8,8 +8,6 @@
 #include "net/own_address.h"
 #include "session/node_container.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <utility>
 

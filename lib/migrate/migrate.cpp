@@ -1,6 +1,5 @@
 #include "migrate/migrate.h"
 
-#include "base/text.h"
 #include "changes/plan/engines.h"
 #include "changes/plan/journal.h"
 #include "failover/access_needed.h"

@@ -8,9 +8,6 @@
 #include "failover/switch_options.h"
 #include "session/context.h"
 
-#include <string>
-#include <vector>
-
 namespace redisctl::migrate {
 
 struct Options {

@@ -7,7 +7,6 @@
 #include "session/context.h"
 
 #include <optional>
-#include <string>
 
 namespace redisctl::migrate {
 

@@ -121,12 +121,9 @@ failover::Facts facts_of(const Look& seen) {
     facts.instance = seen.found.inventory.instances.front();
     facts.picture = seen.pictures.front();
     for (const topology::NodePicture& node : facts.picture.nodes) {
-        failover::NodeFacts& known = facts.nodes.emplace_back();
-        if (node.view)
-            known.view = *node.view;
-        else
-            known.view =
-                fail(node.error.value_or(Error{ErrorCode::unreachable, node.name + " does not answer", {}, {}, {}}));
+        const Error silent{ErrorCode::unreachable, node.name + " does not respond", {}, {}, {}};
+        facts.nodes.emplace_back().view =
+            node.view ? Result<redis::NodeView>(*node.view) : fail(node.error.value_or(silent));
     }
     return facts;
 }

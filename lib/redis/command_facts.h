@@ -5,8 +5,6 @@
 #include "redis/value.h"
 
 #include <optional>
-#include <string>
-#include <string_view>
 
 namespace redisctl::redis {
 

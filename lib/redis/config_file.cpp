@@ -14,18 +14,9 @@ namespace redisctl::redis {
 namespace {
 
 // Their value is a list of words, all others are one word. Redis 6.0–8.2, Valkey 8.1: src/config.c, MULTI_ARG_CONFIG.
-constexpr auto kLists = std::to_array<std::string_view>({
-    "bind",
-    "client-output-buffer-limit",
-    "latency-tracking-info-percentiles",
-    "oom-score-adj-values",
-    "rdma-bind",
-    "replicaof",
-    "save",
-    "shutdown-on-sigint",
-    "shutdown-on-sigterm",
-    "slaveof",
-});
+constexpr auto kLists = std::to_array<std::string_view>(
+    {"bind", "client-output-buffer-limit", "latency-tracking-info-percentiles", "oom-score-adj-values", "rdma-bind",
+     "replicaof", "save", "shutdown-on-sigint", "shutdown-on-sigterm", "slaveof"});
 // 6.0 has it in CONFIG, and not in its file.
 constexpr std::string_view only_in_config = "watchdog-period";
 

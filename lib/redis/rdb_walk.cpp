@@ -105,11 +105,9 @@ Result<void> Walk::header(Front& front) {
     const std::optional<int64_t> version = parse_int(magic.substr(valkey ? 6 : 5));
     if ((!valkey && !magic.starts_with("REDIS")) || !version || *version < 1) {
         const bool compressed = magic.starts_with("\x1f\x8b");
-        return fail(Error{ErrorCode::protocol,
-                          "this is not an RDB",
-                          compressed ? "it is compressed" : "it begins with '" + printable(magic) + "'",
-                          {},
-                          compressed ? "RDB_COMPRESSED" : "NO_RDB"});
+        const std::string cause =
+            compressed ? "it is compressed" : fmt::format("it begins with '{}'", printable(magic));
+        return fail({ErrorCode::protocol, "this is not an RDB", cause, {}, compressed ? "RDB_COMPRESSED" : "NO_RDB"});
     }
     facts_.version = static_cast<int>(*version);
     begun_ = true;

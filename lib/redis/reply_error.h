@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "redis/value.h"
 
-#include <string>
 #include <string_view>
 
 namespace redisctl::redis {

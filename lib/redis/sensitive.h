@@ -3,7 +3,6 @@
 
 #include "redis/codec.h"
 
-#include <string>
 #include <string_view>
 
 namespace redisctl::redis {

@@ -11,26 +11,10 @@ namespace redisctl::redis {
 
 namespace {
 
-constexpr auto about_roles = std::to_array<std::string_view>({
-    "sdown",
-    "odown",
-    "switch-master",
-    "elected-leader",
-    "promoted-slave",
-    "failover-end",
-    "failover-end-for-timeout",
-    "slave",
-    "reboot",
-    "role-change",
-    "convert-to-slave",
-    "convert-to-master",
-    "fix-slave-config",
-    "slave-reconf-done",
-    "config-update-from",
-    "reset-master",
-    "monitor",
-    "tilt",
-});
+constexpr auto about_roles = std::to_array<std::string_view>(
+    {"sdown", "odown", "switch-master", "elected-leader", "promoted-slave", "failover-end", "failover-end-for-timeout",
+     "slave", "reboot", "role-change", "convert-to-slave", "convert-to-master", "fix-slave-config", "slave-reconf-done",
+     "config-update-from", "reset-master", "monitor", "tilt"});
 
 std::optional<SentinelAddress> address(const std::vector<std::string_view>& words, size_t at) {
     if (at + 1 >= words.size()) return std::nullopt;
