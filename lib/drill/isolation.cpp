@@ -180,11 +180,12 @@ Result<void> Isolation::begin(Millis lasts) {
     if (!names.empty()) kept_out.push_back(not_in(pod_name, names));
     if (!hashes.empty()) kept_out.push_back(not_in(template_hash, hashes));
     const json spec = isolation_spec(master_.pod, kept_out, ips);
-    return kube::guarded_patch(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
-                               {{"test", "/metadata/uid", kube::json_text(policy_)},
-                                {"replace", "/spec/ingress", spec["ingress"].dump()},
-                                {"replace", "/spec/egress", spec["egress"].dump()}},
-                               Deadline::after(asked_in));
+    TRY(kube::guarded_patch(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
+                            {{"test", "/metadata/uid", kube::json_text(policy_)},
+                             {"replace", "/spec/ingress", spec["ingress"].dump()},
+                             {"replace", "/spec/egress", spec["egress"].dump()}},
+                            Deadline::after(asked_in)));
+    return {};
 }
 
 void Isolation::cut() {

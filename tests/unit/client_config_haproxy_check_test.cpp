@@ -212,7 +212,8 @@ TEST_CASE("A check needs the password and the permissions of its user") {
     set_password(upstream, "secret");
     upstream.rules.commands["info"] = Texts{"@slow", "@dangerous"};
     redis::AclUser& user = upstream.rules.users["probe"];
-    user = {.enabled = true, .no_password = true, .selectors = {{"+@all"}}};
+    user.enabled = user.no_password = true;
+    user.selectors.push_back({"+@all"});
     const auto fails = [&](const std::string& login) {
         return std::ranges::count(found(without(kGood, "${P}", login) + kServers, upstream),
                                   "critical HAPROXY_CHECK_FAILS 4") > 0;
@@ -222,6 +223,6 @@ TEST_CASE("A check needs the password and the permissions of its user") {
     user.no_password = false;
     CHECK(fails("probe wrong"));
     CHECK_FALSE(fails("probe ${P}"));
-    user.selectors = {{"+@all -@dangerous"}};
+    user.selectors.front().commands += " -@dangerous";
     CHECK(fails("probe ${P}"));
 }

@@ -69,7 +69,8 @@ TEST_CASE("A user without channel rules is one of Redis 6.0, and may use all cha
 
 TEST_CASE("The age of an ACL LOG entry keeps its milliseconds") {
     redis::Value log;
-    log.elements.emplace_back().elements = {{.text = "age-seconds"}, {.text = "0.25"}};
+    redis::Value& entry = log.elements.emplace_back();
+    for (const char* text : {"age-seconds", "0.25"}) entry.elements.emplace_back().text = text;
     CHECK(redis::read_acl_log(log).at(0).age_seconds == doctest::Approx(0.25));
 }
 
