@@ -122,16 +122,16 @@ class Judge {
             add("HAPROXY_EXTERNAL_CHECK", Severity::info, backend_.external_check,
                 fmt::format("it is unknown which servers the check of {} accepts", title()),
                 "an external program decides, and redisctl does not read it",
-                "tcp-check can ask for the role itself: " + Hint("haproxy generate"));
+                "tcp-check can check the role itself: " + Hint("haproxy generate"));
         if (judged_.lets != Lets::all || alone() || judged_.for_reads) return;
         // At most one of these options is set.
         const size_t option = std::max({backend_.redis_check, backend_.tcp_check, backend_.http_check});
         const char* cause = backend_.redis_check ? "option redis-check sends PING, which every replica answers"
                             : backend_.tcp_check && backend_.steps.empty()
-                                ? "option tcp-check without send and expect asks only whether the port is open"
+                                ? "option tcp-check without send and expect only checks that the port is open"
                             : backend_.tcp_check  ? "its check does not look for role:master"
                             : backend_.http_check ? "its check uses another protocol"
-                                                  : "without option tcp-check no server is asked for its role";
+                                                  : "without option tcp-check the role is not checked";
         add("HAPROXY_NO_ROLE_CHECK", Severity::critical, option != 0 ? option : backend_.line,
             fmt::format("{} sends clients to any of its {} servers, but only one of them accepts writes", title(),
                         count_of_servers()),
@@ -147,11 +147,11 @@ class Judge {
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
                     fmt::format("server {} of {} is never checked, so it counts as up whatever its role is",
                                 server.name, title()),
-                    "the word check is missing, here and in default-server",
+                    "the check keyword is missing, both here and in default-server",
                     fmt::format("server {} … check", server.name), server.name);
             else if (asks() && server.port && server.check_port.value_or(*server.port) != *server.port)
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
-                    fmt::format("server {} of {} is judged by the role of another process", server.name, title()),
+                    fmt::format("server {} of {} is checked by the role of a different process", server.name, title()),
                     fmt::format("its check goes to port {}", *server.check_port), "remove `port` from the server",
                     server.name);
     }
@@ -196,8 +196,8 @@ class Judge {
             const Millis patience = server.until_down() + (server.fall - 1) * server.inter;
             if (!server.check || !checked_by_tls(server) || patience >= kSlow) continue;
             add("HAPROXY_TLS_TIMEOUT", Severity::warning, server.line,
-                fmt::format("{} takes a server for down that is busy for {}", title(), seconds(patience)),
-                "the TLS handshake of a check must end within inter, whatever timeout check says", good_timing(server));
+                fmt::format("{} marks a server as down when it is busy for {}", title(), seconds(patience)),
+                "the TLS handshake of a check must end within inter, regardless of timeout check", good_timing(server));
             return;
         }
     }
@@ -222,12 +222,14 @@ class Judge {
             if (!server.shutdown_sessions) {
                 // A Sentinel ends them with its REPLICAOF, some ten seconds after the switch.
                 const bool ended = upstream_ && !upstream_->sentinels.empty();
+                const char* message =
+                    !writes() ? "after a switch the clients of {} stay connected to the old replica"
+                    : ended   ? "after a switch the clients of {} stay connected to the old master until the Sentinels "
+                                "close their connections, and their writes until then are lost"
+                            : "after a switch the clients of {} stay connected to the old master, and all their writes "
+                              "get READONLY";
                 add("HAPROXY_SESSIONS_STAY", writes() && !ended ? Severity::critical : Severity::warning, server.line,
-                    fmt::format("after a switch the clients of {} stay connected to the old {}", title(),
-                                !writes() ? "replica"
-                                : ended   ? "master until the Sentinels close their connections, and what they write "
-                                            "until then is lost"
-                                          : "master, and every write of theirs gets READONLY"),
+                    fmt::format(fmt::runtime(message), title()),
                     "by default HAProxy leaves connections open when a server goes down",
                     "default-server on-marked-down shutdown-sessions");
                 return;
@@ -243,7 +245,7 @@ class Judge {
                             title(), judged_.lets == Lets::master ? "master" : "replica",
                             backend_.check_timeout ? "timeout check " + seconds(backend_.check_timeout->time)
                                                    : std::string("the interval, because there is no timeout check")),
-                "the expected text never comes, and the server keeps the connection open",
+                "the expected text never arrives, and the server keeps the connection open",
                 "send QUIT together with INFO: tcp-check send \"INFO replication\\r\\nQUIT\\r\\n\"");
         for (const HaproxyServer& server : backend_.servers) {
             // Each check that fails goes on until its own time is over.
@@ -270,17 +272,17 @@ class Judge {
             if (server.resolvers.empty()) {
                 add("HAPROXY_NO_RESOLVERS", pod ? Severity::critical : Severity::warning, server.line,
                     fmt::format("{} resolves {} only once, when it starts", title(), server.host),
-                    pod ? "a pod has another IP when it is created again, and HAProxy does not start while it cannot "
-                          "resolve a name"
+                    pod ? "a pod gets a new IP when it is recreated, and HAProxy does not start if it cannot resolve a "
+                          "name"
                         : "it notices a changed address only after a reload",
                     pod ? "resolvers kubernetes\n    parse-resolv-conf\ndefault-server resolvers kubernetes init-addr "
                           "none"
-                        : "a section resolvers, and default-server resolvers NAME init-addr none");
+                        : "add a resolvers section, and default-server resolvers NAME init-addr none");
                 return;
             }
             if (!contains(server.init_addr, "none")) {
                 add("HAPROXY_INIT_ADDR", Severity::warning, server.line,
-                    fmt::format("HAProxy does not start while it cannot resolve {}", server.host),
+                    fmt::format("HAProxy does not start if it cannot resolve {}", server.host),
                     "init-addr does not end with none", "default-server init-addr none");
                 return;
             }
@@ -301,7 +303,7 @@ class Judge {
                     fmt::format("server {} of {} is not a node of {}", server.name, title(),
                                 printable(upstream_->full_name())),
                     fmt::format("no node has the address {}", printable(address_text(server))),
-                    "remove the server, or name the right one; to see the addresses: " + Hint("pods"), server.name);
+                    "remove the server, or correct its address; to see the addresses: " + Hint("pods"), server.name);
         }
         // A frontend can choose among backends of one server each. The first of them reports for all.
         for (const HaproxyJudged& other : all_) {
@@ -333,7 +335,7 @@ class Judge {
             if (timeout && timeout->time > Millis(0) && timeout->time <= kShortIdle) {
                 add("HAPROXY_SHORT_TIMEOUT", Severity::info, timeout->line,
                     fmt::format("{} closes idle connections after {}", title(), seconds(timeout->time)),
-                    "pools and subscribers are idle for longer",
+                    "connection pools and subscribers stay idle for longer",
                     tunnel ? "timeout tunnel 1h" : "timeout client 1h\ntimeout server 1h");
                 return;
             }
@@ -381,8 +383,8 @@ HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const 
     if (verdict.backends.empty())
         verdict.problems.push_back(
             {"HAPROXY_NO_BACKEND", Severity::critical, backends.empty() ? 1 : backends.front().line, "", "",
-             "no backend of the file leads to Redis",
-             "no backend has a server on a port of Redis, or a check for Redis", Hint("haproxy generate")});
+             "the file has no Redis backend", "no backend has a server on a Redis port, or a Redis health check",
+             Hint("haproxy generate")});
     std::ranges::stable_sort(verdict.problems, {}, &HaproxyProblem::line);
     return verdict;
 }

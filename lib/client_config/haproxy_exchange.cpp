@@ -124,7 +124,7 @@ class ModelServer {
 
     std::string failure_cause(const HaproxyStep& step) const {
         if (!input_.empty())
-            return R"(a command has no line end, so Redis never answers it; \r\n needs double quotes or none)";
+            return R"(a command has no line ending, so Redis never answers it; \r\n needs double quotes or none)";
         if (replies_.text.empty()) return closed_ ? "the connection was closed by QUIT" : "nothing was sent before it";
         const size_t error = replies_.text.starts_with('-') ? 0 : replies_.text.find("\n-");
         if (error != std::string::npos)
@@ -265,8 +265,8 @@ std::optional<CheckFailure> play_check(const HaproxyBackend& backend, redis::Rol
     if (backend.tcp_check == 0) return std::nullopt;
     for (const HaproxyStep& step : backend.steps) {
         if (!step.stray_word.empty())
-            return CheckFailure{step.line,
-                                "the text has a blank without quotes or a backslash, so HAProxy does not start"};
+            return CheckFailure{
+                step.line, "the text contains a space that is neither quoted nor escaped, so HAProxy does not start"};
         if (step.kind == HaproxyStep::Kind::connect) server = fresh;
         if (step.kind == HaproxyStep::Kind::send) server.receive(step.text);
         if (step.kind != HaproxyStep::Kind::expect) continue;

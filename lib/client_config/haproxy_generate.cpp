@@ -17,7 +17,7 @@ constexpr std::chrono::seconds busy_at_most{2};
 
 // An argument of a Redis inline command (redis src/sds.c sdssplitargs), inside double quotes of haproxy.cfg (its
 // configuration manual, section 2.2).
-std::string check_argument(std::string_view text) {
+std::string quoted_for_check(std::string_view text) {
     std::string out;
     for (const char c : escape_for_quotes(text, "\\x{:02x}")) {
         if (c == '"' || c == '\\' || c == '$') out += '\\';
@@ -123,12 +123,12 @@ class Writer {
     void global() {
         line("\nglobal");
         line("    log stdout format raw local0 notice");
-        line("    # As many connections as the system allows, but no memory for the billion that some containers do.");
+        line("    # Some containers allow a billion file descriptors: do not allocate memory for that many.");
         line("    fd-hard-limit 50000");
         if (!needs_variable()) return;
-        line("# Without it every check would fail without a reason.");
+        line("# Without it, every check would fail with no explanation.");
         line(".if !defined({})", options_.password_variable);
-        line("    .alert \"{} is not set: it must contain the password of Redis\"", options_.password_variable);
+        line("    .alert \"{} is not set: it must contain the Redis password\"", options_.password_variable);
         line(".endif");
     }
 
@@ -178,8 +178,8 @@ frontend redis_read
     std::string questions() const {
         std::string sent;
         if (const auto& login = upstream_.redis.login) {
-            const std::string user = login->user.empty() ? "" : check_argument(login->user) + ' ';
-            const std::string password = shows_password() ? check_argument(login->password.reveal())
+            const std::string user = login->user.empty() ? "" : quoted_for_check(login->user) + ' ';
+            const std::string password = shows_password() ? quoted_for_check(login->password.reveal())
                                                           : fmt::format("${{{}}}", options_.password_variable);
             sent = fmt::format("AUTH {}\\\"{}\\\"\\r\\n", user, password);
         }
@@ -189,7 +189,7 @@ frontend redis_read
     void check(std::string_view role) {
         line("    option tcp-check");
         line("    tcp-check send \"{}\"", questions());
-        line("    # No +PONG comes from a server that still loads its data or refuses the login.");
+        line("    # A server that is still loading its data or refuses the login does not reply +PONG.");
         line("    tcp-check expect string +PONG");
         line("    tcp-check expect string {}", role);
     }
@@ -241,7 +241,7 @@ frontend redis_read
     void read_backend() {
         line("\nbackend redis_read");
         line("    balance leastconn");
-        line("    # A replica without a link to its master has old data.");
+        line("    # A replica that is disconnected from its master has stale data.");
         check("role:slave");
         line("    tcp-check expect string master_link_status:up");
         servers();
@@ -267,12 +267,12 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
                 "to see which node reports it: " + Hint("replication-info"));
         else if (!node.stays)
             add("HAPROXY_POD_IP", node.name,
-                fmt::format("{} has no name in DNS: its address {} changes when the pod is created again", node.name,
+                fmt::format("{} has no DNS name: its address {} changes when the pod is recreated", node.name,
                             node.address.host),
                 "give the StatefulSet a headless Service and name it in spec.serviceName");
     if (upstream.redis.login && !upstream.redis.read)
         add("HAPROXY_PASSWORD_UNREAD", "",
-            fmt::format("the password could not be read ({}), so it was tried on no node", upstream.redis.source),
+            fmt::format("the password could not be read ({}), so it was not verified", upstream.redis.source),
             Hint("ping"));
     if (upstream.passwords_differ)
         add("HAPROXY_PASSWORDS_DIFFER", "", "the nodes have different passwords, but the checks send only one",
@@ -288,7 +288,7 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
             Hint("haproxy generate", "--bind-tls"));
     if (upstream.tls && upstream.insecure)
         add("HAPROXY_UNVERIFIED", "", "with --insecure HAProxy does not verify the certificates of Redis either",
-            "omit --insecure, and name the CA with --cacert");
+            "omit --insecure, and pass the CA with --cacert");
     return findings;
 }
 

@@ -22,33 +22,33 @@ Reached judge_role(std::string_view use, std::string_view said) {
     // The first whose words are there.
     const std::array steps{
         Step{"client", "cli: not found", "the image has neither redis-cli nor valkey-cli",
-             "name one that has it: --image redis:7"},
+             "specify one that does: --image redis:7"},
         Step{"name", "Name or service not known", "its name is not in DNS", services},
         Step{"name", "Name does not resolve", "its name is not in DNS", services},
-        Step{"name", "No address associated", "its name has no address in DNS: no pod is behind it", services},
-        Step{"name", "emporary failure in name resolution", "DNS does not answer", dns},
-        Step{"name", "Try again", "DNS does not answer", dns},
-        Step{"connection", "timed out", "nothing answers: a NetworkPolicy drops the connection, or nobody is there",
+        Step{"name", "No address associated", "its name has no address in DNS: it has no pods", services},
+        Step{"name", "emporary failure in name resolution", "DNS does not respond", dns},
+        Step{"name", "Try again", "DNS does not respond", dns},
+        Step{"connection", "timed out",
+             "the connection times out: a NetworkPolicy drops it, or the address is not in use",
              Hint::kubectl("get networkpolicies", "-A")},
-        Step{"connection", "Connection refused",
-             "the connection is refused: no ready pod is behind it, or another port", services},
+        Step{"connection", "Connection refused", "the connection is refused: it has no ready pod, or the port is wrong",
+             services},
         Step{"connection", "No route to host", "there is no route to it", services},
         Step{"tls", "SSL_connect", "the TLS handshake fails", pods},
-        Step{"tls", "Connection reset",
-             "the server closes the connection, as it does where TLS is missing or unexpected", pods},
-        Step{"tls", "Server closed the connection", "the server closes the connection: it may want TLS, or has no room",
-             pods},
+        Step{"tls", "Connection reset", "the server closes the connection, which suggests a TLS mismatch", pods},
+        Step{"tls", "Server closed the connection",
+             "the server closes the connection: it may require TLS, or has reached maxclients", pods},
         Step{"login", "WRONGPASS", "the password is wrong", uri},
         Step{"login", "invalid password", "the password is wrong", uri},
         Step{"login", "NOAUTH", "it needs a password", uri},
-        Step{"login", "NOPERM", "the user may not do this", uri},
+        Step{"login", "NOPERM", "the user lacks permission", uri},
     };
     for (const Step& step : steps)
         if (said.find(step.words) != said.npos) return {step.failed, std::string(step.says), step.hint};
     if (said.starts_with("master")) return {"", "the master", ""};
     if (said.starts_with("slave")) {
         if (use == "reads") return {"", "a replica", ""};
-        return {"role", "it leads to a replica, which refuses writes", services};
+        return {"role", "it routes to a replica, which refuses writes", services};
     }
     return {"role", fmt::format("unexpected answer: {}", said.empty() ? "nothing" : printable(said)), Hint("ping")};
 }
@@ -69,14 +69,15 @@ Reached judge_reach(const ReachTarget& target, std::string_view said) {
     const size_t arrow = said.find(then);
     if (target.use != "sentinel" || arrow == said.npos) {
         Reached reached = judge_role(target.use, said);
-        if (target.use == "sentinel" && reached.failed.empty()) return {"role", "it is no Sentinel", Hint("sentinel")};
+        if (target.use == "sentinel" && reached.failed.empty())
+            return {"role", "it is not a Sentinel", Hint("sentinel")};
         return reached;
     }
     std::string master(said.substr(0, arrow));
     if (const size_t blank = master.find(' '); blank != master.npos) master[blank] = ':';
     Reached reached = judge_role("writes", said.substr(arrow + then.size()));
-    reached.says =
-        fmt::format("it names the master {}: {}", printable(master), reached.failed.empty() ? "reached" : reached.says);
+    reached.says = fmt::format("it reports the master {}: {}", printable(master),
+                               reached.failed.empty() ? "reached" : reached.says);
     return reached;
 }
 

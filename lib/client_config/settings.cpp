@@ -28,7 +28,7 @@ std::string uri_lines(const Access& access) {
 }
 
 constexpr std::string_view kNameTheLibrary =
-    "for settings that do this, name your library with --for: redis-py, celery, lettuce, go-redis or ioredis";
+    "for settings that do this, specify your library with --for: redis-py, celery, lettuce, go-redis or ioredis";
 
 constexpr std::array<Library, 8> kLibraries{
     {{"uri", uri_lines<uris_of>, uri_lines<read_uris_of>, false, kNameTheLibrary},
@@ -137,7 +137,7 @@ class Findings {
         if (upstream_.in_kubernetes() && !upstream_.outside &&
             (reads ? !access.replicas.empty() : access.way != Way::none))
             add(Severity::info, "CLIENTS_INSIDE_ONLY", "these addresses work only inside the cluster",
-                "for those that lead in from outside: " + Hint("uri", "--outside"));
+                "for external addresses: " + Hint("uri", "--outside"));
         return std::move(findings_);
     }
 
@@ -148,8 +148,7 @@ class Findings {
     }
 
     void shut_in(std::string_view whom) {
-        add(Severity::warning, "CLIENTS_NO_WAY_IN",
-            fmt::format("no Service leads from outside the cluster to {}", whom),
+        add(Severity::warning, "CLIENTS_NO_WAY_IN", fmt::format("no Service exposes {} outside the cluster", whom),
             "for HAProxy, whose Service needs the type LoadBalancer: " + Hint("haproxy generate"));
     }
 
@@ -158,13 +157,14 @@ class Findings {
             shut_in("the replicas");
         else if (access.replicas.empty())
             add(Severity::warning, "CLIENTS_NO_REPLICA",
-                "no replica has a link to the master: there is none to read from", Hint("replication-info"));
+                "no replica is connected to the master, so there is none to read from", Hint("replication-info"));
         const bool follows = access.way == Way::sentinel && library.sentinels_reads;
         const bool by_service = upstream_.replica_service && upstream_.replica_service->leads_there;
         if (!access.replicas.empty() && !by_service && !follows)
             add(Severity::warning, "CLIENTS_FOLLOW_NO_SWITCH",
-                "these are the replicas of now: after a failover one of them is the master, and another one is missing",
-                "for a port that always leads to the replicas: " + Hint("haproxy generate"));
+                "these are the current replicas: after a failover one of them is the master, and another one is "
+                "missing",
+                "for a port that always routes to the replicas: " + Hint("haproxy generate"));
     }
 
     void reaching(const Access& access) {
@@ -196,7 +196,7 @@ class Findings {
         const UpstreamNode* master = master_of(upstream_);
         if (access.way == Way::host && master && !master->stays)
             add(Severity::warning, "CLIENTS_POD_IP",
-                fmt::format("{} is a pod IP, which changes when the pod is created again", access.writes.host),
+                fmt::format("{} is a pod IP, which changes when the pod is recreated", access.writes.host),
                 "use a Service that selects the master");
     }
 
@@ -218,9 +218,10 @@ class Findings {
     void certificate(const Access& access, bool reads) {
         if (const std::string host = uncertified(access, reads); !host.empty())
             add(Severity::warning, "CLIENTS_CERTIFICATE_NAME",
-                fmt::format("the servers' certificate does not have the name {}: clients that verify it refuse it",
-                            host),
-                "issue a certificate that has this name too");
+                fmt::format(
+                    "the servers' certificate does not include the name {}: clients that verify it will reject it",
+                    host),
+                "issue a certificate that includes this name");
     }
 
     void sentinels(const Access& access) {
@@ -228,16 +229,16 @@ class Findings {
             add(Severity::warning, "CLIENTS_SENTINEL_OPEN",
                 "Redis has a password, but the Sentinels need none: everyone who can connect to them can switch the "
                 "master",
-                "set requirepass in every sentinel.conf; until then clients must send the Sentinels no password");
+                "set requirepass in every sentinel.conf; until then clients must not send a password to the Sentinels");
         if (upstream_.sentinels_miss_master)
             add(Severity::warning, "CLIENTS_SENTINEL_BLIND",
-                "a Sentinel considers the master down, although it answers: it may lack the password",
+                "a Sentinel marks the master as down, although it responds: it may lack the password",
                 fmt::format("run SENTINEL SET {} auth-pass PASSWORD on every Sentinel", access.master_name));
         if (!upstream_.sentinel_service && upstream_.known_sentinels > static_cast<int64_t>(access.sentinels.size()))
             add(Severity::warning, "CLIENTS_FEW_SENTINELS",
                 fmt::format("only {1} of {0} Sentinels are listed: clients cannot find the master if those are down",
                             upstream_.known_sentinels, access.sentinels.size()),
-                "name the others with --sentinel HOST:PORT");
+                "specify the others with --sentinel HOST:PORT");
         if (!upstream_.sentinel_service && !std::ranges::all_of(upstream_.sentinels, &UpstreamNode::stays))
             add(Severity::warning, "CLIENTS_POD_IP",
                 "the Sentinels have no Service, and the IPs of their pods change when the pods are recreated",

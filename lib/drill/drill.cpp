@@ -88,7 +88,7 @@ class Drill {
         TRY_ASSIGN(plan.checks, guards(facts, options_.overrides));
         const changes::Proposal proposal{
             .what = "the drill",
-            .consent = {fmt::format("Clients of {} will lose their master for a while. ", picture().name)},
+            .consent = {fmt::format("Clients of {} will temporarily lose their master. ", picture().name)},
             .about = fmt::format("{} {}", fault_name(options_.fault), master().name)};
         TRY_ASSIGN(const changes::Ended ended, change_.run(std::move(plan), proposal, tasks()));
         if (!ended) return std::nullopt;
@@ -98,7 +98,7 @@ class Drill {
         expect(options_.expected, report_);
         compare(report_, read_all(context_.environment()));
         if (const Result<void> saved = save(context_.environment(), report_); !saved)
-            context_.messages().note("the report is not kept: " + saved.error().message);
+            context_.messages().note("cannot save the report: " + saved.error().message);
         return std::move(report_);
     }
 
@@ -179,9 +179,9 @@ class Drill {
         TRY(fault_.emplace(context_, options_, times_, instance(), master(), run).prepare());
         if (context_.dialer().forwards(master()))
             context_.messages().note(
-                "a port-forward hides for up to 0.5 s that a connection was closed: for exact times run the drill in "
+                "a port-forward reports a closed connection up to 0.5 s late: for exact times, run the drill inside "
                 "the cluster");
-        context_.messages().progress("clients write and read: the baseline");
+        context_.messages().progress("measuring the baseline");
         TRY(context_.loop().pause(Deadline::after(times_.baseline)));
         return all_are_answered();
     }
@@ -203,7 +203,7 @@ class Drill {
             // A pause cannot be ended.
             return options_.fault != Fault::hang && since && SteadyClock::now() - *since > times_.give_up;
         };
-        context_.messages().progress("watching what happens");
+        context_.messages().progress("observing the fault");
         Result<void> watched = fault_->last(gives_up);
         has_fault_ = watched || watched.error().code != ErrorCode::refused;
         if (!has_fault_) return watched;
@@ -217,7 +217,7 @@ class Drill {
     Result<void> settle(changes::TaskRun&) {
         if (!has_fault_ || !report_.ended_early.empty()) return {};
         fault_->end();
-        context_.messages().progress("watching the old master come back");
+        context_.messages().progress("observing the recovery of the old master");
         if (!context_.loop().pause(Deadline::after(times_.settle))) report_.ended_early = "it was interrupted";
         return {};
     }
@@ -264,7 +264,7 @@ class Drill {
         std::string why;
         for (const auto& [word, times] : (*silent)->answers().refusals) why += (why.empty() ? "" : ", ") + word;
         return fail(ErrorCode::refused,
-                    fmt::format("the client '{}' gets no answer, so the drill did not begin", (*silent)->way().name),
+                    fmt::format("the drill did not start: client '{}' gets no successful reply", (*silent)->way().name),
                     why, Hint("status"));
     }
 

@@ -32,7 +32,7 @@ std::optional<Result<redis::Value>> Exchange::hear(TimePoint now) {
     if (there && !(has_timeout_ && waits_ && now - asked_at_ > gives_up_after)) return std::nullopt;
     line_.reset();
     waits_ = false;
-    if (there) return fail(ErrorCode::timeout, node_->name + " does not answer");
+    if (there) return fail(ErrorCode::timeout, node_->name + " does not respond");
     return fail(std::move(there).error());
 }
 

@@ -33,7 +33,7 @@ Result<void> FaultMaker::begin() {
     TRY_ASSIGN(const redis::Value role, ask_node(context_, master_, {"ROLE"}));
     if (role.elements.empty() || role.elements.front().text != "master")
         return fail(ErrorCode::refused,
-                    fmt::format("{} is not the master any more, so the drill did not begin", master_.name), {},
+                    fmt::format("the drill did not start: {} is no longer the master", master_.name), {},
                     Hint("status"));
     if (!options_.undo_command.empty()) {
         TRY_ASSIGN(ShellFault shell, ShellFault::begin(options_.fault_command, options_.undo_command));
@@ -80,7 +80,7 @@ Result<void> FaultMaker::last(const std::function<bool()>& enough) {
     // A command that cuts off its own ssh fails too.
     if (failed() && ask_node(context_, master_, {"PING"}))
         return fail(ErrorCode::refused,
-                    fmt::format("the --fault-command failed with exit code {}, and the master still answers",
+                    fmt::format("--fault-command failed with exit code {}, and the master still responds",
                                 *shell_->fault_code()),
                     shell_->last_words(), options_.fault_command);
     return context_.loop().pause(end, enough);
@@ -95,8 +95,9 @@ void FaultMaker::end() {
 // CLIENT UNPAUSE has to wait like any other command (redis src/server.c processCommand).
 void FaultMaker::await_pause() {
     if (!paused_until_ || paused_until_->passed()) return;
-    context_.messages().note(fmt::format("{} answers again in {} s: nothing can end a pause. Ctrl-C leaves at once",
-                                         master_.name, paused_until_->left().count() / 1000 + 1));
+    context_.messages().note(
+        fmt::format("{} will respond again in {} s: a pause cannot be ended early. Ctrl-C exits immediately",
+                    master_.name, paused_until_->left().count() / 1000 + 1));
     (void)context_.loop().pause(*paused_until_);
 }
 
@@ -108,8 +109,8 @@ void FaultMaker::await_end() {
     const std::optional<int> code = shell_->undo_code();
     if (!code)
         context_.messages().note(
-            fmt::format("the --undo-command still runs, as process {}, and is left alone. If it is a server in the "
-                        "foreground: --undo-command 'COMMAND &'",
+            fmt::format("--undo-command is still running as process {} and will not be stopped. If it starts a server "
+                        "in the foreground, use --undo-command 'COMMAND &'",
                         shell_->process()));
     else if (*code != 0)
         context_.messages().error({ErrorCode::conflict, fmt::format("--undo-command failed with exit code {}", *code),

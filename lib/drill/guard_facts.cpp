@@ -88,9 +88,10 @@ std::vector<GuardFacts::Client> where_clients_lead(Context& context, const Subje
     std::vector<GuardFacts::Client> clients;
     for (const auto& [name, address] : options.clients) {
         const Result<std::string> there = mark_at(context, like_a_node(subject.master, address));
-        clients.push_back({name, !there           ? there.error().message
-                                 : *there == mark ? std::string()
-                                                  : fmt::format("{} is another system", net::to_string(address))});
+        clients.push_back({name, !there ? there.error().message
+                                 : *there == mark
+                                     ? std::string()
+                                     : fmt::format("{} belongs to a different instance", net::to_string(address))});
     }
     return clients;
 }

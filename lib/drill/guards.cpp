@@ -55,13 +55,13 @@ std::string allowance_text(const Allowance& allowance) {
 
 // Is this the system that is meant?
 void guard_target(const GuardFacts& facts, Checks& out) {
-    Verdicts(out, "allowed", {}, "somebody has allowed drills of this system", Hint("drill allow", "--for", "8h"))
+    Verdicts(out, "allowed", {}, "drills are allowed on this instance", Hint("drill allow", "--for", "8h"))
         .good_if(facts.allowance.is == Allowance::Is::given, allowance_text(facts.allowance));
     Verdicts(out, "target", {}, "--context, --host or --sentinel is given",
-             "the current context may be another one than you think: --context NAME")
+             "the current context may not be the one you expect: --context NAME")
         .good_if(facts.named, facts.named ? "given" : "the current context");
     for (const GuardFacts::Client& client : facts.own_clients)
-        Verdicts(out, "client", client.name, "its address leads to this system", Hint("uri"))
+        Verdicts(out, "client", client.name, "its address reaches this instance", Hint("uri"))
             .good_if(client.astray.empty(), client.astray.empty() ? "yes" : client.astray);
 }
 
@@ -77,7 +77,7 @@ void guard_users(const GuardFacts& facts, Checks& out) {
         clients.good_if(*facts.clients <= most_clients && *facts.writes <= most_writes,
                         fmt::format("{} connected, {} writes/s", *facts.clients, *facts.writes));
     else
-        clients.unknown("the master does not tell");
+        clients.unknown("not reported by the master");
 }
 
 // Would the drill teach anything?
@@ -85,7 +85,7 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
     const topology::Picture& picture = facts.system->picture;
     const auto bad =
         std::ranges::find_if(picture.findings, [](const Finding& one) { return one.severity != Severity::info; });
-    Verdicts(out, "healthy", {}, "no finding: a drill of an ill system teaches nothing", Hint("status"))
+    Verdicts(out, "healthy", {}, "no warnings: results from an unhealthy instance are misleading", Hint("status"))
         .good_if(bad == picture.findings.end(), bad == picture.findings.end() ? "healthy" : bad->message);
     const auto replicas = std::ranges::count_if(picture.nodes, [](const topology::NodePicture& node) {
         return node.view && node.view->role == redis::Role::replica && node.view->link_up == true;
@@ -104,11 +104,11 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
 
 // Would the data outlive the master's process?
 void guard_data(const GuardFacts& facts, Checks& out) {
-    Verdicts(out, "backup", {}, "younger than a day", Hint("backup rdb"))
+    Verdicts(out, "backup", {}, "less than a day old", Hint("backup rdb"))
         .good_if(facts.backup_age && *facts.backup_age <= oldest_backup,
                  facts.backup_age ? fmt::format("{} h old", *facts.backup_age / 3600) : "none in --backups");
-    Verdicts(out, "persistence", facts.system->picture.master, "the master saves its data",
-             "restarted faster than anybody notices, it would empty its replicas: " + Hint("doctor"))
+    Verdicts(out, "persistence", facts.system->picture.master, "the master persists its data",
+             "if it restarts before a failover, its replicas are emptied too: " + Hint("doctor"))
         .good_if(facts.unsaved.empty(), facts.unsaved.empty() ? "yes" : facts.unsaved);
 }
 

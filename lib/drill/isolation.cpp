@@ -41,7 +41,7 @@ json not_in(const char* label, const std::set<std::string>& values) {
 
 Error by_commands(std::string message, std::string cause) {
     return {ErrorCode::refused, std::move(message), std::move(cause),
-            "cut it off by commands of yours: --fault-command COMMAND --undo-command COMMAND", "NOT_ISOLATED"};
+            "isolate it with your own commands: --fault-command COMMAND --undo-command COMMAND", "NOT_ISOLATED"};
 }
 
 }  // namespace
@@ -80,15 +80,16 @@ Result<void> Isolation::check_others() const {
     TRY_ASSIGN(const auto found, kube::parse_network_policies(body));
     const kube::Pod* to = pod_of(instance_, master_);
     if (to == nullptr || !to->meta.labels.contains(pod_name))
-        return fail(by_commands(fmt::format("{} cannot be cut off by a NetworkPolicy", master_.name),
-                                "its pod belongs to no StatefulSet, and has no label of its own"));
+        return fail(by_commands(fmt::format("cannot isolate {} with a NetworkPolicy", master_.name),
+                                "its pod is not part of a StatefulSet, so it has no unique label"));
     for (const kube::NetworkPolicy& one : found.items) {
         if (!one.ingress || !one.pods.selects(to->meta.labels)) continue;
         for (const kube::Pod* from : instance_.pods)
             if (from != to && kube::reach({one}, *from, *to, master_.address.port).reach != kube::Reach::denied)
-                return fail(by_commands(fmt::format("{} cannot be cut off by a NetworkPolicy", master_.name),
-                                        fmt::format("NetworkPolicy {} lets {} through, and policies only ever allow",
-                                                    one.meta.name, from->meta.name)));
+                return fail(
+                    by_commands(fmt::format("cannot isolate {} with a NetworkPolicy", master_.name),
+                                fmt::format("NetworkPolicy {} allows traffic from {}, and no other policy can deny it",
+                                            one.meta.name, from->meta.name)));
     }
     return {};
 }
@@ -109,7 +110,7 @@ Result<void> Isolation::prepare(Millis needed) {
                                                {"imagePullPolicy", "IfNotPresent"},
                                                {"command", {"sleep", std::to_string(job.seconds)}},
                                                {"readinessProbe", probe}});
-    context_.messages().progress("trying whether the network obeys NetworkPolicies");
+    context_.messages().progress("checking whether the network enforces NetworkPolicies");
     TRY_ASSIGN(const std::string made, kube::create_object(*context_.client(), kube::helper_jobs, instance_.ns, name_,
                                                            object.dump(), Deadline::after(asked_in)));
     TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
@@ -120,7 +121,7 @@ Result<void> Isolation::prepare(Millis needed) {
     Result<void> kept_out = await_reach(false, obeyed_in);
     if (!kept_out && kept_out.error().code == ErrorCode::timeout)
         return fail(by_commands("the cluster's network ignores NetworkPolicies",
-                                fmt::format("a pod that one keeps from {} still reached it after {} s", master_.name,
+                                fmt::format("a pod blocked by a test policy still reached {} after {} s", master_.name,
                                             obeyed_in.count() / 1000)));
     return kept_out;
 }
@@ -154,8 +155,8 @@ Result<void> Isolation::await_reach(bool reaches, Millis in) {
         if (!found.items.empty()) helper_ip_ = found.items.front().ip;
         if (!found.items.empty() && found.items.front().ready == reaches) return {};
         if (deadline.passed())
-            return fail(ErrorCode::timeout, fmt::format("the helper pod {} does not reach {}", name_, master_.name),
-                        found.items.empty() ? "it was not made" : "it is " + found.items.front().phase,
+            return fail(ErrorCode::timeout, fmt::format("the helper pod {} cannot reach {}", name_, master_.name),
+                        found.items.empty() ? "it was not created" : "it is " + found.items.front().phase,
                         Hint::kubectl("describe job", name_, "-n", instance_.ns));
         TRY(context_.loop().pause(Deadline::after(asked_again_in).earlier(deadline)));
     }

@@ -21,7 +21,7 @@ constexpr int64_t keys_at_once = 500;
 // With the ways out that `status` would print.
 std::vector<Error> troubles(const topology::Picture& before, const Result<Look>& now) {
     if (!now)
-        return {{ErrorCode::conflict, fmt::format("it is not known whether {} is as before", before.full_name()),
+        return {{ErrorCode::conflict, fmt::format("cannot determine whether {} has recovered", before.full_name()),
                  now.error().message, Hint("status"), std::string(now.error().name())}};
     const topology::Picture& picture = now->pictures.front();
     std::vector<Error> found;
@@ -39,7 +39,7 @@ Result<Look> await_as_before(Context& context, const topology::Picture& before) 
         Result<Look> now = look_at_subject(context);
         const std::vector<Error> left = troubles(before, now);
         if (left.empty() || end.passed()) return now;
-        context.messages().progress("waiting until it is as before: " + left.front().message);
+        context.messages().progress("waiting for the instance to recover: " + left.front().message);
         if (!context.loop().pause(Deadline::after(look_once_more_in))) return now;
     }
 }
@@ -81,7 +81,7 @@ void tell_times(const Suffered& suffered, const Client& client, Report& report) 
     felt.refusals = answers.refusals;
     if (const std::optional<TimePoint> back = back_at(answers, suffered.began, suffered.ended))
         report.happened.push_back({std::chrono::duration_cast<Millis>(*back - suffered.began).count(),
-                                   fmt::format("the client '{}' writes again", felt.client)});
+                                   fmt::format("client '{}' can write again", felt.client)});
 }
 
 // Gives why keys are left; empty: none is.
@@ -92,7 +92,7 @@ std::string count_lost(Context& context, const fleet::Node& master, const Suffer
         if (client->does() == Client::Does::reads) continue;
         const Result<std::set<int64_t>> there = take_keys(context, master, *client, left);
         if (!there) {
-            report.errors.push_back({ErrorCode::conflict, "the writes of the drill could not be counted",
+            report.errors.push_back({ErrorCode::conflict, "cannot count the drill's writes",
                                      fmt::format("{}: {}", master.name, there.error().message), Hint("status"),
                                      std::string(there.error().name())});
             return there.error().message;
@@ -118,7 +118,7 @@ void judge(Context& context, const Suffered& suffered, Report& report) {
     if (master != nullptr) report.master = master->name;
     const std::string left = master != nullptr ? count_lost(context, *master, suffered, report) : "no master is known";
     if (!left.empty())
-        context.messages().note("keys of the drill are left, and go away by themselves within an hour: " + left);
+        context.messages().note("the drill's keys were not deleted and will expire within an hour: " + left);
 }
 
 void expect(std::vector<Expectation> expected, Report& report) {

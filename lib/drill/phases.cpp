@@ -55,8 +55,8 @@ void Phases::follow(Service& service, TimePoint now) {
             if (endpoint.ready) pods.insert(endpoint.pod.empty() ? endpoint.address : endpoint.pod);
     if (service.leads_to && *service.leads_to != pods)
         phases_.push_back({now, pods.empty()
-                                    ? fmt::format("Service {} leads to nobody", service.name)
-                                    : fmt::format("Service {} leads to {}", service.name, fmt::join(pods, " and "))});
+                                    ? fmt::format("Service {} has no ready endpoints", service.name)
+                                    : fmt::format("Service {} routes to {}", service.name, fmt::join(pods, " and "))});
     service.leads_to = std::move(pods);
 }
 
@@ -82,8 +82,8 @@ void Phases::say_role(Asked& one, const std::string& role, TimePoint now) {
     one.role = role;
     roles_.push_back({now, one.question.node().name, role});
     if (first) return;
-    phases_.push_back({now, role.empty() ? one.question.node().name + " does not answer"
-                            : was_silent ? fmt::format("{} answers again, as a {}", one.question.node().name, role)
+    phases_.push_back({now, role.empty() ? one.question.node().name + " does not respond"
+                            : was_silent ? fmt::format("{} responds again, as a {}", one.question.node().name, role)
                                          : fmt::format("{} is a {}", one.question.node().name, role)});
 }
 

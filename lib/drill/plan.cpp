@@ -40,28 +40,28 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
     const Times times{options.baseline, options.hold.value_or(hold), options.settle,
                       std::min(options.give_up.value_or(down_after + given_longer), longest_drill)};
     if (times.baseline < shortest_baseline)
-        return fail(ErrorCode::usage, "--baseline must be at least 1s", "it tells how clients fare without a fault",
+        return fail(ErrorCode::usage, "--baseline must be at least 1s", "it measures the clients without a fault",
                     Hint::again("--baseline", "10s"));
     // Each by itself first: their sum may not fit.
     if (std::max({times.baseline, times.hold, times.settle}) > longest_drill || times.whole() > longest_drill)
-        return fail(ErrorCode::usage, "a drill takes at most 30 minutes: --baseline, --hold and --settle together",
-                    "its keys live for an hour, and would be missed at the end");
+        return fail(ErrorCode::usage, "--baseline, --hold and --settle must add up to at most 30 minutes",
+                    "the drill's keys expire after an hour and would count as lost");
     return times;
 }
 
 Result<void> check_commands(const Options& options, bool in_kubernetes) {
     if (!options.fault_command.empty() && options.undo_command.empty())
-        return fail(ErrorCode::usage, "--undo-command is missing", "it ends what --fault-command does");
+        return fail(ErrorCode::usage, "--undo-command is missing", "it reverts --fault-command");
     if (options.fault == Fault::kill && !in_kubernetes && options.fault_command.empty())
-        return fail(ErrorCode::usage, "a process on a plain host is killed by a command of yours", {},
+        return fail(ErrorCode::usage, "killing a process on a plain host requires --fault-command", {},
                     "--fault-command 'ssh db1 systemctl kill -s KILL redis' --undo-command 'ssh db1 systemctl "
                     "start redis'");
     if (options.fault == Fault::stop && !in_kubernetes && options.undo_command.empty())
-        return fail(ErrorCode::usage, "--undo-command is missing", "nothing would start the master again",
+        return fail(ErrorCode::usage, "--undo-command is missing", "the master would not be restarted",
                     "--undo-command 'ssh db1 systemctl start redis', or --undo-command true where systemd restarts it");
     if (options.fault == Fault::isolate && !in_kubernetes && options.fault_command.empty())
         return fail(
-            ErrorCode::usage, "a plain host is cut off by a command of yours", {},
+            ErrorCode::usage, "isolating a plain host requires --fault-command", {},
             "--fault-command 'ssh db1 nft -f cut-off.nft' --undo-command 'ssh db1 nft delete table inet drill'");
     return {};
 }
@@ -70,8 +70,8 @@ std::vector<changes::Task> steps_of(const Options& options, const fleet::Node& m
     const Millis hold = times.hold;
     std::vector<changes::Task> steps{
         {"baseline",
-         fmt::format("Let clients write and read for {} s, as applications do.", times.baseline.count() / 1000),
-         {"SET redisctl:drill:…, GET: 100 of each in a second and client"}}};
+         fmt::format("Measure the baseline: test clients write and read for {} s.", times.baseline.count() / 1000),
+         {"SET redisctl:drill:…, GET: 100 of each per second and client"}}};
     steps.push_back({"fault", describe_fault(options.fault, master.name),
                      std::vector{command_of(options, master, hold)}, master.name, changes::Task::Kind::changes, true});
     if (hold > Millis(0)) {
@@ -79,16 +79,17 @@ std::vector<changes::Task> steps_of(const Options& options, const fleet::Node& m
         // A pod comes back when Kubernetes has started it, a stopped server when somebody does.
         const bool ends = undone || options.fault == Fault::hang || options.fault == Fault::isolate;
         steps.push_back({"hold",
-                         fmt::format("Watch for {} s{}.", hold.count() / 1000, ends ? "; then the fault ends" : ""),
+                         ends ? fmt::format("Observe for {} s, then end the fault.", hold.count() / 1000)
+                              : fmt::format("Observe for {} s.", hold.count() / 1000),
                          undone                            ? std::vector{options.undo_command}
                          : options.fault == Fault::isolate ? std::vector<std::string>{"delete the NetworkPolicy"}
                                                            : std::vector<std::string>{}});
     }
     steps.push_back(
         {"settle",
-         fmt::format("Watch for another {} s, while the old master comes back.", times.settle.count() / 1000),
+         fmt::format("Observe for another {} s while the old master recovers.", times.settle.count() / 1000),
          {}});
-    steps.push_back({"count", "Look for every acknowledged write, and delete the keys of the drill.", {"MGET, DEL"}});
+    steps.push_back({"count", "Verify every acknowledged write, and delete the drill's keys.", {"MGET, DEL"}});
     return steps;
 }
 

@@ -19,7 +19,8 @@ namespace {
 constexpr int64_t fence_lag = 3;
 // No fence helps here: another replica stays with the old master for a second more.
 constexpr const char* pause_writes =
-    "its preStop script forces a failover while clients write: let it send CLIENT PAUSE 30000 WRITE first, or move the "
+    "its preStop script forces a failover while clients write: make it send CLIENT PAUSE 30000 WRITE first, or move "
+    "the "
     "master before its pod is deleted:\n";
 
 // Names the instance even if the user did not: remedies are pasted on another day, or from the log of a Job.
@@ -51,7 +52,8 @@ std::string lines_for_new_pods(Context& context, const Subject& subject, const S
     if (std::string patch = operator_patch(context, subject.instance(), settings); !patch.empty()) return patch;
     std::vector<std::string> lines;
     for (const auto& [name, value] : settings) lines.push_back(fmt::format("'{} {}'", name, value));
-    const std::string add = fmt::format("a new pod forgets `config set`: add {}", fmt::join(lines, " and "));
+    const std::string add =
+        fmt::format("`config set` does not survive a pod restart: add {}", fmt::join(lines, " and "));
     for (const ConfigSource& source : sources)
         if (source.kind == ConfigSource::Kind::file && !source.directives.empty())
             return fmt::format("{} to {}, and to the values of its chart\n{}", add, source.where,
@@ -75,19 +77,19 @@ std::string fence(Context& context, const Subject& subject, const Options& optio
 
     std::string lines = set_lines(subject, missing, context.in_kubernetes() ? Hint::Words{} : Hint::Words{"--rewrite"});
     if (missing.empty())
-        lines = "min-replicas-to-write is set already: a write is only safe when WAIT 1 has answered behind it";
+        lines = "min-replicas-to-write is already set: a write is only safe once WAIT 1 has confirmed it";
     else if (subject.instance().nodes.size() < 3)
-        lines += "\nwith only one replica, writes are refused then while either node is away";
+        lines += "\nwith only one replica, writes will be refused while either node is down";
     const std::string lasting = pod_goes ? lines_for_new_pods(context, subject, settings) : std::string();
     return lasting.empty() ? lines : lines + '\n' + lasting;
 }
 
 std::string save_data(Context& context, const Subject& subject) {
     if (context.in_kubernetes())
-        return "keep the data on a volume, with appendonly yes in the chart's values; this says what is missing:\n" +
+        return "keep the data on a volume, with appendonly yes in the chart's values; to see what is missing:\n" +
                with_target(subject, Hint("doctor"));
     if (setting(context, subject.master, "appendonly") == "yes")
-        return "appendonly is set already: start the server with the same configuration file and folder as before";
+        return "appendonly is already set: start the server with the same configuration file and directory as before";
     return set_lines(subject, {{"appendonly", "yes"}}, {"--rewrite"});
 }
 

@@ -36,16 +36,18 @@ constexpr size_t longest_line = 300;
 
 Result<ShellFault> ShellFault::begin(const std::string& fault, const std::string& undo) {
     int to[2], from[2];
-    if (::pipe2(to, O_CLOEXEC) != 0) return fail(ErrorCode::io, "no pipe to a shell", std::strerror(errno));
+    if (::pipe2(to, O_CLOEXEC) != 0)
+        return fail(ErrorCode::io, "cannot create a pipe to the shell", std::strerror(errno));
     Fd read_end(to[0]), line(to[1]);
-    if (::pipe2(from, O_CLOEXEC) != 0) return fail(ErrorCode::io, "no pipe from a shell", std::strerror(errno));
+    if (::pipe2(from, O_CLOEXEC) != 0)
+        return fail(ErrorCode::io, "cannot create a pipe from the shell", std::strerror(errno));
     Fd told(from[0]), write_end(from[1]);
     ::fcntl(told.get(), F_SETFL, O_NONBLOCK);
     // Not our stderr: a command that outlives us would keep open what others read to its end.
     Fd log(::memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING));
-    if (!log) return fail(ErrorCode::io, "no memory for the output of a shell", std::strerror(errno));
+    if (!log) return fail(ErrorCode::io, "cannot create a buffer for the shell's output", std::strerror(errno));
     const pid_t shell = ::fork();
-    if (shell < 0) return fail(ErrorCode::io, "the shell cannot be started", std::strerror(errno));
+    if (shell < 0) return fail(ErrorCode::io, "cannot start the shell", std::strerror(errno));
     if (shell == 0) {
         // Ctrl-C is for redisctl, which then ends the fault.
         ::setsid();

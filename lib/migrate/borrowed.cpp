@@ -47,14 +47,15 @@ void add_borrowing(Plan& plan, const Facts& facts, const char* id, std::string w
 }  // namespace
 
 void add_replication_tls(Plan& plan, const Facts& facts, const std::string& node, bool tls) {
-    add_borrowing(plan, facts, tls ? over_tls_step : in_clear_step,
-                  fmt::format("Let {} replicate {} TLS.", node, tls ? "over" : "without"), {node}, replicate_over_tls,
-                  tls ? "yes" : "no");
+    add_borrowing(
+        plan, facts, tls ? over_tls_step : in_clear_step,
+        tls ? fmt::format("Enable TLS replication on {}.", node) : fmt::format("Disable TLS replication on {}.", node),
+        {node}, replicate_over_tls, tls ? "yes" : "no");
 }
 
 void add_barring(Plan& plan, const Facts& facts, const std::string& node) {
     if (is_led(facts, node)) return;  // its operator does it
-    add_borrowing(plan, facts, bar_step, fmt::format("Keep Sentinels from promoting {} or its replicas.", node),
+    add_borrowing(plan, facts, bar_step, fmt::format("Prevent Sentinels from promoting {} or its replicas.", node),
                   side_of(facts, node), priority_setting, "0");
 }
 
@@ -77,8 +78,8 @@ void add_own_settings(Plan& plan, const Facts& facts, const History& history, co
             back.emplace_back(SettingIs{place.first, place.second, value});
     if (back.empty()) return;
     Step& step =
-        add_step(plan, "own-settings-" + node, fmt::format("Give {} and its replicas their own settings back.", node),
-                 "", setting_all(back));
+        add_step(plan, "own-settings-" + node,
+                 fmt::format("Restore the original settings of {} and its replicas.", node), "", setting_all(back));
     step.already = step.after = std::move(back);
     step.essential = false;
 }

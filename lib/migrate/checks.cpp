@@ -35,10 +35,10 @@ std::string release(const NodeFacts& node) {
 
 void check_target(const StartFacts& start, const NodeFacts& target, Checks& out) {
     const std::string& name = start.sides.target;
-    Verdicts(out, "target-master", name, "the master of its system", "name the master with --to-host")
+    Verdicts(out, "target-master", name, "the master of its instance", "specify the master with --to-host")
         .good_if(target.view->role == redis::Role::master, std::string(redis::role_name(target.view->role)));
     const int64_t keys = redis::count_keys(target.info);
-    const std::string found = keys == 0 ? "no keys" : fmt::format("{} keys", keys);
+    const std::string found = keys == 0 ? "no keys" : counted(keys, "key");
     Verdicts empty(out, "target-empty", name, "no keys", "--replace-all deletes them");
     if (start.replace_all)
         empty.hint("they will be deleted").warn_unless(keys == 0, found);
@@ -50,7 +50,7 @@ void check_target(const StartFacts& start, const NodeFacts& target, Checks& out)
 // A server with fewer ends at the first SELECT that it does not know, or writes to the wrong one.
 void check_databases(const StartFacts& start, const NodeFacts& source, const NodeFacts& target, Checks& out) {
     const auto here = setting_count(source, "databases"), there = setting_count(target, "databases");
-    Verdicts databases(out, "databases", start.sides.target, "at least the source's",
+    Verdicts databases(out, "databases", start.sides.target, "at least as many as the source",
                        here ? fmt::format("start it with: databases {}", *here) : "");
     if (!here || !there) return databases.unknown(why_no_setting(here ? target : source, "databases"));
     databases.good_if(*there >= *here, fmt::format("{}, the source has {}", *there, *here));
@@ -61,7 +61,7 @@ redis::Release release_of(const NodeFacts& node) {
 }
 
 std::string by_relay(const Sides& sides) {
-    return "redisctl can carry the replication: " + sides.line("relay");
+    return "redisctl can relay the replication traffic: " + sides.line("relay");
 }
 
 // Each follows the other at some time, and a server without TLS has no certificates for that.
@@ -72,7 +72,7 @@ void check_encryption(const StartFacts& start, Checks& out) {
     if (!start.relayed) return tls.good_if(start.source_tls == start.target_tls, both);
     const bool leaves_pods = node_named(start.facts, start.sides.source).pod.empty() ||
                              node_named(start.facts, start.sides.target).pod.empty();
-    tls.hint("between a plain host and the relay the data are not encrypted: run the relay on that host")
+    tls.hint("traffic between a plain host and the relay is not encrypted: run the relay on that host")
         .warn_unless(!leaves_pods || !(start.source_tls || start.target_tls), both);
 }
 
@@ -83,7 +83,7 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
         if (const auto& why = *start.untranslated)
             format.hint(by_relay(start.sides)).block(failover::shown(*why));
         else
-            format.good_if(true, release(target) + " takes it, as redisctl translates it on its way");
+            format.good_if(true, fmt::format("redisctl converts the RDB for {}", release(target)));
         return;
     }
     const redis::Release reader = release_of(target);
@@ -107,10 +107,9 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
 
 void check_lacking(const StartFacts& start, Checks& out) {
     const std::string& name = start.sides.target;
-    Verdicts modules(out, "modules", name, "those of the source", "load them in the target first");
-    Verdicts commands(
-        out, "commands", name, "all writes that the source has run",
-        "the target would drop them, and lack their data; check whether clients still use them: " + Hint("stats"));
+    Verdicts modules(out, "modules", name, "same as on the source", "load them on the target first");
+    Verdicts commands(out, "commands", name, "supports all write commands used on the source",
+                      "the target would drop these writes; check whether clients still use them: " + Hint("stats"));
     if (!start.lacking) {
         // A server exits when it loads the data of a module that it lacks.
         modules.hint("compare MODULE LIST on both").unknown(start.lacking.error());
@@ -121,23 +120,23 @@ void check_lacking(const StartFacts& start, Checks& out) {
     const Lacking& lacking = *start.lacking;
     const std::string missing = fmt::format("missing: {}", fmt::join(lacking.modules, ", "));
     if (lacking.modules.empty())
-        modules.good_if(true, "none is missing");
+        modules.good_if(true, "none missing");
     else if (start.untranslated)
         // Redis 8 has some of its own. A translation stops in front of the first value of one.
         modules.hint("module data outside keys, such as indexes, is skipped; a module key aborts and undoes the start")
             .warn(missing);
     else
         modules.block(missing);
-    Verdicts(out, "users", name, "those of the source", "their clients could not log in: add --copy-users")
+    Verdicts(out, "users", name, "same as on the source", "their clients could not log in: add --copy-users")
         .warn_unless(lacking.users.empty(), lacking.users.empty()
-                                                ? "none is missing"
+                                                ? "none missing"
                                                 : fmt::format("missing: {}", fmt::join(lacking.users, ", ")));
     if (!start.refused_rules.empty())
-        Verdicts(out, "user-rules", name, "accepts the rules of the users",
-                 "create these users on the new system by hand; --copy-users copies the others")
+        Verdicts(out, "user-rules", name, "accepts the users' ACL rules",
+                 "create these users on the new instance manually; --copy-users copies the others")
             .block_if_any(start.refused_rules, "");
     commands.warn_unless(lacking.commands.empty(), lacking.commands.empty()
-                                                       ? "all are known"
+                                                       ? "all supported"
                                                        : fmt::format("unknown: {}", fmt::join(lacking.commands, ", ")));
 }
 
@@ -152,8 +151,8 @@ std::optional<int64_t> written_in_a_second(NodeFacts source) {
 
 // What is written during the copy waits in the source's memory; above the limit the copy begins anew, for ever.
 void check_buffer(const StartFacts& start, const NodeFacts& source, Checks& out) {
-    Verdicts buffer(out, "output-buffer", start.sides.source, "room for what is written during the copy",
-                    "raise the replica class of client-output-buffer-limit on the source for the copy");
+    Verdicts buffer(out, "output-buffer", start.sides.source, "large enough for the writes during the full resync",
+                    "raise the replica class of client-output-buffer-limit on the source during the full resync");
     const std::string* limits = setting(source, "client-output-buffer-limit");
     const auto limit = redis::replica_buffer_limit(limits != nullptr ? *limits : "");
     const auto rate = written_in_a_second(source), used = redis::count_of(source.info, "used_memory");
@@ -171,46 +170,46 @@ void check_address(const StartFacts& start, Checks& out) {
     const net::HostPort address = failover::address_to_follow(facts, start.sides.source);
     const bool on_one_machine =
         topology::is_loopback(facts.instance.nodes[*facts.index_of(start.sides.target)].address.host);
-    Verdicts usable(out, "source-address", start.sides.source, "one that the target can use",
-                    "name the old server by its address in the network: --host HOST:PORT");
+    Verdicts usable(out, "source-address", start.sides.source, "reachable from the target",
+                    "specify the old server by its network address: --host HOST:PORT");
     // Two clusters may give out the same IPs.
     for (const std::string& own : side_of(facts, start.sides.target))
         if (node_named(facts, own).address == address)
             return usable.hint(by_relay(start.sides))
-                .block(fmt::format("{} is the address of {} too", net::to_string(address), own));
+                .block(fmt::format("{} is also the address of {}", net::to_string(address), own));
     usable.good_if(on_one_machine || !topology::is_loopback(address.host), net::to_string(address));
 }
 
 void check_login(const StartFacts& start, Checks& out) {
-    Verdicts login(
-        out, "login", start.sides.target, fmt::format("can log in to {}", start.sides.source),
-        "its masterauth would be replaced, and could not be restored: run CONFIG SET masterauth '' there, or "
-        "set its own password");
+    Verdicts login(out, "login", start.sides.target, fmt::format("can log in to {}", start.sides.source),
+                   "its masterauth would be overwritten and could not be restored: run CONFIG SET masterauth '' on it, "
+                   "or set masterauth to its own password");
     if (start.lending == Lending::refused) return login.block("masterauth has an unknown password");
-    login.good_if(true, start.lending == Lending::none ? "logged in" : "it is given the password for the migration");
+    login.good_if(true, start.lending == Lending::none ? "logged in" : "masterauth is set temporarily");
 }
 
 // Those that can be asked forget it for the time. Another one would promote one of its replicas, as its master is none
 // any more, and tear it off.
 void check_sentinels(const StartFacts& start, const NodeFacts& target, Checks& out) {
-    Verdicts sentinels(out, "target-sentinels", start.sides.target, "all can be asked",
-                       "name each of them: --to-sentinel HOST:PORT");
+    Verdicts sentinels(out, "target-sentinels", start.sides.target, "all reachable",
+                       "specify each of them: --to-sentinel HOST:PORT");
     if (!target.company) return sentinels.unknown(target.company.error());
     const size_t connected = target.company->sentinels.size(),
                  known = watchers_of(start.facts, start.sides.target).size();
-    sentinels.good_if(connected <= known, connected == 0 ? "none watch it" : fmt::format("{} of {}", known, connected));
+    sentinels.good_if(connected <= known,
+                      connected == 0 ? "none monitor it" : fmt::format("{} of {}", known, connected));
 }
 
 // Scripts write on while min-replicas-to-write refuses all else, and there is no FAILOVER that would hold them.
 void check_fence(const std::string& source, const NodeFacts& node, Checks& out) {
     if (!failover::writes_pass_fence(node.view->version) || failover::at_least(node.view->version, "6.2") == true)
         return;
-    Verdicts(out, "fence", source, "stops scripts too",
-             "stop clients that write by scripts (EVAL) during the switch: such a write can be lost")
-        .warn(release(node) + " does not stop them");
+    Verdicts(out, "fence", source, "also blocks writes by scripts",
+             "stop clients that write with scripts (EVAL) during the switch: such writes can be lost")
+        .warn(fmt::format("{} does not block them", release(node)));
 }
 
-bool is_one_of(const Check& check, std::initializer_list<std::string_view> names) {
+bool has_any_name(const Check& check, std::initializer_list<std::string_view> names) {
     return std::ranges::count(names, check.name) > 0;
 }
 
@@ -218,7 +217,7 @@ bool is_one_of(const Check& check, std::initializer_list<std::string_view> names
 void only_tell(Checks& checks) {
     namespace names = failover::check_names;
     for (Check& check : checks)
-        if (is_one_of(check, {names::maxmemory_policy, names::persistence, names::features, names::users}) &&
+        if (has_any_name(check, {names::maxmemory_policy, names::persistence, names::features, names::users}) &&
             refuses(check))
             check.verdict = Verdict::warn;
 }
@@ -237,9 +236,9 @@ std::vector<Check> start_checks(const StartFacts& start) {
     Checks out;
     const failover::Facts& facts = start.facts;
     const NodeFacts &source = *facts.find(start.sides.source), &target = *facts.find(start.sides.target);
-    Verdicts(out, "source-master", start.sides.source, "the master of its system",
+    Verdicts(out, "source-master", start.sides.source, "the master of its instance",
              start.sides.from_hosts
-                 ? "give its master as --host; to find it: " + Hint("master-info", "--host", start.sides.source)
+                 ? "pass its master as --host; to find it: " + Hint("master-info", "--host", start.sides.source)
                  : Hint("heal").text())
         .good_if(source.view->role == redis::Role::master, std::string(redis::role_name(source.view->role)));
     check_loading("source-loading", start.sides.source, source, out);
@@ -263,11 +262,11 @@ std::vector<Check> start_checks(const StartFacts& start) {
     only_tell(pair);
     for (Check& check : pair) {
         namespace names = failover::check_names;
-        if (is_one_of(check, {names::maxmemory_policy, names::settings}))
+        if (has_any_name(check, {names::maxmemory_policy, names::settings}))
             check.hint = "clients will get the target's values: --copy-settings copies the client-visible settings";
         // Versions and logins are judged above; whether enough replicas are left shows when it has some.
-        if (is_one_of(check, {names::maxmemory, names::maxmemory_policy, names::persistence, names::backlog_size,
-                              names::maxclients, names::settings}))
+        if (has_any_name(check, {names::maxmemory, names::maxmemory_policy, names::persistence, names::backlog_size,
+                                 names::maxclients, names::settings}))
             out.push_back(std::move(check));
     }
     return out;
@@ -287,8 +286,9 @@ bool drops_expiring_keys(const redis::NodeView& replica, const redis::NodeView& 
 // A newer master replicates some old commands in a new form (redis src/t_hash.c hincrbyfloatCommand, src/t_stream.c
 // streamPropagateGroupID and streamPropagateConsumerCreation).
 void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<Check>& out) {
-    Verdicts way_back(out, "way-back", sides.source, "can replicate all writes from the new master",
-                      "after the first such command `migrate back` is refused, because the old system lacks its data");
+    Verdicts way_back(
+        out, "way-back", sides.source, "can replicate all writes from the new master",
+        "after the first such command `migrate back` is refused, because the old instance lacks that write");
     const health::Inspection *old = facts.inspection_of(sides.source), *next = facts.inspection_of(sides.target);
     if (old == nullptr || next == nullptr) return way_back.warn("unknown");
     const auto has_hsetex = [](const health::Inspection& server) {
@@ -330,12 +330,13 @@ Result<std::vector<Check>> finish_checks(const failover::Facts& facts, const std
     }
     if (new_connections > 0) clients.insert(fmt::format("{} short-lived connections", new_connections));
     if (!sentinels.empty()) {
-        const Verdicts check(out, std::string(name), {}, "none asks the old Sentinels, which will name no master",
-                             "give these clients the new system's address or Sentinels");
+        const Verdicts check(out, std::string(name), {},
+                             "no client uses the old Sentinels, which will stop reporting a master",
+                             "point these clients to the new instance or its Sentinels");
         if (clients.empty() && !unknown.empty())
             check.unknown(fmt::format("no CLIENT LIST from {}", fmt::join(unknown, ", ")));
         else
-            check.block_if_any(clients, "none is connected", ", ");
+            check.block_if_any(clients, "none connected", ", ");
         out.back().overridable = true;
     }
     TRY(failover::apply_overrides(out, overrides, {name}));
@@ -349,8 +350,8 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     // It follows, and that tells more than versions and pods do. The migration itself has barred it.
     std::erase_if(checks, [&](const Check& check) {
         namespace names = failover::check_names;
-        return is_one_of(check, {names::version, names::pod, names::target_priority, names::replication_errors,
-                                 names::links}) ||
+        return has_any_name(check, {names::version, names::pod, names::target_priority, names::replication_errors,
+                                    names::links}) ||
                (check.name == names::reverse_login && lending != Lending::refused);
     });
     only_tell(checks);
@@ -362,14 +363,15 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     const NodeFacts *next = facts.find(target), *master = facts.find(facts.master);
     if (next == nullptr || !next->view || master == nullptr || !master->view) return checks;
     const auto refused = refused_commands(next->info);
-    Verdicts stream(checks, "refused-commands", target, "none from the master's stream", way_out);
+    Verdicts stream(checks, "refused-commands", target, "none in the replication stream", way_out);
     if (refused.value_or(0) == 0 && drops_expiring_keys(*next->view, *master->view))
         stream.hint("such writes since the switch are lost; compare the data first: " + Hint("data diff"))
             .warn(fmt::format("{} drops SET with an expiry without counting it", release(*next)));
     else if (refused)
         stream.good_if(*refused == 0, std::to_string(*refused));
     else
-        stream.hint("compare some keys before you rely on it").warn(release(*next) + " does not count them");
+        stream.hint("compare some keys before you rely on it")
+            .warn(fmt::format("{} does not count them", release(*next)));
     check_fence(facts.master, *master, checks);
     return checks;
 }

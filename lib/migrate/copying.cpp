@@ -21,7 +21,7 @@ constexpr Millis silent_at_most{60'000};
 std::string how_far(const redis::InfoFields& replication) {
     const auto read = redis::count_of(replication, "master_sync_read_bytes"),
                total = redis::count_of(replication, "master_sync_total_bytes");
-    if (!read || *read == 0) return "the old system prepares it";
+    if (!read || *read == 0) return "the old master is creating the RDB";
     const std::string done = human_bytes(static_cast<uint64_t>(*read));
     return total && *total > 0 ? fmt::format("{} of {}", done, human_bytes(static_cast<uint64_t>(*total))) : done;
 }
@@ -46,8 +46,9 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
             const Error& error = !there ? there.error() : here.error();
             if (error.code == ErrorCode::interrupted) break;
             silence =
-                Error{error.code, fmt::format("{} stopped answering during the copy", (!there ? target : source).name),
-                      error.message, "when it answers again: " + sides.line("start"), std::string(error.name())};
+                Error{error.code,
+                      fmt::format("{} stopped responding during the full resync", (!there ? target : source).name),
+                      error.message, "when it responds again: " + sides.line("start"), std::string(error.name())};
             if (silent_until.passed() || deadline.passed()) break;
             tell(silence->message + " (Ctrl-C stops waiting)");
             continue;
@@ -61,16 +62,16 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
         if (!copies_before) copies_before = copies;
         if (replication && redis::text_of(*replication, "master_link_status") == "up") return Copy::complete;
         if (replication && redis::text_of(*replication, "role") == "master")
-            return fail(ErrorCode::conflict, fmt::format("{} no longer follows {}", target.name, source.name),
-                        "it was restarted or made a master during the copy", sides.line("start"));
+            return fail(ErrorCode::conflict, fmt::format("{} no longer replicates from {}", target.name, source.name),
+                        "it was restarted or promoted during the full resync", sides.line("start"));
         if (copies - *copies_before >= most_copies * followers)
-            return fail(Error{ErrorCode::refused, fmt::format("the copy to {} fails again and again", target.name),
-                              "the log of that server names the reason", sides.line("cancel"), "COPY_FAILS"});
+            return fail(Error{ErrorCode::refused, fmt::format("the full resync of {} keeps failing", target.name),
+                              "see that server's log for the reason", sides.line("cancel"), "COPY_FAILS"});
         if (deadline.passed())
             return fail(ErrorCode::timeout, fmt::format("{} does not have all data yet", target.name),
-                        "the copy goes on", sides.line("status"));
+                        "the full resync continues", sides.line("status"));
         if (replication)
-            tell(fmt::format("copying: {} (Ctrl-C stops waiting, and the copy goes on)", how_far(*replication)));
+            tell(fmt::format("full resync: {} (Ctrl-C stops waiting; the resync continues)", how_far(*replication)));
     } while (context.loop().pause(Deadline::after(look_every)));
     if (silence) return fail(*silence);
     return Copy::left_alone;

@@ -69,8 +69,8 @@ std::optional<Finding> migration_finding(const changes::Plan& plan, const topolo
                    Severity::info,
                    picture.full_name(),
                    follower,
-                   fmt::format("a migration from {} to {} is under way: {} follows {}", sides.source, sides.target,
-                               follower, sides.master()),
+                   fmt::format("a migration from {} to {} is in progress: {} replicates from {}", sides.source,
+                               sides.target, follower, sides.master()),
                    sides.line("status")};
 }
 

@@ -33,16 +33,17 @@ void add_users(Plan& plan, const Facts& facts, const Sides& sides, const std::ve
     remove.insert(remove.end(), users.begin(), users.end());
     Send undo;
     for (const std::string& node : copy.to) undo.to.push_back({node, {remove}});
-    add_step(plan, "copy-users", "Make the users that the new system lacks, with their passwords and rights.", "",
+    add_step(plan, "copy-users",
+             "Copy the missing ACL users to the new instance, with their passwords and permissions.", "",
              std::move(copy))
         .undo = {std::move(undo)};
     if (!dropped_rules.empty())
         plan.notes.push_back(
-            printable(fmt::format("the new system has no use for these rules, so they are left out: {}",
+            printable(fmt::format("these rules do not apply to the new instance and are omitted: {}",
                                   fmt::join(std::set(dropped_rules.begin(), dropped_rules.end()), " "))));
     plan.notes.emplace_back(node_named(facts, sides.target).pod.empty()
                                 ? "a server with an aclfile keeps the users only after ACL SAVE"
-                                : "a new pod forgets the users: put them into the chart's values too");
+                                : "a recreated pod loses the users: also add them to the chart's values");
 }
 
 void add_client_settings(Plan& plan, const Facts& facts, const Sides& sides) {
@@ -56,17 +57,18 @@ void add_client_settings(Plan& plan, const Facts& facts, const Sides& sides) {
             undo.to.push_back({node, {config_set(name, *own)}});
         }
     if (send.to.empty()) return;
-    add_step(plan, "copy-settings", "Set what clients notice as the old system has it.", "", std::move(send)).undo = {
-        std::move(undo)};
+    add_step(plan, "copy-settings", "Copy the client-visible settings of the old instance.", "", std::move(send))
+        .undo = {std::move(undo)};
     if (!node_named(facts, sides.target).pod.empty())
-        plan.notes.emplace_back("a new pod forgets the settings: put them into the chart's values too");
+        plan.notes.emplace_back("a recreated pod loses the settings: also add them to the chart's values");
 }
 
 void add_disinheriting(Plan& plan, const History& history) {
     for (const std::string what : {"users", "settings"})
         if (const std::vector<const Step*> copied = history.steps("copy-" + what);
             !copied.empty() && !copied.front()->undo.empty())
-            add_step(plan, "uncopy-" + what, fmt::format("Take back the {} that were copied.", what), "",
+            add_step(plan, "uncopy-" + what,
+                     what == "users" ? "Delete the copied users." : "Revert the copied settings.", "",
                      copied.front()->undo.front())
                 .essential = false;
 }

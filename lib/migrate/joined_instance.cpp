@@ -103,8 +103,8 @@ Result<void> join_instances(const Context& context, std::vector<fleet::Instance>
         std::vector<std::string> names;
         for (size_t i = own; i < instances.size(); i++) names.push_back(instances[i].name);
         return fail(ErrorCode::not_found,
-                    fmt::format("found {} new systems, but a migration leads to one", names.size()),
-                    fmt::format("there are: {}", fmt::join(names, ", ")), Hint::again("--to-instance", names.front()));
+                    fmt::format("found {} new instances, but a migration needs exactly one", names.size()),
+                    fmt::format("found: {}", fmt::join(names, ", ")), Hint::again("--to-instance", names.front()));
     }
     if (own == 1) {
         const bool in_one_cluster = !instances[0].ns.empty() && context.other_system().in_same_cluster();

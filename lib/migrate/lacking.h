@@ -19,11 +19,10 @@ struct Lacking {
 // Errors: why one of the two did not tell.
 inline Result<Lacking> lacking_in(const failover::Facts& facts, const std::string& source, const std::string& target) {
     const health::Inspection *from = facts.inspection_of(source), *to = facts.inspection_of(target);
-    if (from == nullptr || to == nullptr) return fail(ErrorCode::timeout, "one of the two masters did not answer");
+    if (from == nullptr || to == nullptr) return fail(ErrorCode::timeout, "one of the two masters did not respond");
     TRY(from->modules);
     TRY(to->modules);
-    if (from->commands.empty() || to->commands.empty())
-        return fail(ErrorCode::forbidden, "COMMAND INFO was not answered");
+    if (from->commands.empty() || to->commands.empty()) return fail(ErrorCode::forbidden, "no reply to COMMAND INFO");
     return Lacking{health::lacking_commands(*from, *to), health::lacking_modules(*from, *to),
                    health::lacking_users(*from, *to)};
 }

@@ -53,40 +53,42 @@ OperatorSteps::OperatorSteps(const Facts& facts, const std::string& node)
 
 void OperatorSteps::hold_off(Plan& plan, const std::vector<std::string>& nodes) const {
     if (failover_.empty()) return;
-    add_step(plan, id("hold-operator"), "Keep the operator from changing roles until it has read its new spec.", "",
+    add_step(plan, id("hold-operator"), "Prevent the operator from changing roles until it has read its new spec.", "",
              acl_rule(nodes, "-slaveof"))
         .undo = {acl_rule(nodes, "+slaveof")};
 }
 
 void OperatorSteps::let_in(Plan& plan) const {
     if (failover_.empty()) return;
-    add_step(plan, id("release-operator"), "Let the operator change roles again.", "", acl_rule(side_, "+slaveof"));
+    add_step(plan, id("release-operator"), "Allow the operator to change roles again.", "",
+             acl_rule(side_, "+slaveof"));
 }
 
 void OperatorSteps::lead(Plan& plan, const net::HostPort& outside, const std::string& whom) const {
     if (failover_.empty()) return;
-    add_step(plan, id("lead"), fmt::format("Let the operator make {} follow {}.", failover_, whom), "",
-             bootstrap(outside))
+    add_step(plan, id("lead"), fmt::format("Configure the operator so that {} replicates from {}.", failover_, whom),
+             "", bootstrap(outside))
         .undo = {bootstrap({})};
     await(plan, SettingIs{side_.front(), "replica-priority", "0"});
 }
 
 void OperatorSteps::park(Plan& plan, const net::HostPort& parking) const {
     if (failover_.empty()) return;
-    add_step(plan, id("lead"), fmt::format("Let the operator make {} follow nobody.", failover_), "",
+    add_step(plan, id("lead"), fmt::format("Configure the operator to keep {} detached and read-only.", failover_), "",
              bootstrap(parking));
     await(plan, FollowsAddress{side_.front(), parking.host, parking.port});
 }
 
 void OperatorSteps::set_free(Plan& plan) const {
     if (failover_.empty()) return;
-    add_step(plan, id("free"), fmt::format("Let the operator see to a master in {}.", failover_), "", bootstrap({}));
+    add_step(plan, id("free"), fmt::format("Configure the operator to manage the master of {} again.", failover_), "",
+             bootstrap({}));
     await(plan, SettingIs{side_.front(), "replica-priority", "100"});
 }
 
 void OperatorSteps::lead_sentinels(Plan& plan, const net::HostPort& outside) const {
     if (failover_.empty()) return;
-    add_step(plan, id("lead-sentinels"), "Let the operator keep its Sentinels at the new master.", "",
+    add_step(plan, id("lead-sentinels"), "Configure the operator to point its Sentinels to the new master.", "",
              bootstrap(outside, true));
 }
 
@@ -94,7 +96,7 @@ void OperatorSteps::await_sentinels(Plan& plan, const std::vector<Monitor>& sent
                                     const net::HostPort& master) const {
     if (failover_.empty() || sentinels.empty()) return;
     Step& step =
-        add_step(plan, id("sentinels-know"), "Wait until the operator's Sentinels name the master.", "", Wait{});
+        add_step(plan, id("sentinels-know"), "Wait until the operator's Sentinels report the new master.", "", Wait{});
     for (const Monitor& one : sentinels) {
         step.after.emplace_back(SentinelWatches{one.node, one.master, master.host, master.port});
         plan.sentinels.push_back(one.node);
@@ -109,7 +111,7 @@ SetBootstrapNode OperatorSteps::bootstrap(const net::HostPort& outside, bool sen
 
 // One that does not run gives no sign, and does no harm.
 void OperatorSteps::await(Plan& plan, Condition sign) const {
-    Step& step = add_step(plan, id("operator-knows"), "Wait until the operator has read that.", "", Wait{});
+    Step& step = add_step(plan, id("operator-knows"), "Wait until the operator has read the new spec.", "", Wait{});
     step.after = {std::move(sign)};
     step.timeout_ms = operator_reads_in_ms;
     step.essential = false;

@@ -37,9 +37,10 @@ changes::SendPassword to_each(const std::vector<std::string>& nodes, const std::
 }  // namespace
 
 void add_second_password(changes::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
-    changes::Step& step = changes::add_step(
-        plan, "second-password", fmt::format("Accept the password of {} too: its Sentinels have no other one.", source),
-        "", to_each(nodes, ">", source));
+    changes::Step& step =
+        changes::add_step(plan, "second-password",
+                          fmt::format("Also accept the password of {}: its Sentinels have only that one.", source), "",
+                          to_each(nodes, ">", source));
     step.undo = {to_each(nodes, "<", source)};
     for (const std::string& node : nodes) {
         step.after.emplace_back(changes::LogsIn{node, {.node = source}});
@@ -49,7 +50,7 @@ void add_second_password(changes::Plan& plan, const std::vector<std::string>& no
 
 void add_one_password(changes::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
     changes::Step& step =
-        changes::add_step(plan, "one-password", fmt::format("Accept the password of {} no more.", source), "",
+        changes::add_step(plan, "one-password", fmt::format("Stop accepting the password of {}.", source), "",
                           to_each(nodes, "<", source));
     for (const std::string& node : nodes) step.already.emplace_back(changes::LogsIn{node, {.node = source}, false});
     step.essential = false;
@@ -58,7 +59,8 @@ void add_one_password(changes::Plan& plan, const std::vector<std::string>& nodes
 void add_followers_login(changes::Plan& plan, const std::vector<std::string>& replicas, const std::string& master,
                          const std::string& before) {
     for (const std::string& replica : replicas)
-        changes::add_step(plan, "lend-login-" + replica, fmt::format("Let {} log in to {}.", replica, master), replica,
+        changes::add_step(plan, "lend-login-" + replica,
+                          fmt::format("Set the masterauth of {} for {}.", replica, master), replica,
                           LogInAs{replica, master})
             .undo = {LogInAs{replica, before}};
 }

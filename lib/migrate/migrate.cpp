@@ -1,5 +1,6 @@
 #include "migrate/migrate.h"
 
+#include "base/text.h"
 #include "changes/plan/engines.h"
 #include "changes/plan/journal.h"
 #include "failover/access_needed.h"
@@ -72,9 +73,10 @@ class Migration {
         mark_new_hosts(facts, sides_,
                        history_.changes.empty() ? std::vector<std::string>() : history_.changes.front().plan.new_nodes);
         if (returned_ && verb_ != Verb::finish)
-            return not_now(fmt::format("{} has taken over, and {} is a master again that lacks the writes since",
-                                       sides_.target, sides_.source),
-                           "finish");
+            return not_now(
+                fmt::format("{} has taken over, but {} is a master again and lacks the writes since the switch",
+                            sides_.target, sides_.source),
+                "finish");
         // While both are masters the survey cannot know which one it is about.
         facts.master = returned_ ? sides_.target : sides_.master();
         TRY(failover::survey_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
@@ -95,15 +97,16 @@ class Migration {
         result_.replica = sides_.target;
         if (sides_.stage == Stage::follows) return await_data(change_.nothing_to_do());
         if (sides_.stage == Stage::moved)
-            return not_now(fmt::format("{} has taken over from {} already", sides_.target, sides_.source), "back");
+            return not_now(fmt::format("{} has already taken over from {}", sides_.target, sides_.source), "back");
         const Facts& facts = one_->facts;
         const bool translated = needs_translation(facts, sides_);
         if ((options_.relayed && is_led(facts, sides_.source)) ||
             ((options_.relayed || translated) && is_led(facts, sides_.target)))
             return change_.refuse(
-                {ErrorCode::refused, "a system of an operator cannot move through a relay",
-                 "the operator lets all of its nodes follow the other system, and the relay leads only one",
-                 options_.relayed ? "let the two systems reach each other, and omit --link"
+                {ErrorCode::refused, "an instance managed by an operator cannot be migrated through a relay",
+                 "the operator makes all its nodes replicate from the other instance, but the relay serves only one "
+                 "node",
+                 options_.relayed ? "allow direct connections between the two instances, and omit --link"
                                   : "stop the writers, and restore a backup there: " + Hint("backup rdb"),
                  "LED"});
         const failover::NodeFacts& target = *facts.find(sides_.target);
@@ -148,7 +151,7 @@ class Migration {
         const int64_t keys = redis::count_keys(target.info);
         if (keys > 0)
             plan.notes.push_back(
-                fmt::format("{} keys of {} are deleted, and no undo brings them back", keys, sides_.target));
+                fmt::format("{} on {} will be deleted; this cannot be undone", counted(keys, "key"), sides_.target));
         TRY_ASSIGN(changes::Ended started,
                    run_plan(std::move(plan), std::move(checks), "the start", keys > 0 ? keys_go() : ""));
         if (started && translation && translation->error())
@@ -156,8 +159,8 @@ class Migration {
         if (started && !started->report.steps.empty() && started->report.steps.back().id == "reached" &&
             started->report.steps.back().error)
             started->report.errors.front().hint =
-                (start_.door ? "the relay has to run meanwhile: "
-                             : "if no network leads there, redisctl can carry the replication: ") +
+                (start_.door ? "the relay must be running: "
+                             : "if there is no network route, redisctl can relay the replication traffic: ") +
                 sides_.line("relay");
         return await_data(std::move(started));
     }
@@ -177,7 +180,8 @@ class Migration {
             report.errors.push_back(copy.error());
             return started;
         }
-        started->achieved.push_back(*copy == Copy::complete ? sides_.target + " has all data" : "the copy goes on");
+        started->achieved.push_back(*copy == Copy::complete ? sides_.target + " has all data"
+                                                            : "the full resync continues");
         started->achieved.push_back("next: " + sides_.line(*copy == Copy::complete ? "switch" : "status"));
         return started;
     }
@@ -187,7 +191,8 @@ class Migration {
         result_.from = from;
         result_.to = to;
         if (sides_.stage == Stage::apart)
-            return not_now(fmt::format("{} does not follow {}", to, from), verb_ == Verb::back ? "status" : "start");
+            return not_now(fmt::format("{} does not replicate from {}", to, from),
+                           verb_ == Verb::back ? "status" : "start");
         if (sides_.stage != wanted) return change_.nothing_to_do();
         TRY_ASSIGN(const MoveInput input, move_input(from, to));
         Facts facts = one_->facts;
@@ -196,7 +201,7 @@ class Migration {
                    has_sentinel(input.councils.new_ones, sentinel.name);
         });
         const bool all_left_out = facts.sentinels.empty() && !one_->facts.sentinels.empty();
-        const std::string way_out = input.back ? fmt::format("{} lacks data: stay with {}", to, from)
+        const std::string way_out = input.back ? fmt::format("{} lacks data: keep using {}", to, from)
                                                : sides_.line("cancel") + "\n" + sides_.line("start");
         failover::SwitchOptions options = options_.of_switch;
         options.probe = options.probe && replicates_own_keys();
@@ -245,14 +250,14 @@ class Migration {
         TRY_ASSIGN(input.routes, routes_to(node(to)));
         if (input.back)
             input.next = {"to try again: " + sides_.line("switch"),
-                          "to give the migration up: " + sides_.line("cancel")};
+                          "to cancel the migration: " + sides_.line("cancel")};
         else
-            input.next = {"the way back is open: " + sides_.line("back"),
-                          "when no client is left behind: " + sides_.line("finish")};
+            input.next = {"to switch back: " + sides_.line("back"),
+                          "when all clients have moved: " + sides_.line("finish")};
         // The start's journal has their settings, and is on another machine.
         if (!input.back && !is_led(facts, to) && input.councils.new_ones.empty() &&
             std::ranges::any_of(facts.instance.sentinels, &fleet::Node::of_other_system))
-            input.next.push_back("its Sentinels do not watch it yet: " + Hint("status", input.target_flags));
+            input.next.push_back("its Sentinels do not monitor it yet: " + Hint("status", input.target_flags));
         return input;
     }
 
@@ -265,8 +270,8 @@ class Migration {
         if (verb_ == Verb::back) return routes_back(facts, pod);
         const bool tls = has_tls(sides_.source) || has_tls(sides_.target);
         return routes_there(facts, to, pod,
-                            other_password() ? "the new one has another password"
-                            : tls            ? "its clients may not accept the new one's certificate"
+                            other_password() ? "the new instance has a different password"
+                            : tls            ? "its clients may not accept the new instance's certificate"
                                              : "");
     }
 
@@ -279,8 +284,9 @@ class Migration {
         TRY_ASSIGN(std::vector<Check> checks,
                    finish_checks(one_->facts, sentinels, connections, options_.of_switch.overrides));
         return run_plan(
-            plan_finish(one_->facts, sides_, history_, own_logins()), std::move(checks), "the end",
-            returned_ ? fmt::format("What {} has taken since its restart stays there alone. ", sides_.source) : "");
+            plan_finish(one_->facts, sides_, history_, own_logins()), std::move(checks), finish_command,
+            returned_ ? fmt::format("Writes that {} accepted since its restart will not be migrated. ", sides_.source)
+                      : "");
     }
 
     // Many libraries connect to a Sentinel only to ask for the master. In a pod, probes would be counted as well.
@@ -307,7 +313,7 @@ class Migration {
 
     Result<changes::Ended> cancel() {
         if (sides_.stage == Stage::moved)
-            return not_now(fmt::format("{} is the master already", sides_.target), "back");
+            return not_now(fmt::format("{} is already the master", sides_.target), "back");
         const bool let_go = is_let_go(one_->facts, sides_.source);
         if (sides_.stage == Stage::apart && (history_.changes.empty() || let_go)) return nothing_to_end();
         Plan plan = plan_cancel(one_->facts, sides_, history_, own_logins());
@@ -331,7 +337,7 @@ class Migration {
         return clear ? change_.nothing_to_do() : change_.refuse(clear.error());
     }
 
-    std::string keys_go() const { return fmt::format("The keys of {} are deleted. ", sides_.target); }
+    std::string keys_go() const { return fmt::format("The keys on {} will be deleted. ", sides_.target); }
 
     // `warning`: of what is lost; then the instance's name is asked for.
     Result<changes::Ended> run_plan(Plan plan, std::vector<Check> checks, std::string_view what,

@@ -95,11 +95,12 @@ class MovePlanner {
         cast.home.clear();
         cast.notes.insert(cast.notes.end(), input_.routes.notes.begin(), input_.routes.notes.end());
         cast.notes.push_back(fmt::format(
-            "{} have to connect to {} from then on{}: {}", cast.services.empty() ? "clients" : "all other clients", to_,
-            input_.other_password ? ", with its password" : "", Hint("uri", input_.target_flags)));
+            "after the switch, {} must connect to {}{}: {}", cast.services.empty() ? "clients" : "all other clients",
+            to_, input_.other_password ? ", with its password" : "", Hint("uri", input_.target_flags)));
         if (!input_.back && councils_meet())
             cast.notes.emplace_back(
-                "the Sentinels of both systems then watch one master, and may lack a majority: finish soon");
+                "the Sentinels of both instances will monitor one master and may lack a majority: finish the migration "
+                "soon");
         return cast;
     }
 
@@ -108,10 +109,10 @@ class MovePlanner {
     }
 
     std::string why_no_failover(const SwitchInput& cast) const {
-        if (input_.door) return "the servers do not reach each other";
+        if (input_.door) return "the servers cannot reach each other";
         // FAILOVER dials the replica as the master lists it: by what NAT made of it, or by a name of another cluster.
         if (input_.across && cast.target.listed_host != cast.target.host)
-            return fmt::format("{} lists {} as {}, which may not lead there", from_, to_, cast.target.listed_host);
+            return fmt::format("{} lists {} as {}, which may not be reachable", from_, to_, cast.target.listed_host);
         return why_no_failover_command(facts_, to_, options_.overrides);
     }
 
@@ -138,9 +139,10 @@ class MovePlanner {
                 add_followers_login(part, replicas_of(facts_, top), to_, from_);
         if (input_.door) add_replication_tls(part, facts_, from_, false);
         if (refused_commands(facts_.find(from_)->info).value_or(0) != 0)
-            add_step(part, "count-anew",
-                     fmt::format("Reset the statistics of {}, to count what it refuses later.", from_), from_,
-                     send_to(from_, {{"CONFIG", "RESETSTAT"}}));
+            add_step(
+                part, "count-anew",
+                fmt::format("Reset the statistics of {}, to count the commands that it rejects from now on.", from_),
+                from_, send_to(from_, {{"CONFIG", "RESETSTAT"}}));
         if (!input_.back) add_own_selectors(part, input_.routes);
         return part;
     }
@@ -186,7 +188,7 @@ class MovePlanner {
         if (!input_.back) return part;
         // An operator resets its Sentinels itself, at each look, for as long as they know of too many.
         if (councils_meet() && !is_led(facts_, to_))
-            add_forgetting(part, input_.councils.old_ones, "those of the new system", {});
+            add_forgetting(part, input_.councils.old_ones, "the new instance's Sentinels", {});
         if (options_.move_services) add_no_own_selectors(part, facts_);
         return part;
     }

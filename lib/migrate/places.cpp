@@ -23,7 +23,7 @@ Result<net::HostPort> source_by_sentinels(Context& context) {
         break;
     }
     if (source.empty())
-        return fail(ErrorCode::not_found, "the Sentinels lead to no single master", {},
+        return fail(ErrorCode::not_found, "the Sentinels do not report a single master", {},
                     Hint::again("--host", "HOST:PORT"));
     return net::parse_host_port(source, 6379);
 }
@@ -42,10 +42,11 @@ Hint::Words flags_of(const fleet::OtherSystem& system) {
 
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
     if (!target.given())
-        return fail(ErrorCode::usage, "migrate needs the new system", {},
+        return fail(ErrorCode::usage, "migrate needs the new instance", {},
                     "--to-host HOST:PORT, or in Kubernetes --to-namespace NAMESPACE --to-instance NAME");
     if (target.in_kubernetes() && !target.hosts.empty())
-        return fail(ErrorCode::usage, "--to-host and --to-instance are two systems", {}, "name one of them");
+        return fail(ErrorCode::usage, "--to-host and --to-instance cannot be used together", {},
+                    "specify only one of them");
     Places places;
     if (target.in_kubernetes()) places.to_instance = flags_of(target);
     TRY_ASSIGN(const std::vector<net::HostPort> hosts, target.addresses());

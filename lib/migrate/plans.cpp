@@ -59,8 +59,8 @@ void add_persist(Plan& plan, const Facts& facts, const std::vector<std::string>&
 void add_giving_back(Plan& plan, const Facts& facts, const Sides& sides, const History& history,
                      const std::vector<LogInAs>& own_logins) {
     for (const LogInAs& login : own_logins)
-        add_step(plan, "own-login-" + login.node, fmt::format("Give {} its own masterauth back.", login.node),
-                 login.node, login)
+        add_step(plan, "own-login-" + login.node, fmt::format("Restore the masterauth of {}.", login.node), login.node,
+                 login)
             .essential = false;
     // One that somebody else gave it stays.
     if (!history.steps("second-password").empty()) add_one_password(plan, side_of(facts, sides.target), sides.source);
@@ -83,7 +83,7 @@ void add_own_replicas(Plan& plan, const Facts& facts, const std::string& lead, c
     }
     if (send.to.empty()) return;
     Step& step = add_step(plan, before_parting ? "keep-replicas" : "own-replicas",
-                          fmt::format("Let {} have its own replicas again.", lead), "", std::move(send));
+                          fmt::format("Reattach the original replicas to {}.", lead), "", std::move(send));
     step.after = std::move(follow);
     step.essential = before_parting;
 }
@@ -94,7 +94,7 @@ void add_preparing(Plan& plan, const Facts& facts, const Sides& sides, const Sta
     const std::vector<Monitor> watchers = watchers_of(facts, target);
     add_unwatching(plan, watchers);
     if (!watchers.empty())
-        plan.notes.push_back(fmt::format("its own Sentinels watch {} again after the switch", target));
+        plan.notes.push_back(fmt::format("the new instance's Sentinels monitor {} again after the switch", target));
     // Through a relay those of the source hear nothing of it.
     const Result<Company>& company = facts.find(source)->company;
     if (!options.door && (!watchers_of(facts, source).empty() || (company && !company->sentinels.empty()))) {
@@ -124,7 +124,7 @@ Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& opti
     Plan plan = begin_plan(facts, start_command, source);
     plan.replica = target;
     plan.loss_bound = 0;
-    plan.notes.push_back(fmt::format("clients stay where they are: {} goes on taking all writes", source));
+    plan.notes.push_back(fmt::format("clients are not affected: {} continues to accept all writes", source));
     const net::HostPort own = options.door.value_or(address_to_follow(facts, source)),
                         address = options.copied_through.value_or(own);
     const OperatorSteps led(facts, target);
@@ -133,9 +133,10 @@ Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& opti
     add_preparing(plan, facts, sides, options);
     if (options.door) {
         plan.addresses[source].push_back(net::to_string(address));
-        plan.notes.push_back("redisctl carries the replication: while the relay is stopped, the copy falls behind");
+        plan.notes.push_back(
+            "redisctl relays the replication traffic: while the relay is stopped, the replica falls behind");
     } else if (node_named(facts, source).pod.empty() != node_named(facts, target).pod.empty()) {
-        plan.notes.push_back("each follows the other at some time; if the host cannot reach the IPs of pods: " +
+        plan.notes.push_back("replication must work in both directions; if the host cannot reach pod IPs: " +
                              sides.line("relay"));
     }
     std::vector<Words> words;
@@ -154,9 +155,9 @@ Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& opti
 
     if (options.copied_through) {
         plan.addresses[source].push_back(net::to_string(address));
-        plan.notes.push_back("redisctl passes the copy on, and has to run until it is complete");
+        plan.notes.push_back("redisctl converts the RDB and must keep running until the full resync is complete");
         add_step(plan, "copied", fmt::format("Wait until {} has all data.", target), target, AwaitFullSync{target});
-        Step& direct = add_step(plan, "follow", fmt::format("Let {} follow {} itself from there on.", target, source),
+        Step& direct = add_step(plan, "follow", fmt::format("Make {} replicate directly from {}.", target, source),
                                 target, send_to(target, {replicaof(own.host, own.port)}));
         direct.after = {Follows{target, source}};
         direct.timeout_ms = reached_in_ms;
@@ -185,10 +186,10 @@ Plan plan_cancel(const Facts& facts, const Sides& sides, const History& history,
         target, send_to(target, leave_and_empty("no history")));
     detach.before = {Follows{target, source, false}};
     detach.already = detach.after = {RoleIs{target, "master"}};
-    detach.achieved = fmt::format("{} is a master of its own again; {} stays the master", target, source);
+    detach.achieved = fmt::format("{} is detached; {} remains the master", target, source);
     add_own_replicas(plan, facts, target, source, false);
     if (!sides.door)
-        add_forgetting(plan, councils.old_ones, target + ", which they would make a replica again",
+        add_forgetting(plan, councils.old_ones, target + ", which they would otherwise turn back into a replica",
                        plan.addresses[target]);
     add_watching(plan, councils.new_ones);
     add_giving_back(plan, facts, sides, history, own_logins);
@@ -210,16 +211,16 @@ Plan plan_finish(const Facts& facts, const Sides& sides, const History& history,
     std::ranges::move(watchers_of(facts, source), std::back_inserter(councils.old_ones));
     if (!councils.old_ones.empty() && councils.new_ones.empty())
         plan.notes.push_back(
-            fmt::format("no Sentinel watches {0} then; on each new one run: SENTINEL MONITOR {1} {2} {3} QUORUM",
+            fmt::format("no Sentinel will monitor {0}; on each new Sentinel run: SENTINEL MONITOR {1} {2} {3} QUORUM",
                         target, councils.old_ones.front().master, address.host, address.port));
-    plan.notes.push_back(fmt::format("there is no way back then: {} gets no more writes from {}", source, target));
+    plan.notes.push_back(fmt::format("this cannot be undone: {} stops replicating from {}", source, target));
     add_own_replicas(plan, facts, target, source, true);
     const net::HostPort parking = parking_of(facts, source);
     OperatorSteps(facts, source).park(plan, parking);
     add_unwatching(plan, councils.old_ones);
     Step& release = add_step(
         plan, "let-go",
-        fmt::format("Part {} from {}: it follows an address that does not exist, and refuses writes.", source, target),
+        fmt::format("Detach {} from {}: as a replica of an unused address, it stays read-only.", source, target),
         source, send_to(source, {replicaof(parking.host, parking.port)}));
     release.before = {RoleIs{target, "master"}};
     release.after = {FollowsAddress{source, parking.host, parking.port}};
@@ -228,10 +229,10 @@ Plan plan_finish(const Facts& facts, const Sides& sides, const History& history,
         release.undo = {send_to(source, {replicaof(address.host, address.port)})};
         release.undone = {Follows{source, target, false}};
     }
-    release.achieved = fmt::format("{} is on its own; {} is read-only, and can be shut down", target, source);
+    release.achieved = fmt::format("{} is independent; {} is read-only and can be shut down", target, source);
     if (!is_led(facts, source)) add_own_replicas(plan, facts, source, target, false);
     add_watching(plan, councils.new_ones);
-    if (!sides.door) add_forgetting(plan, councils.new_ones, "the old system", plan.addresses[source]);
+    if (!sides.door) add_forgetting(plan, councils.new_ones, "the old instance", plan.addresses[source]);
     add_giving_back(plan, facts, sides, history, own_logins);
     add_persist(plan, facts, facts.names());
     return plan;

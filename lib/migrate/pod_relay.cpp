@@ -34,7 +34,7 @@ setsockopt $c, 6, 1, 1;
 for (;;) { next_of(*STDIN, $c); carry(*STDIN, $c) if is_ready(*STDIN); carry($c, *STDOUT) if is_ready($c) }
 ' "$1"; fi
 if command -v nc >/dev/null 2>&1; then echo listening >&2; exec nc -l -p "$1"; fi
-echo "it has neither perl nor nc" >&2; exit 127)";
+echo "the container has neither perl nor nc" >&2; exit 127)";
 
 }  // namespace
 
@@ -153,7 +153,7 @@ void PodRelay::forward() {
     }
     if (!pass(pumped)) return;
     if (!upstream_->connected() && connected_by_.passed())
-        pass(fail(ErrorCode::timeout, fmt::format("no connection to {} in time", target_.name)));
+        pass(fail(ErrorCode::timeout, fmt::format("timed out connecting to {}", target_.name)));
 }
 
 }  // namespace redisctl::migrate

@@ -75,13 +75,13 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
             report("SPLIT_BRAIN", Severity::critical, sides.source,
                    fmt::format("{} is a master again, although {} has taken over", sides.source, sides.target),
                    sides.line("finish"));
-            return suggest("finish", "makes the old system read-only");
+            return suggest("finish", "makes the old instance read-only");
         }
         progress.let_go = is_let_go(facts, sides.source);
         if (state_of(facts, sides.target).view->role != redis::Role::master)
-            suggest("cancel", "undoes a start that was interrupted");
+            suggest("cancel", "undoes an interrupted start");
         else if (!progress.let_go)
-            suggest("start", "makes the new system follow the old one");
+            suggest("start", "makes the new instance a replica of the old one");
         return;
     }
 
@@ -89,25 +89,25 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
     const bool diverged = progress.refused_commands.value_or(0) != 0, linked = progress.link_up && !progress.copying;
     if (diverged)
         report("MIGRATION_DIVERGED", Severity::critical, follower,
-               fmt::format("{} did not know {} commands of {}, and lacks what they wrote", follower,
-                           *progress.refused_commands, sides.master()),
+               fmt::format("{} rejected {} from {} and lacks those writes", follower,
+                           counted(*progress.refused_commands, "command"), sides.master()),
                sides.stage == Stage::follows ? sides.line("cancel").text() : "");
     if (!progress.link_up && !progress.copying)
         report("MIGRATION_LINK_DOWN", Severity::critical, follower,
-               fmt::format("{} has no link to {}", follower, sides.master()),
+               fmt::format("{} is not connected to {}", follower, sides.master()),
                sides.door ? sides.line("relay") : Hint("replication-info", flags_for(follower)));
     if (sides.stage == Stage::follows) {
         if (diverged) return suggest("cancel", "then start again");
-        if (linked) return suggest("switch", "makes the new system the master");
-        return suggest("status", "until all data are there");
+        if (linked) return suggest("switch", "makes the new instance the master");
+        return suggest("status", "until the full resync is complete");
     }
 
     const SideState &old = progress.source, &master = progress.target;
     if (!diverged && linked)
         suggest("back", redis::can_load({old.server, old.version}, {master.server, master.version}) != false
-                            ? "returns to the old system"
-                            : "returns to the old system, unless that is restarted: it cannot load a full copy");
-    if (!old.clients || old.clients->empty()) return suggest("finish", "closes the way back");
+                            ? "switches back to the old instance"
+                            : "switches back, unless the old instance restarts: it cannot load the new RDB format");
+    if (!old.clients || old.clients->empty()) return suggest("finish", "detaches the old instance for good");
     report(
         "MIGRATION_CLIENTS_LEFT", Severity::warning, old.node,
         fmt::format("{} clients are still connected to {}, which refuses their writes", old.clients->size(), old.node),
@@ -129,19 +129,19 @@ failover::Facts facts_of(const Look& seen) {
 }
 
 std::string Progress::sentence() const {
-    if (let_go) return fmt::format("{} is let go: {} is on its own", sides.source, sides.target);
-    if (follower.empty()) return fmt::format("{} and {} are apart", sides.source, sides.target);
-    const std::string state = copying    ? "copying all data"
-                              : !link_up ? "without a link"
+    if (let_go) return fmt::format("{} is detached: {} is independent", sides.source, sides.target);
+    if (follower.empty()) return fmt::format("{} and {} do not replicate from each other", sides.source, sides.target);
+    const std::string state = copying    ? "full resync in progress"
+                              : !link_up ? "link down"
                               : !behind_bytes
                                   ? "lag unknown"
                                   : human_bytes(static_cast<uint64_t>(std::max<int64_t>(0, *behind_bytes))) + " behind";
-    return fmt::format("{} follows {}, {}", follower, sides.master(), state);
+    return fmt::format("{} replicates from {}, {}", follower, sides.master(), state);
 }
 
 Result<ProgressLook> look_at_progress(Context& context, const fleet::OtherSystem& target) {
     TRY_ASSIGN(const Places places, places_of(context, target));
-    TRY_ASSIGN(Look seen, look_at_one(context, "a migration is about one"));
+    TRY_ASSIGN(Look seen, look_at_one(context, "a migration needs exactly one"));
     const failover::Facts facts = facts_of(seen);
     Progress progress;
     TRY_ASSIGN(progress.sides, sides_of(facts, places));

@@ -38,15 +38,16 @@ std::string why_it_stays(const Facts& facts, const kube::Service& service, const
                          const kube::Pod& pod) {
     const std::string& name = service.meta.name;
     if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller)) return "a controller owns it";
-    if (!pod.meta.labels.contains(kube::pod_name_label)) return fmt::format("no label names pod {} alone", node.pod);
+    if (!pod.meta.labels.contains(kube::pod_name_label)) return fmt::format("pod {} has no unique label", node.pod);
     for (const NodeFacts& one : facts.nodes)
-        if (one.view && (one.view->master_host + ".").starts_with(name + ".")) return "replicas follow it";
+        if (one.view && (one.view->master_host + ".").starts_with(name + "."))
+            return "replicas use it as their master's address";
     const auto port = std::ranges::find(service.ports, topology::redis_port(service, facts.instance).value_or(0),
                                         &kube::ServicePort::port);
-    if (port == service.ports.end()) return "it has no port of Redis";
+    if (port == service.ports.end()) return "it has no Redis port";
     if (reaches_server(*port, pod, node.address.port)) return {};
-    return fmt::format("its targetPort {} does not lead to the server in pod {}; the number {} would",
-                       port->target_port, node.pod, node.address.port);
+    return fmt::format("its targetPort {} does not match the server in pod {}; port number {} would", port->target_port,
+                       node.pod, node.address.port);
 }
 
 }  // namespace
@@ -60,14 +61,14 @@ Routes routes_there(const Facts& facts, const fleet::Node& node, const kube::Pod
         if (from == to) continue;
         if (const std::string why = obstacle.empty() ? why_it_stays(facts, service, node, pod) : obstacle;
             !why.empty()) {
-            routes.notes.push_back(fmt::format("Service {} stays with the old system: {}", name, why));
+            routes.notes.push_back(fmt::format("Service {} stays with the old instance: {}", name, why));
             continue;
         }
         routes.ahead.push_back({name, from, to});
         if (const std::string manager = kube::managed_by(service.meta); !manager.empty())
             routes.notes.push_back(kube::put_back_note("Service " + name, manager, "its selector"));
         routes.notes.push_back(fmt::format(
-            "Service {} then selects pod {}, also if Sentinels replace that; helm upgrade of the old release "
+            "Service {} will select pod {}, even after a Sentinel failover; helm upgrade of the old release "
             "resets it, and helm uninstall deletes it",
             name, node.pod));
     }
@@ -92,8 +93,9 @@ Routes routes_back(const Facts& facts, const kube::Pod& pod) {
 void add_own_selectors(Plan& plan, const Routes& routes) {
     for (const MovedService& service : routes.ahead) {
         const std::string own = selector_text(service.from);
-        Step& step = add_step(plan, "note-" + service.name, "Annotate the Service with its selector, for the way back.",
-                              "", Annotate{service.name, {{migrated_annotation, own}}});
+        Step& step = add_step(plan, "note-" + service.name,
+                              "Annotate the Service with its original selector, for `migrate back`.", "",
+                              Annotate{service.name, {{migrated_annotation, own}}});
         step.already = step.after = {AnnotationIs{service.name, migrated_annotation, own}};
         step.undo = {Annotate{service.name, {{migrated_annotation, ""}}}};
         step.undone = {AnnotationIs{service.name, migrated_annotation, ""}};
@@ -104,7 +106,7 @@ void add_no_own_selectors(Plan& plan, const Facts& facts) {
     for (const kube::Service& service : facts.instance.movable_services) {
         if (!service.meta.annotations.contains(migrated_annotation)) continue;
         const std::string& name = service.meta.name;
-        Step& step = add_step(plan, "unnote-" + name, "Remove the Service's annotation for the way back.", "",
+        Step& step = add_step(plan, "unnote-" + name, "Remove the annotation with the Service's original selector.", "",
                               Annotate{name, {{migrated_annotation, ""}}});
         step.already = step.after = {AnnotationIs{name, migrated_annotation, ""}};
         step.essential = false;

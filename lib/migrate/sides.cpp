@@ -65,10 +65,11 @@ Result<std::string> top_of(const Facts& facts, bool other_system) {
     if (masters.size() == 1) return masters.front();
     if (masters.empty() && !followers.empty()) return followers.front();
     if (masters.empty() && silent) return fail(*silent);
-    return fail(
-        Error{ErrorCode::refused, fmt::format("the {} system has no single master", other_system ? "new" : "old"),
-              masters.empty() ? "its nodes follow each other" : fmt::format("masters: {}", fmt::join(masters, ", ")),
-              Hint("status"), "SPLIT_BRAIN"});
+    return fail(Error{
+        ErrorCode::refused,
+        other_system ? "the new instance has no single master" : "the old instance has no single master",
+        masters.empty() ? "its nodes replicate from each other" : fmt::format("masters: {}", fmt::join(masters, ", ")),
+        Hint("status"), "SPLIT_BRAIN"});
 }
 
 // One that stands in both systems has two names.

@@ -15,7 +15,7 @@ namespace {
 constexpr Millis errors_every{200}, told_every{5'000}, connect_in{5'000};
 
 Error cannot(std::string cause) {
-    return {ErrorCode::refused, "the copy cannot be translated on its way", std::move(cause), {}, "TRANSLATION"};
+    return {ErrorCode::refused, "the RDB cannot be converted", std::move(cause), {}, "TRANSLATION"};
 }
 
 class Carried final : public fleet::Passage {
@@ -47,7 +47,7 @@ std::unique_ptr<fleet::Passage> carried(bool translated, uint64_t* passed) {
 Result<std::unique_ptr<Translation>> Translation::start(Context& context, const fleet::Node& source,
                                                         const fleet::Node& target) {
     if (!target.pod.empty() && context.route() != "direct") return fail(cannot("a pod cannot reach this machine"));
-    if (context.tls(source)) return fail(cannot("the old system uses TLS"));
+    if (context.tls(source)) return fail(cannot("the old instance uses TLS"));
     TRY_ASSIGN(const net::Route route, net::route_to(target.address));
     std::unique_ptr<Translation> made(new Translation(context, {route.own, 0}));
     const auto passage = [passed = &made->passed_] { return carried(true, passed); };
@@ -79,7 +79,7 @@ void Translation::advance() {
     }
     if (!tell_at_.passed() || passed_ == 0) return;
     tell_at_ = Deadline::after(told_every);
-    context_.messages().progress(fmt::format("copying: {} sent", human_bytes(passed_)));
+    context_.messages().progress(fmt::format("full resync: {} sent", human_bytes(passed_)));
 }
 
 }  // namespace redisctl::migrate

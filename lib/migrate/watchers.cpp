@@ -45,8 +45,8 @@ std::vector<Monitor> watchers_of(const failover::Facts& facts, const std::string
 void add_unwatching(changes::Plan& plan, const std::vector<Monitor>& watchers) {
     for (const Monitor& one : watchers) {
         Step& step = changes::add_step(plan, std::string(unwatch) + one.node,
-                                       fmt::format("Let Sentinel {} forget {}.", one.node, one.master), one.node,
-                                       changes::send_to(one.node, {{"SENTINEL", "REMOVE", one.master}}));
+                                       fmt::format("Make Sentinel {} stop monitoring {}.", one.node, one.master),
+                                       one.node, changes::send_to(one.node, {{"SENTINEL", "REMOVE", one.master}}));
         step.already = step.after = {SentinelWatches{one.node, one.master, "", 0}};
         step.undo = {one};
         step.undone = {SentinelWatches{one.node, one.master, one.host, one.port}};
@@ -56,8 +56,9 @@ void add_unwatching(changes::Plan& plan, const std::vector<Monitor>& watchers) {
 
 void add_watching(changes::Plan& plan, const std::vector<Monitor>& watchers) {
     for (const Monitor& one : watchers) {
-        Step& step = changes::add_step(plan, "watch-" + one.node,
-                                       fmt::format("Let Sentinel {} watch {}.", one.node, one.auth_of), one.node, one);
+        Step& step =
+            changes::add_step(plan, "watch-" + one.node,
+                              fmt::format("Make Sentinel {} monitor {}.", one.node, one.auth_of), one.node, one);
         step.already = step.after = {SentinelWatches{one.node, one.master, one.host, one.port}};
         step.essential = false;
         plan.sentinels.push_back(one.node);
@@ -115,8 +116,8 @@ void add_forgetting(changes::Plan& plan, const std::vector<Monitor>& watchers, c
                     const std::vector<std::string>& addresses) {
     std::optional<changes::Send> reset = forget_replicas(watchers);
     if (!reset) return;
-    Step& step =
-        changes::add_step(plan, "forget", fmt::format("Let the Sentinels forget {}.", whom), "", std::move(*reset));
+    Step& step = changes::add_step(plan, "forget", fmt::format("Reset the Sentinels to remove {}.", whom), "",
+                                   std::move(*reset));
     for (const Monitor& one : watchers) {
         step.after.emplace_back(changes::SentinelForgot{one.node, one.master, addresses});
         step.after.emplace_back(changes::SentinelKnows{one.node, one.master, {}, {}});

@@ -213,9 +213,9 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
     const bool from_stdin = options.file == "-";
     if (!state.secret && (options.file.empty() || from_stdin))
         return fail(ErrorCode::usage, "no file is given for the new password",
-                    "no Secret holds it here, and an interrupted change reads it again",
+                    "it is not stored in a Secret, and resuming an interrupted rotation needs it",
                     Hint("password rotate", "--new-password-file", "FILE") +
-                        ", which makes a new password if there is no such file");
+                        ", which generates a password if the file does not exist");
     if (options.file.empty()) return request;
     if (!from_stdin) request.file = absolute_path(options.file);
     request.file_exists = !from_stdin && std::filesystem::exists(request.file);
@@ -223,8 +223,8 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
         TRY_ASSIGN(const Secret password, changes::new_password_from(request.file));
         request.needs_quotes = password.reveal().find_first_of(" \t\v\f\"'") != std::string_view::npos;
     } else if (state.secret) {
-        return fail(ErrorCode::usage, fmt::format("there is no file {}", options.file), {},
-                    "without --new-password-file a new password is made");
+        return fail(ErrorCode::usage, fmt::format("file {} does not exist", options.file), {},
+                    "omit --new-password-file to generate a password");
     }
     return request;
 }
@@ -270,7 +270,7 @@ Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions& o
     TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
     if (std::ranges::all_of(state.nodes, &NodeLogins::differs))
         return fail(ErrorCode::usage, "all nodes refuse the first password", {},
-                    "give the one that they are to have with --password-file FILE");
+                    "pass the password that they should have with --password-file FILE");
     std::vector<Check> checks = common_checks(state);
     if (!needs_password_sync(state) && std::ranges::none_of(checks, changes::refuses)) return change.nothing_to_do();
     return change.run(plan_password_sync(state), std::move(checks));

@@ -25,14 +25,15 @@ void check_answers(const PasswordFacts& state, Checks& out) {
     }
     for (const topology::SentinelPicture& sentinel : state.facts.picture.sentinels)
         if (!sentinel.view) silent.push_back(sentinel.name);
-    Verdicts answers(out, "nodes-answer", {}, "all: one that is left out cannot log in to the others later",
+    Verdicts answers(out, "nodes-answer", {}, "all respond: a skipped node could not log in to the others later",
                      refusing.empty() ? Hint("ping").text()
                                       : "with the password that it accepts in FILE: " +
                                             Hint("password sync", "--to-password-file", "FILE"));
     if (!refusing.empty())
         answers.block(fmt::format("these refuse the password: {}", topology::some_of(refusing)));
     else
-        answers.good_if(silent.empty(), silent.empty() ? "all" : fmt::format("silent: {}", topology::some_of(silent)));
+        answers.good_if(silent.empty(),
+                        silent.empty() ? "all" : fmt::format("no response: {}", topology::some_of(silent)));
 }
 
 // Blocks on processes that cannot have two passwords, or already have two.
@@ -43,16 +44,16 @@ void check_passwords(const PasswordFacts& state, const RotateRequest& request, C
         if (process.user || process.lacks_user()) return;
         const bool too_old = process.user.error().reason == reasons::unknown_command;
         Verdicts(out, "second-password", process.name, "ACL: two passwords at a time",
-                 too_old ? fmt::format("upgrade to {} first; or change it with an outage: {}", since,
+                 too_old ? fmt::format("upgrade to {} first; or change it with downtime: {}", since,
                                        Hint("config set", "requirepass", "--value-file", "FILE"))
                          : std::string())
-            .block(too_old ? fmt::format("a server before {} has one", since) : process.user.error().message);
+            .block(too_old ? fmt::format("versions before {} support only one", since) : process.user.error().message);
     };
     for (size_t i = 0; i < state.nodes.size(); i++)
         if (state.facts.nodes[i].view) check(state.nodes[i], "6.0");
     if (rotates_sentinels(state, request))
         for (const SentinelLogins& sentinel : state.sentinels) check(sentinel, "6.2");
-    Verdicts(out, "one-password", {}, "one before the change",
+    Verdicts(out, "one-password", {}, "one password before the rotation",
              Hint("password rotate", "--finish",
                   state.nodes.front().ours ? Hint::Words()
                                            : Hint::Words{"--acl-user", state.user, "--new-password-file", "FILE"}))
@@ -67,7 +68,8 @@ void check_user(const PasswordFacts& state, Checks& out) {
         if (node.user && !node.user->enabled) disabled.push_back(node.name);
     }
     Verdicts user(out, "user", {}, "exists and is enabled", Hint::again("--acl-user", "NAME"));
-    if (!disabled.empty()) return user.block(fmt::format("{} is off on {}", state.user, topology::some_of(disabled)));
+    if (!disabled.empty())
+        return user.block(fmt::format("{} is disabled on {}", state.user, topology::some_of(disabled)));
     if (state.is_on_nodes() && !lacking.empty())
         return user.hint(Hint("password sync", "--copy-user", state.user))
             .block(fmt::format("{} is missing on {}", state.user, topology::some_of(lacking)));
@@ -83,9 +85,9 @@ void check_sentinel_logins(const PasswordFacts& state, const RotateRequest& requ
             .block(fmt::format("{}", fmt::join(users, ", ")));
     // It writes auth-pass and sentinel-pass without quotes (redis src/sentinel.c rewriteConfigSentinelOption).
     if (request.needs_quotes && (to_nodes || rotates_sentinels(state, request)))
-        Verdicts(out, "password-characters", {}, "no blanks or quotes: a Sentinel could not read its own file again",
-                 "choose another password")
-            .block("the new password has a blank or a quote");
+        Verdicts(out, "password-characters", {},
+                 "no spaces or quotes: a Sentinel could not reload its configuration file", "choose another password")
+            .block("the new password contains a space or a quote");
     if (!request.sentinels && state.is_on_nodes()) return;
     for (const SentinelLogins& sentinel : state.sentinels) {
         const Verdicts check(out, "sentinel-password", sentinel.name, "a password, stored with that of the servers",
@@ -116,16 +118,16 @@ void check_new_password(const PasswordFacts& state, const FinishRequest& request
         if (!sentinel.user->is_newest(request.password)) older.push_back(sentinel.name);
         if (sentinel.logs_in_as_user && sentinel.sends != request.password) sending.push_back(sentinel.name);
     }
-    Verdicts check(out, "new-password", {}, "redisctl has the new one: the other is removed",
+    Verdicts check(out, "new-password", {}, "redisctl uses the new password, because the other one is removed",
                    state.secret ? fmt::format("Secret {} has the old password again: {}", state.secret->name,
                                               Hint("password rotate"))
                    : request.location.file.empty() ? "--password-file FILE, with the new password"
                                                    : "--new-password-file FILE, with the new password");
-    if (!older.empty()) return check.block(fmt::format("the newest is another one: {}", topology::some_of(older)));
+    if (!older.empty()) return check.block(fmt::format("not the newest password on: {}", topology::some_of(older)));
     check.hint(Hint("password sync"))
-        .good_if(sending.empty(), sending.empty()
-                                      ? "yes"
-                                      : fmt::format("these log in with another one: {}", topology::some_of(sending)));
+        .good_if(sending.empty(), sending.empty() ? "yes"
+                                                  : fmt::format("these log in with a different password: {}",
+                                                                topology::some_of(sending)));
 }
 
 }  // namespace
@@ -154,19 +156,19 @@ Result<std::vector<Check>> finish_checks(const PasswordFacts& state, const Finis
         for (const auto& [client, count] : node.clients_before)
             clients.push_back(
                 fmt::format("{}{} at {}", client, count > 1 ? fmt::format(" ({} connections)", count) : "", node.name));
-    Verdicts(out, "clients", {}, "connected since the new password came",
-             "they need the new password at their next connect: " + Hint("clients"))
+    Verdicts(out, "clients", {}, "connected after the rotation",
+             "they need the new password when they reconnect: " + Hint("clients"))
         .warn_unless(clients.empty(), clients.empty() ? "all"
                                       : state.since.empty()
-                                          ? fmt::format("not known since when: {}", topology::some_of(clients))
+                                          ? fmt::format("rotation time unknown: {}", topology::some_of(clients))
                                           : fmt::format("before {}: {}", state.since, topology::some_of(clients)));
     if (state.secret) {
-        Verdicts(out, std::string(pods_restarted), {}, "all that read the Secret have the new password",
+        Verdicts(out, std::string(pods_restarted), {}, "all pods that read the Secret have the new password",
                  "restart their workloads; for the Redis pods: " + Hint("restart"))
             .good_if(state.pods_to_restart.empty(),
                      state.pods_to_restart.empty()
                          ? "all"
-                         : fmt::format("not since the change: {}", fmt::join(state.pods_to_restart, ", ")));
+                         : fmt::format("not restarted since the rotation: {}", fmt::join(state.pods_to_restart, ", ")));
         out.back().overridable = true;
     }
     TRY(apply_overrides(out, request.overrides, {pods_restarted}));

@@ -40,7 +40,7 @@ Result<const health::Inspection*> source_of_users(const failover::Facts& facts, 
     if (!facts.index_of(like) && std::ranges::count(facts.instance.sentinels, like, &fleet::Node::name) == 0)
         return fail(unknown_node(like, facts.names()));
     const health::Inspection* source = facts.inspection_of(like);
-    if (source == nullptr) return fail(ErrorCode::unreachable, like + " does not answer", {}, Hint("status"));
+    if (source == nullptr) return fail(ErrorCode::unreachable, like + " does not respond", {}, Hint("status"));
     TRY(source->users);
     for (const std::string& user : users)
         if (source->user(user) == nullptr)
@@ -65,7 +65,7 @@ Result<changes::Ended> copy_users(Context& context, const std::vector<std::strin
     std::vector<std::string> targets;
     for (const fleet::Node& node : facts.index_of(like) ? facts.instance.nodes : facts.instance.sentinels) {
         const health::Inspection* found = facts.inspection_of(node.name);
-        if (found == nullptr) plan.notes.push_back(node.name + " does not answer, and keeps its users");
+        if (found == nullptr) plan.notes.push_back(node.name + " does not respond, so its users are unchanged");
         const auto is_same = [&](const std::string& user) {
             return found->user(user) != nullptr && *found->user(user) == *source->user(user);
         };
@@ -74,14 +74,16 @@ Result<changes::Ended> copy_users(Context& context, const std::vector<std::strin
     if (targets.empty()) return change.nothing_to_do();
     // A plan stores no password hashes, so it cannot restore the previous users.
     changes::Step& copy = changes::add_step(
-        plan, "copy-users", fmt::format("Replace the passwords and rules of these users by those on {}.", like), "",
+        plan, "copy-users", fmt::format("Replace the passwords and rules of these users with those on {}.", like), "",
         changes::CopyUsers{like, users, targets});
-    copy.achieved = printable(fmt::format("{} on {} as on {}", fmt::join(users, ", "), fmt::join(targets, ", "), like));
+    copy.achieved =
+        printable(fmt::format("{} copied to {} from {}", fmt::join(users, ", "), fmt::join(targets, ", "), like));
     if (changes::Send save = save_users(facts, targets); !save.to.empty())
         changes::add_step(plan, "persist", "Save the users, so that a restart keeps them.", "", std::move(save))
             .essential = false;
     else
-        plan.notes.emplace_back("a node that restarts has the users of its configuration again: change them there too");
+        plan.notes.emplace_back(
+            "a restart resets a node's users to those in its configuration: also change them there");
     return change.run(std::move(plan), {});
 }
 

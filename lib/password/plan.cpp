@@ -52,7 +52,7 @@ class PlanBuilder {
             action.from.clear();
         }
         Step& step = add_step(plan_, "keep-password",
-                              state_.secret ? "Keep the new password in the Secret, beside the one in use."
+                              state_.secret ? "Store the new password in the Secret, next to the current one."
                                             : fmt::format("Save a new password in {}.", new_password_.file),
                               "", action);
         step.already = step.after = {PasswordKept{new_password_}};
@@ -63,8 +63,8 @@ class PlanBuilder {
 
     // Refuses no client, except on nodes that needed no password before.
     void accept(const std::vector<size_t>& nodes) {
-        Step step = step_on("second-password", "Accept the new password on every server, beside the old one.", nodes,
-                            set_user(">…"));
+        Step step = step_on("second-password", "Accept the new password on every server, in addition to the old one.",
+                            nodes, set_user(">…"));
         Send open;
         std::vector<std::string> others;
         for (const size_t i : nodes) {
@@ -83,7 +83,7 @@ class PlanBuilder {
     }
 
     void masterauth(const std::vector<size_t>& nodes) {
-        Step step = step_on("masterauth", "Let every server log in to its master with the new password.", nodes,
+        Step step = step_on("masterauth", "Make every server log in to its master with the new password.", nodes,
                             config_set("masterauth", "…"));
         Send none;
         std::map<bool, SendPassword> old;  // by NodeLogins::differs: such nodes have their own old password
@@ -117,7 +117,7 @@ class PlanBuilder {
             connected.emplace_back(SentinelKnows{sentinel.name, master, {}, {}, false});
         }
         if (set.to.empty()) return;
-        Step& step = add_step(plan_, "auth-pass", "Let the Sentinels log in to the servers with the new password.", "",
+        Step& step = add_step(plan_, "auth-pass", "Make the Sentinels log in to the servers with the new password.", "",
                               std::move(set));
         step.after = std::move(connected);
         step.undo = {std::move(undo)};
@@ -150,11 +150,11 @@ class PlanBuilder {
         }
         accepts.undo = {remove_new_password(names), std::move(save)};
         accepts.id = "sentinel-passwords";
-        accepts.why = "Accept the new password on every Sentinel, beside the old one.";
+        accepts.why = "Accept the new password on every Sentinel, in addition to the old one.";
         accepts.action = std::move(add_new);
         add(accepts);
         if (use_new.to.empty()) return;
-        Step& uses = add_step(plan_, "sentinel-pass", "Let the Sentinels log in to each other with the new password.",
+        Step& uses = add_step(plan_, "sentinel-pass", "Make the Sentinels log in to each other with the new password.",
                               "", std::move(use_new));
         uses.before = std::move(accepts.after);
         if (!use_old.to.empty()) uses.undo.emplace_back(std::move(use_old));
@@ -176,9 +176,9 @@ class PlanBuilder {
     void put_in_secret() {
         const fleet::SecretRef& secret = *state_.secret;
         const PasswordAt used{.secret = secret.name, .key = secret.key};
-        Step& step =
-            add_step(plan_, "secret", "Give pods that start, and clients that read the Secret, the new password.", "",
-                     CopyKeys{secret.name, {{secret.key, new_password_.key}}});
+        Step& step = add_step(plan_, "secret",
+                              "Activate the new password in the Secret, for new pods and for clients that read it.", "",
+                              CopyKeys{secret.name, {{secret.key, new_password_.key}}});
         step.already = step.after = {SamePassword{used, new_password_}};
         step.undo = {CopyKeys{secret.name, {{secret.key, old_key()}}}};
         step.undone = {SamePassword{used, old_password({})}};
@@ -223,9 +223,9 @@ class PlanBuilder {
         for (size_t i = 0; plan_.ns.empty() && i < state_.facts.nodes.size(); i++)
             if (!has_file(i))
                 plan_.notes.push_back(
-                    fmt::format("{} has no configuration file: it starts with the old password again", name(i)));
+                    fmt::format("{} has no configuration file: a restart restores the old password", name(i)));
         if (send.to.empty()) return;
-        add_step(plan_, "persist", "Save it in the configuration files, so that a restart keeps it.", "",
+        add_step(plan_, "persist", "Save the change in the configuration files, so that a restart keeps it.", "",
                  std::move(send))
             .essential = false;
     }
@@ -322,23 +322,23 @@ void add_notes(Plan& plan, const PasswordFacts& state, const RotateRequest& requ
     if (state.secret) {
         const std::string_view value = topology::traits_of(plan.system).password_value;
         plan.notes.push_back(
-            value.empty() ? fmt::format("change the password also where Secret {} is made from", state.secret->name)
-                          : fmt::format("if the chart's values name the password ({}), change it there too: helm "
-                                        "upgrade would set the old one back",
+            value.empty() ? fmt::format("also change the password in the source of Secret {}", state.secret->name)
+                          : fmt::format("if the chart's values contain the password ({}), change it there too: helm "
+                                        "upgrade would restore the old one",
                                         value));
-        plan.notes.emplace_back("a pod that restarts accepts the new password only: change the clients first");
+        plan.notes.emplace_back("a pod that restarts accepts only the new password: update the clients first");
         if (!state.secret_readers.empty())
             plan.notes.push_back(fmt::format("these pods read Secret {}: {}", state.secret->name,
                                              fmt::join(state.secret_readers, ", ")));
     } else if (!plan.ns.empty()) {
         plan.notes.emplace_back(
-            "redisctl knows no Secret with this password: change it where the pods read it, or a restart sets the old "
-            "one back");
+            "no Secret with this password was found: change it where the pods read it, or a restart restores the old "
+            "one");
     }
     if (!new_password.file.empty() && knows_old_password(state, request))
-        plan.notes.push_back(fmt::format("from then on log in with --password-file {}", shell_word(new_password.file)));
+        plan.notes.push_back(fmt::format("afterwards, log in with --password-file {}", shell_word(new_password.file)));
     if (std::ranges::any_of(state.nodes, [](const NodeLogins& node) { return node.count() == 0; }))
-        plan.notes.emplace_back("clients without a password are refused at their next connect");
+        plan.notes.emplace_back("clients without a password are refused when they reconnect");
     else
         plan.notes.emplace_back("the old password is accepted until " + finish_line(state, request, new_password.file));
 }
@@ -401,7 +401,8 @@ Plan plan_finish(const PasswordFacts& state, const FinishRequest& request) {
             builder.remove_old_password(builder.name(i), false);
     if (on_master && nodes.size() == 1)
         builder.plan().notes.emplace_back(
-            "without a replica for a trial, clients that connect briefly are not seen: health checks, cron jobs");
+            "without a replica for the trial, short-lived clients such as health checks and cron jobs are not "
+            "detected");
     // A Sentinel that lacks the new password was not part of the rotation.
     for (const SentinelLogins& sentinel : state.sentinels)
         if (sentinel.count() > 1 && sentinel.user->has(request.password))

@@ -28,14 +28,14 @@ constexpr std::array<KnownField, 49> gauges{{
     {"used_memory_rss", "memory_used_rss_bytes", "Resident bytes, as counted by the kernel"},
     {"used_memory_peak", "memory_used_peak_bytes", "Peak of the allocated bytes"},
     {"used_memory_lua", "memory_used_lua_bytes", "Bytes of the Lua engine"},
-    {"used_memory_overhead", "memory_used_overhead_bytes", "Bytes used for other things than data"},
+    {"used_memory_overhead", "memory_used_overhead_bytes", "Bytes of overhead"},
     {"used_memory_startup", "memory_used_startup_bytes", "Bytes used at startup"},
     {"used_memory_dataset", "memory_used_dataset_bytes", "Bytes used for data"},
     {"maxmemory", "memory_max_bytes", "Memory limit; 0 is no limit"},
     {"mem_fragmentation_ratio", "mem_fragmentation_ratio", "Ratio of resident to allocated memory"},
     {"mem_clients_slaves", "mem_clients_slaves", "Bytes of the replicas' buffers"},
     {"mem_clients_normal", "mem_clients_normal", "Bytes of the clients' buffers"},
-    {"loading", "loading_dump_file", "The server loads its data"},
+    {"loading", "loading_dump_file", "The server is loading its data"},
     {"rdb_changes_since_last_save", "rdb_changes_since_last_save", "Changes since the last RDB"},
     {"rdb_bgsave_in_progress", "rdb_bgsave_in_progress", "An RDB is being written"},
     {"rdb_last_save_time", "rdb_last_save_timestamp_seconds", "When the last RDB was written"},
@@ -138,7 +138,7 @@ void Metrics::add_silent(const MetricLabels& labels) {
 
 void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& labels) {
     add("up", "The node answered", Type::gauge, labels, 1);
-    add("sentinel_masters", "Masters that the Sentinel watches", Type::gauge, labels,
+    add("sentinel_masters", "Masters that the Sentinel monitors", Type::gauge, labels,
         static_cast<double>(sentinel.masters.size()));
     if (sentinel.tilt) add("sentinel_tilt", "The Sentinel is in TILT mode", Type::gauge, labels, *sentinel.tilt);
     for (const SentinelMaster& master : sentinel.masters) {
@@ -158,11 +158,11 @@ void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& lab
         count("sentinel_master_sentinels", "Sentinels of the master, itself included",
               others ? std::optional(*others + 1) : std::nullopt);
         count("sentinel_master_setting_ckquorum", "Quorum", master.quorum);
-        count("sentinel_master_setting_down_after_milliseconds", "Silence after which the master is down",
-              master.down_after_ms);
+        count("sentinel_master_setting_down_after_milliseconds",
+              "Milliseconds without a reply until the master is marked as down", master.down_after_ms);
         count("sentinel_master_setting_failover_timeout", "Timeout of a failover in milliseconds",
               master.failover_timeout_ms);
-        count("sentinel_master_setting_parallel_syncs", "Replicas that a failover lets copy at the same time",
+        count("sentinel_master_setting_parallel_syncs", "Replicas that resync in parallel after a failover",
               master.parallel_syncs);
     }
 }
@@ -179,12 +179,12 @@ void Metrics::add_finding(const Finding& finding, const MetricLabels& labels) {
     if (known != families_.end() &&
         std::ranges::find(known->second.samples, std::pair(all, 1.0)) != known->second.samples.end())
         return;
-    add("redisctl_finding", "What redisctl status finds: 1 as long as it lasts", Type::gauge, all, 1);
+    add("redisctl_finding", "A finding of redisctl status; 1 while it is present", Type::gauge, all, 1);
 }
 
 void Metrics::add_last_backup(int64_t time, const MetricLabels& labels) {
-    add("redisctl_last_backup_timestamp_seconds", "When the newest whole backup of the data was made; 0: never",
-        Type::gauge, labels, static_cast<double>(time));
+    add("redisctl_last_backup_timestamp_seconds", "Time of the latest complete backup; 0 if there is none", Type::gauge,
+        labels, static_cast<double>(time));
 }
 
 void Metrics::add_node(const InfoFields& info, const MetricLabels& labels) {

@@ -83,7 +83,7 @@ Result<RdbFacts> RdbReader::finish() {
         if (wanted != 0 && wanted != crc_)
             return fail(Error{ErrorCode::protocol,
                               "the RDB is broken: its checksum is wrong",
-                              fmt::format("it has {:016x}, but its data give {:016x}", wanted, crc_),
+                              fmt::format("stored {:016x}, computed {:016x}", wanted, crc_),
                               {},
                               reasons::rdb_checksum});
         facts_.checksum = wanted == 0 ? RdbChecksum::absent : RdbChecksum::good;

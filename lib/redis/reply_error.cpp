@@ -24,7 +24,7 @@ struct Situation {
 
 constexpr std::string_view give_password = "use --password-file FILE, or a Secret with --password-secret NAME:KEY";
 constexpr std::string_view look_again = "the roles may have changed; check with {1}";
-constexpr std::string_view use_cluster = "use redis-cli --cluster for this system";
+constexpr std::string_view use_cluster = "use redis-cli --cluster instead";
 constexpr auto show_replication = [] { return Hint("replication-info"); };
 
 // The first that fits. Texts: redis and valkey src/server.c (shared objects, processCommand), src/acl.c,
@@ -56,15 +56,15 @@ constexpr std::array situations{
               "wait until it is done, then try again"},
     Situation{"MASTERDOWN", ErrorCode::server, "MASTERDOWN",
               "the replica has lost its master and does not serve stale data", "find the cause: {1}", show_replication},
-    Situation{"NOMASTERLINK", ErrorCode::server, "NOMASTERLINK", "the replica is not linked to its master",
+    Situation{"NOMASTERLINK", ErrorCode::server, "NOMASTERLINK", "the replica is not connected to its master",
               "find the cause: {1}", show_replication},
     Situation{"READONLY", ErrorCode::server, "READONLY", "the node is a replica and accepts no writes", look_again,
               show_replication},
     Situation{"NOREPLICAS", ErrorCode::server, "NOREPLICAS",
-              "the master accepts no writes: too few replicas are linked",
+              "the master accepts no writes: too few replicas are connected",
               "check the replicas: {1}; the limit is min-replicas-to-write", show_replication},
     Situation{"BUSY", ErrorCode::server, "BUSY", "the node is busy with a script",
-              "wait for it; if it never ends and only read: SCRIPT KILL"},
+              "wait for it; if it does not end and has not written anything: SCRIPT KILL"},
     Situation{"MISCONF", ErrorCode::server, "MISCONF", "the node accepts no writes: it cannot save its dataset",
               "check the disk and the log of the node"},
     Situation{"OOM", ErrorCode::server, "OOM", "the node has reached its maxmemory", "see {1}",
@@ -76,9 +76,9 @@ constexpr std::array situations{
     Situation{"CROSSSLOT", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
     Situation{"ERR max number of clients", ErrorCode::server, "MAX_CLIENTS",
               "the node has reached its limit of clients (maxclients)",
-              "end some of them, for example by a restart of an application, then: {1}",
+              "close some connections, for example by restarting an application, then: {1}",
               [] { return Hint("config set", "maxclients", "N"); }},
-    Situation{"EXECABORT", ErrorCode::server, "EXECABORT", "the node dropped the transaction", ""},
+    Situation{"EXECABORT", ErrorCode::server, "EXECABORT", "the node discarded the transaction", ""},
     Situation{"UNBLOCKED", ErrorCode::server, "UNBLOCKED", "the node stopped {0} early: its role has changed",
               look_again, show_replication},
     Situation{"NOGOODSLAVE", ErrorCode::server, "NO_GOOD_REPLICA", "the Sentinel knows no replica that it can promote",

@@ -27,8 +27,8 @@ std::string what_it_is(uint8_t type) {
 }
 
 Error unknown(std::string what) {
-    return {ErrorCode::refused, std::move(what), "Valkey does not know such values, and would end at it",
-            "delete these keys or write them in another way, then start again", "UNKNOWN_VALUE"};
+    return {ErrorCode::refused, std::move(what), "Valkey does not support such values and would exit when loading one",
+            "delete these keys or store them in a different form, then start again", "UNKNOWN_VALUE"};
 }
 
 }  // namespace
@@ -69,11 +69,11 @@ bool TranslatedCopy::take_line(std::string& to_replica) {
 Result<void> TranslatedCopy::take_copy(std::string& to_replica) {
     TRY(walk_.feed(std::string_view(held_).substr(with_walk_)));
     if (!facts_.not_counted.empty())
-        return fail(unknown("the copy has a value that cannot be passed on: " + facts_.not_counted));
+        return fail(unknown("the RDB has a value that cannot be converted: " + facts_.not_counted));
     const size_t done = walk_.module_data_begin().value_or(walk_.walked()) - passed_;
     if (walk_.module_data_begin() && held_.size() - done > max_module_data)
         return fail(Error{ErrorCode::refused, "a module has saved more than 64 MiB outside its keys",
-                          "Valkey cannot load that, and redisctl cannot leave out so much",
+                          "Valkey cannot load that, and it is too large for redisctl to skip",
                           "unload the module, then start again", "UNKNOWN_VALUE"});
     std::string_view known = std::string_view(held_).substr(0, done);
     if (passed_ == 0 && done > 0) {
@@ -97,7 +97,7 @@ Result<void> TranslatedCopy::feed(std::string_view bytes, std::string& to_replic
     while (in_ == In::replies || in_ == In::length)
         if (!take_line(to_replica)) {
             if (held_.size() > longest_reply)
-                return fail(ErrorCode::protocol, "the master sent something else than a reply",
+                return fail(ErrorCode::protocol, "the master sent something other than a reply",
                             printable(held_.substr(0, 40)));
             return {};
         }
@@ -125,7 +125,7 @@ Result<void> NamelessReplica::feed(std::string_view bytes, std::string& to_maste
         if (!command) return {};
         Request words;
         for (const Value& word : command->elements) words.push_back(word.text);
-        if (words.empty()) return fail(ErrorCode::protocol, "the replica sent something else than a command");
+        if (words.empty()) return fail(ErrorCode::protocol, "the replica sent something other than a command");
         undecoded_ -= std::min(undecoded_, encode(words).size());
         for (size_t i = 1; lower(words[0]) == "replconf" && i + 1 < words.size(); i += 2)
             if (lower(words[i]) == "listening-port") words[i + 1] = no_listening_port;

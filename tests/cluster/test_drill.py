@@ -158,8 +158,8 @@ class Drill(Drilling):
         # It goes by the name that the Sentinels tell, which a deleted pod does not have.
         self.assertIn("DNS", clients["sentinel"]["refusals"], report)
         said = [event["what"] for event in report["events"]]
-        self.assertIn(f"{self.master} does not answer", said)
-        self.assertTrue([what for what in said if what.startswith(f"{self.master} answers again, as a ")], report)
+        self.assertIn(f"{self.master} does not respond", said)
+        self.assertTrue([what for what in said if what.startswith(f"{self.master} responds again, as a ")], report)
         now = eventually("one master that all others follow", self.the_master, 60)
         self.assertEqual((report["master"], self.redis.ask(now, "GET", "precious")), (now, b"1"))
         self.assert_nothing_left()
@@ -177,7 +177,7 @@ class Drill(Drilling):
         kept = json.loads((Path(self.state) / "redisctl" / "drills" / f"{report['id']}.json").read_text())
         self.assertIn(f"\nkubectl --context test edit configmap my-redis -n {self.redis.namespace}", kept["remedies"]["fence"])
         said = [event["what"] for event in report["events"]]
-        self.assertLess(said.index("Service my-redis-master leads to nobody"), said.index("Service my-redis-master leads to my-redis-0"), report)
+        self.assertLess(said.index("Service my-redis-master has no ready endpoints"), said.index("Service my-redis-master routes to my-redis-0"), report)
 
     def test_a_master_cut_off_by_a_drill_that_is_killed(self):
         self.take(SENTINEL, "ant")

@@ -16,8 +16,8 @@ class Drill(Drilled):
         self.assertGreater(report["twoMastersMs"], 1_000, report)
         said = [event["what"] for event in report["events"]]
         old = council.master.address
-        for what in (f"{old} does not answer", f"the Sentinels agree that {old} is down", f"{old} answers again, as a master",
-                     "the client 'sentinel' writes again"):
+        for what in (f"{old} does not respond", f"the Sentinels agree that {old} is down", f"{old} responds again, as a master",
+                     "client 'sentinel' can write again"):
             self.assertIn(what, said)
         self.assertEqual([event["afterMs"] for event in report["events"]], sorted(event["afterMs"] for event in report["events"]))
         self.assertIn(report["master"], [replica.address for replica in council.replicas])

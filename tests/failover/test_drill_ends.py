@@ -62,7 +62,7 @@ class Ends(Drilled):
         eventually("its clients write", lambda: nodes[0].command("KEYS", "redisctl:drill:*"))
         eventually("the master is paused", lambda: self.write_troubles(nodes[0]))
         running.send(signal.SIGINT)
-        eventually("it says so", lambda: "answers again in " in Path(f"/proc/{running.process.pid}/fd/2").read_text())
+        eventually("it says so", lambda: "will respond again in " in Path(f"/proc/{running.process.pid}/fd/2").read_text())
         running.send(signal.SIGINT)
         answer = running.finish()
         self.assertEqual(answer.code, 9, answer)
@@ -84,7 +84,7 @@ class Ends(Drilled):
         self.assertEqual(answer.code, 9, answer)
         report = answer.document["items"][0]
         self.assertIsNone(report["clients"][1]["lost"], answer)
-        self.assertEqual(report["problems"][0]["message"], "the writes of the drill could not be counted")
+        self.assertEqual(report["problems"][0]["message"], "cannot count the drill's writes")
         self.assertIn(nodes[0].address, report["problems"][0]["cause"])
         self.assertIn("redisctl status", report["problems"][0]["hint"])
 
@@ -129,7 +129,7 @@ class Ends(Drilled):
         answer = self.drill("kill", *flags, "--override", "backup", *BRIEFLY, "--fault-command", fault, "--undo-command", undo,
                             "--expect", "lost<=10000")  # a frozen master may be replaced, and then loses writes
         self.assertLess(answer.seconds, 30, answer)
-        self.assertRegex(answer.err, r"the --undo-command still runs, as process \d+, and is left alone")
+        self.assertRegex(answer.err, r"--undo-command is still running as process \d+ and will not be stopped")
         self.assertIn("--undo-command 'COMMAND &'", answer.err)
         self.assertTrue(council.master.command("PING"))
 
@@ -137,9 +137,9 @@ class Ends(Drilled):
         council, flags = self.allowed()
         short = ["--override", "backup", "--baseline", "1s", "--hold", "2s", "--settle", "1s"]
         answer = self.drill("kill", *flags, *short, "--fault-command", "echo no such host >&2; exit 255", "--undo-command", "true", code=6)
-        self.assertIn("error: the --fault-command failed with exit code 255, and the master still answers\n  cause: no such host\n", answer.err)
+        self.assertIn("error: --fault-command failed with exit code 255, and the master still responds\n  cause: no such host\n", answer.err)
         answer = self.drill("kill", *flags, *short, "--fault-command", "true", "--undo-command", "echo no such unit; false")
-        self.assertIn("error: the --undo-command failed with exit code 1\n  cause: no such unit\n  hint:  echo no such unit; false\n", answer.err)
+        self.assertIn("error: --undo-command failed with exit code 1\n  cause: no such unit\n  hint:  echo no such unit; false\n", answer.err)
         self.assert_nothing_left(council)
 
 

@@ -35,7 +35,7 @@ class Guards(Drilled):
         # Whoever is tired of allowing it makes the mark last.
         for lasting in (["EXPIRE", MARK, 8 * 24 * 3600], ["PERSIST", MARK]):
             council.master.command(*lasting)
-            self.assertIn("more than 7 days", self.refused("allowed", "hang", *flags))
+            self.assertIn("does not expire within 7 days", self.refused("allowed", "hang", *flags))
         self.drill("allow", *flags)
         self.drill("allow", *council.flags(), "--for", "0s")
         self.assertEqual(council.master.command("KEYS", "*"), [])
@@ -47,13 +47,13 @@ class Guards(Drilled):
         other = self.written()
         other[0].command("RESTORE", MARK, 3_600_000, staging[0].command("DUMP", MARK))
         said = self.refused("allowed", "hang", *self.hosts(other), "--confirm", other[0].address, *SHORT)
-        self.assertIn("the mark was made for another system", said)
+        self.assertIn("they were allowed for a different instance", said)
 
     def test_a_client_that_leads_to_another_system(self):
         _, flags = self.marked()
         other = self.system(replicas=0)[0]
         said = self.refused("client", "hang", *flags, *SHORT, "--client", f"haproxy={other.address}")
-        self.assertIn(f"{other.address} is another system", said)
+        self.assertIn(f"{other.address} belongs to a different instance", said)
         self.assertNotIn("cmdstat_set", other.info("commandstats"))
         other.stop()
         self.refused("client", "hang", *flags, *SHORT, "--client", f"haproxy={other.address}")
@@ -92,8 +92,8 @@ class Guards(Drilled):
 
     def test_a_master_that_may_not_come_back(self):
         _, flags = self.marked('save ""')
-        self.assertIn("a process on a plain host is killed by a command of yours", self.drill("kill", *flags, code=2).err)
-        self.assertIn("nothing would start the master again", self.drill("stop", *flags, code=2).err)
+        self.assertIn("killing a process on a plain host requires --fault-command", self.drill("kill", *flags, code=2).err)
+        self.assertIn("the master would not be restarted", self.drill("stop", *flags, code=2).err)
         self.refused("backup, persistence", "stop", *flags, "--undo-command", "true")
 
     def test_the_master_changes_before_the_fault(self):
@@ -105,7 +105,7 @@ class Guards(Drilled):
         nodes[2].command("REPLICAOF", "127.0.0.1", nodes[1].port)
         answer = running.finish()
         self.assertEqual(answer.code, 6, answer)
-        self.assertIn(f"{nodes[0].address} is not the master any more, so the drill did not begin", answer.err)
+        self.assertIn(f"the drill did not start: {nodes[0].address} is no longer the master", answer.err)
         self.assertNotIn("cmdstat_client|pause", nodes[0].info("commandstats"))
 
     def test_one_change_at_a_time_however_long_it_takes(self):
@@ -126,8 +126,8 @@ class Guards(Drilled):
                             (["--client", f"node={here}"], "there is a client called 'node' already"),
                             (["--client", f"a={here}", "--client", f"a={here}"], "there is a client called 'a' already"),
                             (["--client", here], "is not understood"),
-                            (["--hold", "2h"], "a drill takes at most 30 minutes"),
-                            (["--hold", "106751991167d", "--settle", "106751991167d"], "a drill takes at most 30 minutes"),
+                            (["--hold", "2h"], "must add up to at most 30 minutes"),
+                            (["--hold", "106751991167d", "--settle", "106751991167d"], "must add up to at most 30 minutes"),
                             (["--baseline", "0s"], "--baseline must be at least 1s")):
             with self.subTest(words=words):
                 self.assertIn(said, self.drill("hang", *flags, *words, "--dry-run", code=2).err)

@@ -57,13 +57,13 @@ class Truth(Drilled):
         first, hints = drilled(1)
         lost = {client["name"]: client["lost"] for client in first["clients"]}
         self.assertEqual((lost["haproxy"], lost["node"] > 50), (0, True), first)
-        self.assertIn("the client 'haproxy' writes again", [event["what"] for event in first["events"]])
+        self.assertIn("client 'haproxy' can write again", [event["what"] for event in first["events"]])
         self.assertIn(hints["DRILL_TWO_MASTERS"], hints["DRILL_LOST_WRITES"])
         pasted = Walk([], self.environment()).paste(hints["DRILL_TWO_MASTERS"])
         self.assertEqual(pasted.code, 0, pasted)
         second, hints = drilled(0)
         self.assertEqual((hints, second["comparedWith"]), ({}, first["id"]), second)
-        self.assertIn(f"node: 0 writes lost, {lost['node']} then", second["better"])
+        self.assertIn(f"node: 0 writes lost, was {lost['node']}", second["better"])
 
     def test_an_empty_restart_is_prevented_by_what_is_printed(self):
         # No Sentinel takes it for down, however long a busy machine needs for its restart.

@@ -84,7 +84,7 @@ class There(Migrating):
         running.until_event("persist", "done")
         target.stop()
         self.assertTrue(target.start())
-        self.assert_says(self.finished(running, 9, "incomplete"), "CONFLICT", f"{target.address} no longer follows", hint="^redisctl migrate start ")
+        self.assert_says(self.finished(running, 9, "incomplete"), "CONFLICT", f"{target.address} no longer replicates from", hint="^redisctl migrate start ")
         source.command("CONFIG", "SET", "rdb-key-save-delay", 0)
         self.migrate("start", pair)
         self.assertEqual(target.command("DBSIZE"), 100)
@@ -95,8 +95,8 @@ class There(Migrating):
         running.until_event("persist", "done")
         target.stop()
         error, = self.finished(running, 9, "incomplete").result["errors"]
-        self.assertEqual(error["message"], f"{target.address} stopped answering during the copy")
-        self.assertRegex(error["hint"], "^when it answers again: redisctl migrate start ")
+        self.assertEqual(error["message"], f"{target.address} stopped responding during the full resync")
+        self.assertRegex(error["hint"], "^when it responds again: redisctl migrate start ")
 
     def test_there_back_and_finished(self):
         source, target = pair = self.pair()
@@ -354,7 +354,7 @@ class There(Migrating):
         seen = self.status(pair, code=1)
         self.assertEqual((seen["findings"], seen["hints"]), (["SPLIT_BRAIN"], [f"redisctl migrate finish --host {source.address} --to-host {target.address}"]))
         refused = self.migrate("start", pair, "--replace-all", "--confirm", source.address, code=6, outcome="refused")
-        self.assert_says(refused, "MIGRATION_STAGE", "is a master again that lacks the writes since", hint="migrate finish")
+        self.assert_says(refused, "MIGRATION_STAGE", "is a master again and lacks the writes since", hint="migrate finish")
         self.migrate("finish", pair, "--confirm", source.address)
         self.assertEqual((is_master(source), target.command("GET", "since")), (False, b"1"))
 
@@ -371,7 +371,7 @@ class TwoMachines(Migrating):
         source.command("CONFIG", "SET", "bind", "127.0.0.1")
         change = self.change(*by_loopback, code=6, outcome="refused", **there)
         source.command("CONFIG", "SET", "bind", f"127.0.0.1 {source.place.address}")
-        self.assert_says(change, "CHECK_FAILED", "refused by: source-address", f"127.0.0.1:{source.port}, required: one that the target can use")
+        self.assert_says(change, "CHECK_FAILED", "refused by: source-address", f"127.0.0.1:{source.port}, required: reachable from the target")
         self.assert_apart(source, target)
         self.change(*by_loopback, **there)
         self.assertEqual(target.info()["master_host"], source.place.address)
@@ -532,12 +532,12 @@ class Refused(Migrating):
     def test_a_target_with_keys(self):
         source, target = pair = self.pair()
         target.command("SET", "own", "1")
-        self.refuses(pair, "target-empty", "1 keys, required: no keys", keys=1)
+        self.refuses(pair, "target-empty", "1 key, required: no keys", keys=1)
         change = self.migrate("start", pair, "--replace-all", code=6, outcome="refused")
         self.assert_says(change, "NOT_CONFIRMED", "not confirmed", hint=f"--confirm {source.address} .*--replace-all --host {source.address}$")
         self.assertEqual(target.command("GET", "own"), b"1")
         dry = self.start("migrate start", *self.places(pair), "--replace-all", "--dry-run").finish()
-        self.assertIn(f"1 keys of {target.address} are deleted, and no undo brings them back", json.loads(dry.out)["notes"], dry)
+        self.assertIn(f"1 key on {target.address} will be deleted; this cannot be undone", json.loads(dry.out)["notes"], dry)
         self.migrate("start", pair, "--replace-all", "--confirm", source.address)
         self.assertIsNone(target.command("GET", "own"))
         self.assertEqual(target.command("GET", "key:1"), b"1")
@@ -559,7 +559,7 @@ class Refused(Migrating):
         source.command("HSET", "session", "token", "1")
         source.command("HEXPIRE", "session", 900, "FIELDS", 1, "token")
         change = self.migrate("start", pair, code=8, outcome="rolled-back")
-        self.assert_says(change, "UNKNOWN_VALUE", "key session of database 0 is a hash whose fields have a time to live", "Valkey does not know")
+        self.assert_says(change, "UNKNOWN_VALUE", "key session of database 0 is a hash whose fields have a time to live", "Valkey does not support")
         self.assert_apart(source, target)
 
     def test_too_little_memory(self):
@@ -591,8 +591,8 @@ class Refused(Migrating):
 
     def test_at_another_point(self):
         source, target = pair = self.pair()
-        for verb, message, hint in (("switch", f"{target.address} does not follow {source.address}", "migrate start"),
-                                    ("back", "does not follow", "migrate status")):
+        for verb, message, hint in (("switch", f"{target.address} does not replicate from {source.address}", "migrate start"),
+                                    ("back", "does not replicate from", "migrate status")):
             change = self.migrate(verb, pair, code=6, outcome="refused")
             self.assert_says(change, "MIGRATION_STAGE", message, hint=hint)
         for verb in ("cancel", "finish"):
@@ -604,7 +604,7 @@ class Refused(Migrating):
         self.assert_says(change, "MIGRATION_STAGE", f"{source.address} is still the master", hint="migrate switch")
         self.migrate("switch", pair)
         change = self.migrate("cancel", pair, code=6, outcome="refused")
-        self.assert_says(change, "MIGRATION_STAGE", f"{target.address} is the master already", hint="migrate back")
+        self.assert_says(change, "MIGRATION_STAGE", f"{target.address} is already the master", hint="migrate back")
 
     def test_a_replica_that_was_always_there(self):
         """Nobody has started its migration, so it is not emptied by a mere yes."""
@@ -636,7 +636,7 @@ class Refused(Migrating):
         pair = self.pair("6.0", options=("client-output-buffer-limit replica 100 0 0",))
         self.writing([pair[0]])
         found = self.warnings(pair)
-        self.assertRegex(found["fence"], "Redis 6.0.* does not stop them")
+        self.assertRegex(found["fence"], "Redis 6.0.* does not block them")
         self.assertRegex(found["output-buffer"], "100B, about .* needed")
 
     def test_a_module_that_the_target_lacks(self):
@@ -651,7 +651,7 @@ class Refused(Migrating):
         source, target = pair = self.pair(to_options=("repl-diskless-load disabled",))
         (target.folder / "dump.rdb").mkdir()
         answer = self.start("migrate start", *self.places(pair), "--yes").finish(50)
-        self.assertEqual((answer.code, f"the copy to {target.address} fails again and again" in answer.err), (9, True), answer)
+        self.assertEqual((answer.code, f"the full resync of {target.address} keeps failing" in answer.err), (9, True), answer)
         self.assertIn(f"redisctl migrate cancel --host {source.address} --to-host {target.address}", answer.err)
         self.migrate("cancel", pair)
         self.assert_apart(source, target)

@@ -242,7 +242,7 @@ class Logins(WithHaproxy):
         text, _, _ = self.generated(nodes[0])
         taken, said = valid(text)
         self.assertFalse(taken)
-        self.assertIn("REDIS_PASSWORD is not set: it must contain the password of Redis", said)
+        self.assertIn("REDIS_PASSWORD is not set: it must contain the Redis password", said)
         self.assertEqual(valid(text, REDIS_PASSWORD="x")[0], True)
         _, write, _ = self.running(nodes[0])
         self.assertEqual(writes_taken(write, 5, PASSWORD), 5)

@@ -37,11 +37,11 @@ struct Shop {
 TEST_CASE_FIXTURE(Shop, "A Service stays where its clients would not reach the new master") {
     CHECK(stays_for("another password", "another password"));
     pod.containers.front().ports = {{"tcp", 6379}};
-    CHECK(stays_for("targetPort redis does not lead"));
+    CHECK(stays_for("targetPort redis does not match"));
     service().ports.front().target_port = "6379";
     CHECK(migrate::routes_there(facts, node, pod, "").ahead.size() == 1);
     facts.nodes.emplace_back().view->master_host = "redis.shop.svc";
-    CHECK(stays_for("replicas follow it"));
+    CHECK(stays_for("replicas use it"));
     service().meta.owners.emplace_back().controller = true;
     CHECK(stays_for("a controller owns it"));
 }

@@ -42,7 +42,7 @@ TEST_CASE("A rotation needs every node, each with one password") {
     CHECK(std::ranges::none_of(rotate_checks(with_passwords(world, {"old"}), {}), refuses));
     CHECK(verdict(rotate_checks(with_passwords(world, {"old", "new"}), {}), "one-password").starts_with("block: two"));
     world.silence("redis-2");
-    CHECK(verdict(rotate_checks(with_passwords(world, {"old"}), {}), "nodes-answer") == "block: silent: redis-2");
+    CHECK(verdict(rotate_checks(with_passwords(world, {"old"}), {}), "nodes-answer") == "block: no response: redis-2");
 }
 
 TEST_CASE("A rotation needs the user on every node, enabled") {
@@ -50,16 +50,16 @@ TEST_CASE("A rotation needs the user on every node, enabled") {
     state.nodes[1].user = fail(ErrorCode::not_found, "there is no such user");
     CHECK(verdict(rotate_checks(state, {}), "user") == "block: default is missing on redis-1");
     state.nodes[2].user->enabled = false;
-    CHECK(verdict(rotate_checks(state, {}), "user") == "block: default is off on redis-2");
+    CHECK(verdict(rotate_checks(state, {}), "user") == "block: default is disabled on redis-2");
 }
 
 TEST_CASE("Only the newest password is kept, and only if the user's replicas log in with it") {
     PasswordFacts state = with_passwords(FactsWorld(), {"old", "new"});
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
-    CHECK(verdict(*finish_checks(state, keeping("old")), "new-password").starts_with("block: the newest"));
+    CHECK(verdict(*finish_checks(state, keeping("old")), "new-password").starts_with("block: not the newest"));
     state.nodes[1].sends = Secret("other");
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") ==
-          "block: these log in with another one: redis-1");
+          "block: these log in with a different password: redis-1");
     state.nodes[1].logs_in_as_user = false;
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
 }
@@ -104,5 +104,5 @@ TEST_CASE("A sync is refused if only nodes with another password answer") {
     PasswordFacts state = with_passwords(world, {"old"});
     state.nodes[0].differs = true;
     CHECK(plan_password_sync(state).command == "password sync");
-    CHECK(verdict(common_checks(state), "nodes-answer").starts_with("block: silent"));
+    CHECK(verdict(common_checks(state), "nodes-answer").starts_with("block: no response"));
 }
