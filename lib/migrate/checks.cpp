@@ -306,10 +306,10 @@ void check_way_back(const failover::Facts& facts, const Sides& sides, std::vecto
             if (!is_among(names, name)) names.push_back(name);
     // The statistics do not show whether a SET had an expiry.
     if (drops_expiring_keys(source, target)) {
-        names.emplace_back("set with an expiry (also setex, psetex)");
+        names.emplace_back("SET with an expiry (also SETEX, PSETEX)");
         way_back.hint("the old instance drops such writes without an error, so `migrate back` could lose them");
     }
-    way_back.warn_unless(names.empty(), names.empty() ? "yes" : fmt::format("not {}", fmt::join(names, ", ")));
+    way_back.warn_unless(names.empty(), names.empty() ? "yes" : fmt::format("would drop: {}", fmt::join(names, ", ")));
 }
 
 Result<std::vector<Check>> finish_checks(const failover::Facts& facts, const std::vector<changes::Monitor>& sentinels,

@@ -42,7 +42,8 @@ PROTECTED = [
     r"send AUTH\ ${P}\r\n" + LOGIN, r'send "AUTH ${P}"' + LOGIN, r'send "AUTH\r\n"' + LOGIN, f"{INFO} | {MASTER}", r"send PING\r\n | expect string +PONG",
     rf'{INFO} | {MASTER} | send "AUTH ${{P}}\r\n"',
 ]
-USERS = ("user probe on >of-probe +info", "user pinger on >of-pinger +ping", "user careful on >of-careful +@all -@dangerous", "user retired off >of-retired +@all")
+USERS = ("user probe on >of-probe +info", "user pinger on >of-pinger +ping", "user careful on >of-careful +@all -@dangerous",
+         "user retired off >of-retired +@all")
 OTHER_USERS = [
     *(rf'send "AUTH {login}\r\n"' + LOGIN for login in ("probe of-probe", "probe wrong", "probe ${Q}", "pinger of-pinger", "careful of-careful",
                                                          "retired of-retired", "nobody of-probe")),

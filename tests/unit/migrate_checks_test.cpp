@@ -61,7 +61,7 @@ TEST_CASE("The way back to Redis 6.0 loses keys with an expiry from 7.0 on") {
     one.world.view("redis-1").version = "6.2.6";
     CHECK(one.check("way-back") == "ok: yes");
     one.world.view("redis-1").version = "7.0.15";
-    CHECK(one.check("way-back").starts_with("warn: not set with an expiry"));
+    CHECK(one.check("way-back").starts_with("warn: would drop: SET with an expiry"));
     one.world.view("redis-0").version = "6.2.6";
     CHECK(one.check("way-back") == "ok: yes");
 }
