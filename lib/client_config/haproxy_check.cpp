@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 namespace redisctl::clients {
@@ -24,10 +25,10 @@ bool contains(std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
 }
 
-Lets lets_of(const HaproxyBackend& backend) {
+Lets lets_of(const HaproxyBackend& backend, const std::optional<Upstream>& upstream) {
     if (backend.external_check != 0) return Lets::unknown;
-    const bool master = !play_check(backend, redis::Role::master, nullptr),
-               replicas = !play_check(backend, redis::Role::replica, nullptr);
+    const bool master = !play_check(backend, redis::Role::master, upstream),
+               replicas = !play_check(backend, redis::Role::replica, upstream);
     return master && replicas ? Lets::all : master ? Lets::master : replicas ? Lets::replicas : Lets::none;
 }
 
@@ -79,7 +80,8 @@ class Judge {
     bool alone() const { return has_one_server(backend_); }
     // How the check fails on the role that it is to reject.
     CheckFailure rejection() const {
-        return play_check(backend_, judged_.lets == Lets::master ? redis::Role::replica : redis::Role::master, nullptr)
+        return play_check(backend_, judged_.lets == Lets::master ? redis::Role::replica : redis::Role::master,
+                          upstream_)
             .value_or(CheckFailure());
     }
     size_t count_of_servers() const {
@@ -104,10 +106,11 @@ class Judge {
 
     void never_succeeds() {
         // A missing AUTH has a finding of its own.
-        const bool knows_login = upstream_ && judged_.lets != Lets::none && (logs_in(backend_) || !asks());
+        const bool knows_login =
+            upstream_ && judged_.lets != Lets::none && (logs_in(backend_) || !asks() || !upstream_->redis.login);
         const auto failure =
-            play_check(backend_, judged_.lets == Lets::replicas ? redis::Role::replica : redis::Role::master,
-                       knows_login ? &upstream_->redis : nullptr);
+            play_check(backend_, judged_.lets == Lets::replicas ? redis::Role::replica : redis::Role::master, upstream_,
+                       knows_login);
         if (failure && std::ranges::any_of(backend_.servers, &HaproxyServer::check))
             add("HAPROXY_CHECK_FAILS", Severity::critical, failure->line,
                 fmt::format("the check of {} can never succeed, so no client gets through", title()), failure->cause,
@@ -119,19 +122,17 @@ class Judge {
             add("HAPROXY_EXTERNAL_CHECK", Severity::info, backend_.external_check,
                 fmt::format("it is unknown which servers the check of {} accepts", title()),
                 "an external program decides, and redisctl does not read it",
-                "tcp-check can ask for the role itself: " + Hint("haproxy generate"));
+                "tcp-check can check the role itself: " + Hint("haproxy generate"));
         if (judged_.lets != Lets::all || alone() || judged_.for_reads) return;
-        const size_t line = backend_.redis_check  ? backend_.redis_check
-                            : backend_.tcp_check  ? backend_.tcp_check
-                            : backend_.http_check ? backend_.http_check
-                                                  : backend_.line;
+        // At most one of these options is set.
+        const size_t option = std::max({backend_.redis_check, backend_.tcp_check, backend_.http_check});
         const char* cause = backend_.redis_check ? "option redis-check sends PING, which every replica answers"
                             : backend_.tcp_check && backend_.steps.empty()
-                                ? "option tcp-check without send and expect asks only whether the port is open"
+                                ? "option tcp-check without send and expect only checks that the port is open"
                             : backend_.tcp_check  ? "its check does not look for role:master"
                             : backend_.http_check ? "its check uses another protocol"
-                                                  : "without option tcp-check no server is asked for its role";
-        add("HAPROXY_NO_ROLE_CHECK", Severity::critical, line,
+                                                  : "without option tcp-check the role is not checked";
+        add("HAPROXY_NO_ROLE_CHECK", Severity::critical, option != 0 ? option : backend_.line,
             fmt::format("{} sends clients to any of its {} servers, but only one of them accepts writes", title(),
                         count_of_servers()),
             cause,
@@ -146,11 +147,11 @@ class Judge {
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
                     fmt::format("server {} of {} is never checked, so it counts as up whatever its role is",
                                 server.name, title()),
-                    "the word check is missing, here and in default-server",
+                    "the check keyword is missing, both here and in default-server",
                     fmt::format("server {} … check", server.name), server.name);
             else if (asks() && server.port && server.check_port.value_or(*server.port) != *server.port)
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
-                    fmt::format("server {} of {} is judged by the role of another process", server.name, title()),
+                    fmt::format("server {} of {} is checked by the role of a different process", server.name, title()),
                     fmt::format("its check goes to port {}", *server.check_port), "remove `port` from the server",
                     server.name);
     }
@@ -195,8 +196,8 @@ class Judge {
             const Millis patience = server.until_down() + (server.fall - 1) * server.inter;
             if (!server.check || !checked_by_tls(server) || patience >= kSlow) continue;
             add("HAPROXY_TLS_TIMEOUT", Severity::warning, server.line,
-                fmt::format("{} takes a server for down that is busy for {}", title(), seconds(patience)),
-                "the TLS handshake of a check must end within inter, whatever timeout check says", good_timing(server));
+                fmt::format("{} marks a server as down when it is busy for {}", title(), seconds(patience)),
+                "the TLS handshake of a check must end within inter, regardless of timeout check", good_timing(server));
             return;
         }
     }
@@ -221,12 +222,14 @@ class Judge {
             if (!server.shutdown_sessions) {
                 // A Sentinel ends them with its REPLICAOF, some ten seconds after the switch.
                 const bool ended = upstream_ && !upstream_->sentinels.empty();
+                const char* message =
+                    !writes() ? "after a switch the clients of {} stay connected to the old replica"
+                    : ended   ? "after a switch the clients of {} stay connected to the old master until the Sentinels "
+                                "close their connections, and their writes until then are lost"
+                            : "after a switch the clients of {} stay connected to the old master, and all their writes "
+                              "get READONLY";
                 add("HAPROXY_SESSIONS_STAY", writes() && !ended ? Severity::critical : Severity::warning, server.line,
-                    fmt::format("after a switch the clients of {} stay connected to the old {}", title(),
-                                !writes() ? "replica"
-                                : ended   ? "master until the Sentinels close their connections, and what they write "
-                                            "until then is lost"
-                                          : "master, and every write of theirs gets READONLY"),
+                    fmt::format(fmt::runtime(message), title()),
                     "by default HAProxy leaves connections open when a server goes down",
                     "default-server on-marked-down shutdown-sessions");
                 return;
@@ -242,7 +245,7 @@ class Judge {
                             title(), judged_.lets == Lets::master ? "master" : "replica",
                             backend_.check_timeout ? "timeout check " + seconds(backend_.check_timeout->time)
                                                    : std::string("the interval, because there is no timeout check")),
-                "the expected text never comes, and the server keeps the connection open",
+                "the expected text never arrives, and the server keeps the connection open",
                 "send QUIT together with INFO: tcp-check send \"INFO replication\\r\\nQUIT\\r\\n\"");
         for (const HaproxyServer& server : backend_.servers) {
             // Each check that fails goes on until its own time is over.
@@ -269,17 +272,17 @@ class Judge {
             if (server.resolvers.empty()) {
                 add("HAPROXY_NO_RESOLVERS", pod ? Severity::critical : Severity::warning, server.line,
                     fmt::format("{} resolves {} only once, when it starts", title(), server.host),
-                    pod ? "a pod has another IP when it is created again, and HAProxy does not start while it cannot "
-                          "resolve a name"
+                    pod ? "a pod gets a new IP when it is recreated, and HAProxy does not start if it cannot resolve a "
+                          "name"
                         : "it notices a changed address only after a reload",
                     pod ? "resolvers kubernetes\n    parse-resolv-conf\ndefault-server resolvers kubernetes init-addr "
                           "none"
-                        : "a section resolvers, and default-server resolvers NAME init-addr none");
+                        : "add a resolvers section, and default-server resolvers NAME init-addr none");
                 return;
             }
             if (!contains(server.init_addr, "none")) {
                 add("HAPROXY_INIT_ADDR", Severity::warning, server.line,
-                    fmt::format("HAProxy does not start while it cannot resolve {}", server.host),
+                    fmt::format("HAProxy does not start if it cannot resolve {}", server.host),
                     "init-addr does not end with none", "default-server init-addr none");
                 return;
             }
@@ -300,7 +303,7 @@ class Judge {
                     fmt::format("server {} of {} is not a node of {}", server.name, title(),
                                 printable(upstream_->full_name())),
                     fmt::format("no node has the address {}", printable(address_text(server))),
-                    "remove the server, or name the right one; to see the addresses: " + Hint("pods"), server.name);
+                    "remove the server, or correct its address; to see the addresses: " + Hint("pods"), server.name);
         }
         // A frontend can choose among backends of one server each. The first of them reports for all.
         for (const HaproxyJudged& other : all_) {
@@ -332,7 +335,7 @@ class Judge {
             if (timeout && timeout->time > Millis(0) && timeout->time <= kShortIdle) {
                 add("HAPROXY_SHORT_TIMEOUT", Severity::info, timeout->line,
                     fmt::format("{} closes idle connections after {}", title(), seconds(timeout->time)),
-                    "pools and subscribers are idle for longer",
+                    "connection pools and subscribers stay idle for longer",
                     tunnel ? "timeout tunnel 1h" : "timeout client 1h\ntimeout server 1h");
                 return;
             }
@@ -345,28 +348,9 @@ class Judge {
     std::vector<HaproxyProblem>& problems_;
 };
 
-}  // namespace
-
-std::string_view lets_name(Lets lets) {
-    switch (lets) {
-        case Lets::master:
-            return "master";
-        case Lets::replicas:
-            return "replicas";
-        case Lets::all:
-            return "all";
-        case Lets::none:
-            return "none";
-        case Lets::unknown:
-            return "unknown";
-    }
-    return "unknown";
-}
-
-namespace {
-
 // A pool for reads is open to all on purpose, where another backend leads writes to the master among the same servers.
-bool has_writes_beside(const HaproxyBackend& backend, const std::vector<HaproxyBackend>& all) {
+bool has_writes_beside(const HaproxyBackend& backend, const std::vector<HaproxyBackend>& all,
+                       const std::optional<Upstream>& upstream) {
     const auto shares = [&](const HaproxyBackend& other) {
         return std::ranges::any_of(other.servers, [&](const HaproxyServer& server) {
             return std::ranges::any_of(backend.servers, [&](const HaproxyServer& own) {
@@ -374,18 +358,23 @@ bool has_writes_beside(const HaproxyBackend& backend, const std::vector<HaproxyB
             });
         });
     };
-    return lets_of(backend) == Lets::all && std::ranges::any_of(all, [&](const HaproxyBackend& other) {
-               return &other != &backend && other.used && lets_of(other) == Lets::master && shares(other);
+    return lets_of(backend, upstream) == Lets::all && std::ranges::any_of(all, [&](const HaproxyBackend& other) {
+               return &other != &backend && other.used && lets_of(other, upstream) == Lets::master && shares(other);
            });
 }
 
 }  // namespace
 
+std::string_view lets_name(Lets lets) {
+    constexpr std::array names{"master", "replicas", "all", "none", "unknown"};
+    return names.at(static_cast<size_t>(lets));
+}
+
 HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const std::optional<Upstream>& upstream) {
     HaproxyVerdict verdict;
     for (const HaproxyBackend& backend : backends) {
         if (!backend.used || !leads_to_redis(backend, upstream)) continue;
-        HaproxyJudged judged{&backend, lets_of(backend), {}, has_writes_beside(backend, backends)};
+        HaproxyJudged judged{&backend, lets_of(backend, upstream), {}, has_writes_beside(backend, backends, upstream)};
         for (const HaproxyServer& server : backend.servers)
             judged.nodes.push_back(upstream ? node_of(server, *upstream) : std::string());
         verdict.backends.push_back(std::move(judged));
@@ -394,10 +383,9 @@ HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const 
     if (verdict.backends.empty())
         verdict.problems.push_back(
             {"HAPROXY_NO_BACKEND", Severity::critical, backends.empty() ? 1 : backends.front().line, "", "",
-             "no backend of the file leads to Redis",
-             "no backend has a server on a port of Redis, or a check for Redis", Hint("haproxy generate")});
-    std::stable_sort(verdict.problems.begin(), verdict.problems.end(),
-                     [](const HaproxyProblem& a, const HaproxyProblem& b) { return a.line < b.line; });
+             "the file has no Redis backend", "no backend has a server on a Redis port, or a Redis health check",
+             Hint("haproxy generate")});
+    std::ranges::stable_sort(verdict.problems, {}, &HaproxyProblem::line);
     return verdict;
 }
 

@@ -1,9 +1,9 @@
 #include "client_config/settings.h"
 
-#include "base/text.h"
 #include "client_config/settings_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -22,23 +22,16 @@ struct Library {
     std::string_view retry_hint;  // empty: its settings retry a write that a switch interrupted
 };
 
-std::string only_uris(const Access& access) {
-    std::string out;
-    for (const std::string& uri : uris_of(access)) out += uri + '\n';
-    return out;
-}
-
-std::string only_read_uris(const Access& access) {
-    std::string out;
-    for (const std::string& uri : read_uris_of(access)) out += uri + '\n';
-    return out;
+template <auto uris>
+std::string uri_lines(const Access& access) {
+    return fmt::format("{}\n", fmt::join(uris(access), "\n"));
 }
 
 constexpr std::string_view kNameTheLibrary =
-    "for settings that do this, name your library with --for: redis-py, celery, lettuce, go-redis or ioredis";
+    "for settings that do this, specify your library with --for: redis-py, celery, lettuce, go-redis or ioredis";
 
 constexpr std::array<Library, 8> kLibraries{
-    {{"uri", only_uris, only_read_uris, false, kNameTheLibrary},
+    {{"uri", uri_lines<uris_of>, uri_lines<read_uris_of>, false, kNameTheLibrary},
      {"env", env_text, env_reads, false, kNameTheLibrary},
      {"redis-py", redis_py_text, redis_py_reads, true, ""},
      {"celery", celery_text, nullptr, false, ""},
@@ -54,9 +47,7 @@ const Library& library_called(std::string_view name) {
 }
 
 Password password_of(const Credential& credential, const std::string& variable, bool shown) {
-    Password password;
-    password.used = credential.login.has_value();
-    password.variable = variable;
+    Password password{credential.login.has_value(), variable, {}};
     if (password.used && shown && credential.read) password.shown = credential.login->password;
     return password;
 }
@@ -146,7 +137,7 @@ class Findings {
         if (upstream_.in_kubernetes() && !upstream_.outside &&
             (reads ? !access.replicas.empty() : access.way != Way::none))
             add(Severity::info, "CLIENTS_INSIDE_ONLY", "these addresses work only inside the cluster",
-                "for those that lead in from outside: " + Hint("uri", "--outside"));
+                "for external addresses: " + Hint("uri", "--outside"));
         return std::move(findings_);
     }
 
@@ -157,8 +148,7 @@ class Findings {
     }
 
     void shut_in(std::string_view whom) {
-        add(Severity::warning, "CLIENTS_NO_WAY_IN",
-            fmt::format("no Service leads from outside the cluster to {}", whom),
+        add(Severity::warning, "CLIENTS_NO_WAY_IN", fmt::format("no Service exposes {} outside the cluster", whom),
             "for HAProxy, whose Service needs the type LoadBalancer: " + Hint("haproxy generate"));
     }
 
@@ -167,13 +157,14 @@ class Findings {
             shut_in("the replicas");
         else if (access.replicas.empty())
             add(Severity::warning, "CLIENTS_NO_REPLICA",
-                "no replica has a link to the master: there is none to read from", Hint("replication-info"));
+                "no replica is connected to the master, so there is none to read from", Hint("replication-info"));
         const bool follows = access.way == Way::sentinel && library.sentinels_reads;
         const bool by_service = upstream_.replica_service && upstream_.replica_service->leads_there;
         if (!access.replicas.empty() && !by_service && !follows)
             add(Severity::warning, "CLIENTS_FOLLOW_NO_SWITCH",
-                "these are the replicas of now: after a failover one of them is the master, and another one is missing",
-                "for a port that always leads to the replicas: " + Hint("haproxy generate"));
+                "these are the current replicas: after a failover one of them is the master, and another one is "
+                "missing",
+                "for a port that always routes to the replicas: " + Hint("haproxy generate"));
     }
 
     void reaching(const Access& access) {
@@ -205,7 +196,7 @@ class Findings {
         const UpstreamNode* master = master_of(upstream_);
         if (access.way == Way::host && master && !master->stays)
             add(Severity::warning, "CLIENTS_POD_IP",
-                fmt::format("{} is a pod IP, which changes when the pod is created again", access.writes.host),
+                fmt::format("{} is a pod IP, which changes when the pod is recreated", access.writes.host),
                 "use a Service that selects the master");
     }
 
@@ -227,9 +218,10 @@ class Findings {
     void certificate(const Access& access, bool reads) {
         if (const std::string host = uncertified(access, reads); !host.empty())
             add(Severity::warning, "CLIENTS_CERTIFICATE_NAME",
-                fmt::format("the servers' certificate does not have the name {}: clients that verify it refuse it",
-                            host),
-                "issue a certificate that has this name too");
+                fmt::format(
+                    "the servers' certificate does not include the name {}: clients that verify it will reject it",
+                    host),
+                "issue a certificate that includes this name");
     }
 
     void sentinels(const Access& access) {
@@ -237,25 +229,20 @@ class Findings {
             add(Severity::warning, "CLIENTS_SENTINEL_OPEN",
                 "Redis has a password, but the Sentinels need none: everyone who can connect to them can switch the "
                 "master",
-                "set requirepass in every sentinel.conf; until then clients must send the Sentinels no password");
+                "set requirepass in every sentinel.conf; until then clients must not send a password to the Sentinels");
         if (upstream_.sentinels_miss_master)
             add(Severity::warning, "CLIENTS_SENTINEL_BLIND",
-                "a Sentinel considers the master down, although it answers: it may lack the password",
+                "a Sentinel marks the master as down, although it responds: it may lack the password",
                 fmt::format("run SENTINEL SET {} auth-pass PASSWORD on every Sentinel", access.master_name));
         if (!upstream_.sentinel_service && upstream_.known_sentinels > static_cast<int64_t>(access.sentinels.size()))
             add(Severity::warning, "CLIENTS_FEW_SENTINELS",
                 fmt::format("only {1} of {0} Sentinels are listed: clients cannot find the master if those are down",
                             upstream_.known_sentinels, access.sentinels.size()),
-                "name the others with --sentinel HOST:PORT");
-        if (!upstream_.sentinel_service)
-            for (const UpstreamNode& node : upstream_.sentinels)
-                if (!node.stays) {
-                    add(Severity::warning, "CLIENTS_POD_IP",
-                        "the Sentinels have no Service, and the IPs of their pods change when the pods are created "
-                        "again",
-                        "create a Service for port 26379 of the Sentinels");
-                    break;
-                }
+                "specify the others with --sentinel HOST:PORT");
+        if (!upstream_.sentinel_service && !std::ranges::all_of(upstream_.sentinels, &UpstreamNode::stays))
+            add(Severity::warning, "CLIENTS_POD_IP",
+                "the Sentinels have no Service, and the IPs of their pods change when the pods are recreated",
+                "create a Service for port 26379 of the Sentinels");
     }
 
     const Upstream& upstream_;
@@ -265,17 +252,8 @@ class Findings {
 }  // namespace
 
 std::string_view way_name(Way way) {
-    switch (way) {
-        case Way::none:
-            return "none";
-        case Way::sentinel:
-            return "sentinel";
-        case Way::service:
-            return "service";
-        case Way::host:
-            return "host";
-    }
-    return "none";
+    constexpr std::array names{"none", "sentinel", "service", "host"};
+    return names.at(static_cast<size_t>(way));
 }
 
 const std::vector<std::string>& client_libraries() {

@@ -18,6 +18,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -87,7 +88,7 @@ class Drill {
         TRY_ASSIGN(plan.checks, guards(facts, options_.overrides));
         const changes::Proposal proposal{
             .what = "the drill",
-            .consent = {fmt::format("Clients of {} will lose their master for a while. ", picture().name)},
+            .consent = {fmt::format("Clients of {} will temporarily lose their master. ", picture().name)},
             .about = fmt::format("{} {}", fault_name(options_.fault), master().name)};
         TRY_ASSIGN(const changes::Ended ended, change_.run(std::move(plan), proposal, tasks()));
         if (!ended) return std::nullopt;
@@ -97,7 +98,7 @@ class Drill {
         expect(options_.expected, report_);
         compare(report_, read_all(context_.environment()));
         if (const Result<void> saved = save(context_.environment(), report_); !saved)
-            context_.messages().note("the report is not kept: " + saved.error().message);
+            context_.messages().note("cannot save the report: " + saved.error().message);
         return std::move(report_);
     }
 
@@ -121,19 +122,17 @@ class Drill {
         return all;
     }
 
-    Report begin_report() const {
-        Report report;
-        report.id = change_.id();
-        report.fault = fault_name(options_.fault);
-        report.instance = picture().name;
-        report.ns = picture().ns;
-        report.context = context_.kube_context();
-        report.at = rfc3339_now();
-        report.nodes = static_cast<int64_t>(instance().nodes.size());
-        report.sentinels = static_cast<int64_t>(instance().sentinels.size());
+    void begin_report() {
+        report_.id = change_.id();
+        report_.fault = fault_name(options_.fault);
+        report_.instance = picture().name;
+        report_.ns = picture().ns;
+        report_.context = context_.kube_context();
+        report_.at = rfc3339_now();
+        report_.nodes = static_cast<int64_t>(instance().nodes.size());
+        report_.sentinels = static_cast<int64_t>(instance().sentinels.size());
         for (const fleet::Node& node : instance().nodes)
-            if (node.pod.empty()) report.hosts.push_back(node.name);
-        return report;
+            if (node.pod.empty()) report_.hosts.push_back(node.name);
     }
 
     void make_clients() {
@@ -165,15 +164,12 @@ class Drill {
         }
         for (const Way& way : ways)
             for (const Client::Does does : {Client::Does::writes, Client::Does::reads})
-                clients_.push_back(std::make_unique<Client>(context_, *whereabouts_, way, does, prefix_of(way.name)));
-    }
-
-    std::string prefix_of(const std::string& client) const {
-        return fmt::format("redisctl:drill:{}:{}", change_.id(), client);
+                clients_.push_back(std::make_unique<Client>(
+                    context_, *whereabouts_, way, does, fmt::format("redisctl:drill:{}:{}", change_.id(), way.name)));
     }
 
     Result<void> baseline(changes::TaskRun& run) {
-        report_ = begin_report();
+        begin_report();
         report_.remedies = remedies_for(context_, subject_, options_);
         whereabouts_.emplace(context_, instance(), picture());
         make_clients();
@@ -183,9 +179,9 @@ class Drill {
         TRY(fault_.emplace(context_, options_, times_, instance(), master(), run).prepare());
         if (context_.dialer().forwards(master()))
             context_.messages().note(
-                "a port-forward hides for up to 0.5 s that a connection was closed: for exact times run the drill in "
+                "a port-forward reports a closed connection up to 0.5 s late: for exact times, run the drill inside "
                 "the cluster");
-        context_.messages().progress("clients write and read: the baseline");
+        context_.messages().progress("measuring the baseline");
         TRY(context_.loop().pause(Deadline::after(times_.baseline)));
         return all_are_answered();
     }
@@ -207,7 +203,7 @@ class Drill {
             // A pause cannot be ended.
             return options_.fault != Fault::hang && since && SteadyClock::now() - *since > times_.give_up;
         };
-        context_.messages().progress("watching what happens");
+        context_.messages().progress("observing the fault");
         Result<void> watched = fault_->last(gives_up);
         has_fault_ = watched || watched.error().code != ErrorCode::refused;
         if (!has_fault_) return watched;
@@ -221,7 +217,7 @@ class Drill {
     Result<void> settle(changes::TaskRun&) {
         if (!has_fault_ || !report_.ended_early.empty()) return {};
         fault_->end();
-        context_.messages().progress("watching the old master come back");
+        context_.messages().progress("observing the recovery of the old master");
         if (!context_.loop().pause(Deadline::after(times_.settle))) report_.ended_early = "it was interrupted";
         return {};
     }
@@ -268,7 +264,7 @@ class Drill {
         std::string why;
         for (const auto& [word, times] : (*silent)->answers().refusals) why += (why.empty() ? "" : ", ") + word;
         return fail(ErrorCode::refused,
-                    fmt::format("the client '{}' gets no answer, so the drill did not begin", (*silent)->way().name),
+                    fmt::format("the drill did not start: client '{}' gets no successful reply", (*silent)->way().name),
                     why, Hint("status"));
     }
 
@@ -292,19 +288,8 @@ class Drill {
 }  // namespace
 
 std::string_view fault_name(Fault fault) {
-    switch (fault) {
-        case Fault::kill:
-            return "kill";
-        case Fault::stop:
-            return "stop";
-        case Fault::hang:
-            return "hang";
-        case Fault::isolate:
-            return "isolate";
-        case Fault::switchover:
-            return "switch";
-    }
-    return {};
+    constexpr std::array names{"kill", "stop", "hang", "isolate", "switch"};
+    return names.at(static_cast<size_t>(fault));
 }
 
 Result<std::optional<Report>> run(Context& context, const Options& options, changes::ChangeObserver& observer) {

@@ -1,8 +1,6 @@
 #include "drill/isolation.h"
 
 #include "base/interrupt.h"
-#include "base/json_values.h"
-#include "base/text.h"
 #include "kube/changes.h"
 #include "kube/helper_job.h"
 #include "kube/network_policy.h"
@@ -41,9 +39,14 @@ json not_in(const char* label, const std::set<std::string>& values) {
     return {{"key", label}, {"operator", "NotIn"}, {"values", values}};
 }
 
-// All pods but these, in all namespaces, and every address outside the cluster. Some networks match an ipBlock against
-// pods too, so it excepts their IPs.
-json rules(const char* side, const json& kept_out, const std::set<std::string>& ips) {
+Error by_commands(std::string message, std::string cause) {
+    return {ErrorCode::refused, std::move(message), std::move(cause),
+            "isolate it with your own commands: --fault-command COMMAND --undo-command COMMAND", "NOT_ISOLATED"};
+}
+
+}  // namespace
+
+json isolation_spec(const std::string& pod, const json& kept_out, const std::set<std::string>& ips) {
     json peers =
         json::array({{{"namespaceSelector", json::object()}, {"podSelector", {{"matchExpressions", kept_out}}}}});
     for (const bool is_v6 : {false, true}) {
@@ -53,15 +56,11 @@ json rules(const char* side, const json& kept_out, const std::set<std::string>& 
                 excepted.push_back(ip + (is_v6 ? "/128" : "/32"));
         peers.push_back({{"ipBlock", {{"cidr", is_v6 ? "::/0" : "0.0.0.0/0"}, {"except", excepted}}}});
     }
-    return json::array({{{side, peers}}});
+    return {{"podSelector", {{"matchLabels", {{pod_name, pod}}}}},
+            {"policyTypes", {"Ingress", "Egress"}},
+            {"ingress", json::array({{{"from", peers}}})},
+            {"egress", json::array({{{"to", peers}}})}};
 }
-
-Error by_commands(std::string message, std::string cause) {
-    return {ErrorCode::refused, std::move(message), std::move(cause),
-            "cut it off by commands of yours: --fault-command COMMAND --undo-command COMMAND", "NOT_ISOLATED"};
-}
-
-}  // namespace
 
 Isolation::Isolation(Context& context, const fleet::Instance& instance, const fleet::Node& master,
                      const std::string& operation)
@@ -81,15 +80,16 @@ Result<void> Isolation::check_others() const {
     TRY_ASSIGN(const auto found, kube::parse_network_policies(body));
     const kube::Pod* to = pod_of(instance_, master_);
     if (to == nullptr || !to->meta.labels.contains(pod_name))
-        return fail(by_commands(fmt::format("{} cannot be cut off by a NetworkPolicy", master_.name),
-                                "its pod belongs to no StatefulSet, and has no label of its own"));
+        return fail(by_commands(fmt::format("cannot isolate {} with a NetworkPolicy", master_.name),
+                                "its pod is not part of a StatefulSet, so it has no unique label"));
     for (const kube::NetworkPolicy& one : found.items) {
         if (!one.ingress || !one.pods.selects(to->meta.labels)) continue;
         for (const kube::Pod* from : instance_.pods)
             if (from != to && kube::reach({one}, *from, *to, master_.address.port).reach != kube::Reach::denied)
-                return fail(by_commands(fmt::format("{} cannot be cut off by a NetworkPolicy", master_.name),
-                                        fmt::format("NetworkPolicy {} lets {} through, and policies only ever allow",
-                                                    one.meta.name, from->meta.name)));
+                return fail(
+                    by_commands(fmt::format("cannot isolate {} with a NetworkPolicy", master_.name),
+                                fmt::format("NetworkPolicy {} allows traffic from {}, and no other policy can deny it",
+                                            one.meta.name, from->meta.name)));
     }
     return {};
 }
@@ -110,7 +110,7 @@ Result<void> Isolation::prepare(Millis needed) {
                                                {"imagePullPolicy", "IfNotPresent"},
                                                {"command", {"sleep", std::to_string(job.seconds)}},
                                                {"readinessProbe", probe}});
-    context_.messages().progress("trying whether the network obeys NetworkPolicies");
+    context_.messages().progress("checking whether the network enforces NetworkPolicies");
     TRY_ASSIGN(const std::string made, kube::create_object(*context_.client(), kube::helper_jobs, instance_.ns, name_,
                                                            object.dump(), Deadline::after(asked_in)));
     TRY_ASSIGN(const kube::Meta meta, kube::parse_meta(made));
@@ -121,7 +121,7 @@ Result<void> Isolation::prepare(Millis needed) {
     Result<void> kept_out = await_reach(false, obeyed_in);
     if (!kept_out && kept_out.error().code == ErrorCode::timeout)
         return fail(by_commands("the cluster's network ignores NetworkPolicies",
-                                fmt::format("a pod that one keeps from {} still reached it after {} s", master_.name,
+                                fmt::format("a pod blocked by a test policy still reached {} after {} s", master_.name,
                                             obeyed_in.count() / 1000)));
     return kept_out;
 }
@@ -134,11 +134,7 @@ Result<void> Isolation::make_policy() {
                        {{"name", name_},
                         {"labels", {{"app.kubernetes.io/managed-by", "redisctl"}}},
                         {"ownerReferences", json::array({kube::owned_by_job(name_, job_)})}}},
-                      {"spec",
-                       {{"podSelector", {{"matchLabels", {{pod_name, master_.pod}}}}},
-                        {"policyTypes", {"Ingress", "Egress"}},
-                        {"ingress", rules("from", kept_out, {helper_ip_})},
-                        {"egress", rules("to", kept_out, {helper_ip_})}}}};
+                      {"spec", isolation_spec(master_.pod, kept_out, {helper_ip_})}};
     TRY_ASSIGN(const std::string made,
                kube::create_object(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
                                    policy.dump(), Deadline::after(asked_in)));
@@ -159,8 +155,8 @@ Result<void> Isolation::await_reach(bool reaches, Millis in) {
         if (!found.items.empty()) helper_ip_ = found.items.front().ip;
         if (!found.items.empty() && found.items.front().ready == reaches) return {};
         if (deadline.passed())
-            return fail(ErrorCode::timeout, fmt::format("the helper pod {} does not reach {}", name_, master_.name),
-                        found.items.empty() ? "it was not made" : "it is " + found.items.front().phase,
+            return fail(ErrorCode::timeout, fmt::format("the helper pod {} cannot reach {}", name_, master_.name),
+                        found.items.empty() ? "it was not created" : "it is " + found.items.front().phase,
                         Hint::kubectl("describe job", name_, "-n", instance_.ns));
         TRY(context_.loop().pause(Deadline::after(asked_again_in).earlier(deadline)));
     }
@@ -184,10 +180,11 @@ Result<void> Isolation::begin(Millis lasts) {
     json kept_out = json::array({not_in(kube::helper_label, {operation_})});
     if (!names.empty()) kept_out.push_back(not_in(pod_name, names));
     if (!hashes.empty()) kept_out.push_back(not_in(template_hash, hashes));
+    const json spec = isolation_spec(master_.pod, kept_out, ips);
     TRY(kube::guarded_patch(*context_.client(), kube::resource::network_policies, instance_.ns, name_,
                             {{"test", "/metadata/uid", kube::json_text(policy_)},
-                             {"replace", "/spec/ingress", rules("from", kept_out, ips).dump()},
-                             {"replace", "/spec/egress", rules("to", kept_out, ips).dump()}},
+                             {"replace", "/spec/ingress", spec["ingress"].dump()},
+                             {"replace", "/spec/egress", spec["egress"].dump()}},
                             Deadline::after(asked_in)));
     return {};
 }
@@ -227,10 +224,8 @@ Isolation::~Isolation() {
         if (!gone && gone.error().code != ErrorCode::not_found)
             context_.messages().error(
                 {ErrorCode::conflict,
-                 fmt::format("{} {} could not be deleted; Kubernetes does it within minutes", resource->plural, name_),
-                 gone.error().message,
-                 Hint::kubectl("delete", resource->plural, name_, "-n", instance_.ns),
-                 {}});
+                 fmt::format("cannot delete {} {}; Kubernetes will delete it within minutes", resource->plural, name_),
+                 gone.error().message, Hint::kubectl("delete", resource->plural, name_, "-n", instance_.ns), ""});
     }
 }
 

@@ -11,20 +11,12 @@ namespace {
 
 constexpr Millis shortest_baseline{1'000}, longest_drill{30 * 60'000}, held_longer{15'000}, given_longer{60'000};
 
-std::string what_happens(Fault fault, const std::string& master) {
-    switch (fault) {
-        case Fault::kill:
-            return fmt::format("Kill {}", master);
-        case Fault::stop:
-            return fmt::format("Stop {} as it is usually stopped", master);
-        case Fault::hang:
-            return fmt::format("Let {} answer nobody; nothing can end that early", master);
-        case Fault::isolate:
-            return fmt::format("Cut {} off from its replicas and Sentinels, while applications still reach it", master);
-        case Fault::switchover:
-            return fmt::format("Switch from {} to a replica", master);
-    }
-    return {};
+std::string describe_fault(Fault fault, const std::string& master) {
+    if (fault == Fault::kill) return fmt::format("Kill {}.", master);
+    if (fault == Fault::stop) return fmt::format("Shut {} down gracefully.", master);
+    if (fault == Fault::hang) return fmt::format("Freeze {}; the pause cannot be ended early.", master);
+    if (fault == Fault::switchover) return fmt::format("Switch from {} to a replica.", master);
+    return fmt::format("Isolate {} from its replicas and Sentinels; applications can still reach it.", master);
 }
 
 std::string command_of(const Options& options, const fleet::Node& master, Millis hold) {
@@ -48,28 +40,28 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
     const Times times{options.baseline, options.hold.value_or(hold), options.settle,
                       std::min(options.give_up.value_or(down_after + given_longer), longest_drill)};
     if (times.baseline < shortest_baseline)
-        return fail(ErrorCode::usage, "--baseline must be at least 1s", "it tells how clients fare without a fault",
+        return fail(ErrorCode::usage, "--baseline must be at least 1s", "it measures the clients without a fault",
                     Hint::again("--baseline", "10s"));
     // Each by itself first: their sum may not fit.
     if (std::max({times.baseline, times.hold, times.settle}) > longest_drill || times.whole() > longest_drill)
-        return fail(ErrorCode::usage, "a drill takes at most 30 minutes: --baseline, --hold and --settle together",
-                    "its keys live for an hour, and would be missed at the end");
+        return fail(ErrorCode::usage, "--baseline, --hold and --settle must add up to at most 30 minutes",
+                    "the drill's keys expire after an hour and would count as lost");
     return times;
 }
 
 Result<void> check_commands(const Options& options, bool in_kubernetes) {
     if (!options.fault_command.empty() && options.undo_command.empty())
-        return fail(ErrorCode::usage, "--undo-command is missing", "it ends what --fault-command does");
+        return fail(ErrorCode::usage, "--undo-command is missing", "it reverts --fault-command");
     if (options.fault == Fault::kill && !in_kubernetes && options.fault_command.empty())
-        return fail(ErrorCode::usage, "a process on a plain host is killed by a command of yours", {},
+        return fail(ErrorCode::usage, "killing a process on a plain host requires --fault-command", {},
                     "--fault-command 'ssh db1 systemctl kill -s KILL redis' --undo-command 'ssh db1 systemctl "
                     "start redis'");
     if (options.fault == Fault::stop && !in_kubernetes && options.undo_command.empty())
-        return fail(ErrorCode::usage, "--undo-command is missing", "nothing would start the master again",
+        return fail(ErrorCode::usage, "--undo-command is missing", "the master would not be restarted",
                     "--undo-command 'ssh db1 systemctl start redis', or --undo-command true where systemd restarts it");
     if (options.fault == Fault::isolate && !in_kubernetes && options.fault_command.empty())
         return fail(
-            ErrorCode::usage, "a plain host is cut off by a command of yours", {},
+            ErrorCode::usage, "isolating a plain host requires --fault-command", {},
             "--fault-command 'ssh db1 nft -f cut-off.nft' --undo-command 'ssh db1 nft delete table inet drill'");
     return {};
 }
@@ -78,29 +70,26 @@ std::vector<changes::Task> steps_of(const Options& options, const fleet::Node& m
     const Millis hold = times.hold;
     std::vector<changes::Task> steps{
         {"baseline",
-         fmt::format("Let clients write and read for {} s, as applications do.", times.baseline.count() / 1000),
-         {"SET redisctl:drill:…, GET: 100 of each in a second and client"}}};
-    steps.push_back({"fault",
-                     fmt::format("{}.", what_happens(options.fault, master.name)),
-                     {command_of(options, master, hold)},
-                     master.name,
-                     changes::Task::Kind::changes,
-                     true});
+         fmt::format("Measure the baseline: test clients write and read for {} s.", times.baseline.count() / 1000),
+         {"SET redisctl:drill:…, GET: 100 of each per second and client"}}};
+    steps.push_back({"fault", describe_fault(options.fault, master.name),
+                     std::vector{command_of(options, master, hold)}, master.name, changes::Task::Kind::changes, true});
     if (hold > Millis(0)) {
         const bool undone = !options.undo_command.empty();
         // A pod comes back when Kubernetes has started it, a stopped server when somebody does.
         const bool ends = undone || options.fault == Fault::hang || options.fault == Fault::isolate;
         steps.push_back({"hold",
-                         fmt::format("Watch for {} s{}.", hold.count() / 1000, ends ? "; then the fault ends" : ""),
+                         ends ? fmt::format("Observe for {} s, then end the fault.", hold.count() / 1000)
+                              : fmt::format("Observe for {} s.", hold.count() / 1000),
                          undone                            ? std::vector{options.undo_command}
                          : options.fault == Fault::isolate ? std::vector<std::string>{"delete the NetworkPolicy"}
                                                            : std::vector<std::string>{}});
     }
     steps.push_back(
         {"settle",
-         fmt::format("Watch for another {} s, while the old master comes back.", times.settle.count() / 1000),
+         fmt::format("Observe for another {} s while the old master recovers.", times.settle.count() / 1000),
          {}});
-    steps.push_back({"count", "Look for every acknowledged write, and delete the keys of the drill.", {"MGET, DEL"}});
+    steps.push_back({"count", "Verify every acknowledged write, and delete the drill's keys.", {"MGET, DEL"}});
     return steps;
 }
 

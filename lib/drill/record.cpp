@@ -8,7 +8,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 
@@ -56,7 +55,7 @@ Report report_of(const nlohmann::json& json) {
     report.remedies = {text_at(remedies, "fence"), text_at(remedies, "save"), text_at(remedies, "follow"),
                        text_at(remedies, "pause")};
     for (const nlohmann::json& one : list_at(json, "clients")) {
-        Felt felt;
+        Felt& felt = report.clients.emplace_back();
         felt.client = text_at(one, "name");
         felt.writes_away_ms = number_at(one, "writesAwayMs");
         felt.reads_away_ms = number_at(one, "readsAwayMs");
@@ -67,7 +66,6 @@ Report report_of(const nlohmann::json& json) {
         if (const nlohmann::json& refusals = member(one, "refusals"); refusals.is_object())
             for (const auto& [word, times] : refusals.items())
                 if (times.is_number_integer()) felt.refusals[word] = times.get<int>();
-        report.clients.push_back(std::move(felt));
     }
     for (const nlohmann::json& one : list_at(json, "events"))
         report.happened.push_back({integer_at(one, "afterMs"), text_at(one, "what")});
@@ -190,12 +188,12 @@ void compare(Report& now, const std::vector<Report>& before) {
         if (felt.lost && then->lost &&
             ((*felt.lost == 0) != (*then->lost == 0) || differs(*felt.lost, *then->lost, chance_writes)))
             (*felt.lost > *then->lost ? now.worse : now.better)
-                .push_back(fmt::format("{}: {} writes lost, {} then", felt.client, *felt.lost, *then->lost));
+                .push_back(fmt::format("{}: {} writes lost, was {}", felt.client, *felt.lost, *then->lost));
         if (!felt.writes_away_ms || !then->writes_away_ms) continue;
         const int64_t away = *felt.writes_away_ms, was = *then->writes_away_ms;
         if (differs(away, was, chance_ms))
             (away > was ? now.worse : now.better)
-                .push_back(fmt::format("{}: no write for {}, {} then", felt.client, seconds(away), seconds(was)));
+                .push_back(fmt::format("{}: write downtime {}, was {}", felt.client, seconds(away), seconds(was)));
     }
 }
 

@@ -49,7 +49,7 @@ Result<Subject> find_subject(Context& context, const std::optional<Options>& opt
 }
 
 Result<Look> look_at_subject(Context& context) {
-    return look_at_one(context, "a drill is of exactly one");
+    return look_at_one(context, "a drill needs exactly one");
 }
 
 const fleet::Node* master_of(const Look& seen) {
@@ -59,11 +59,8 @@ const fleet::Node* master_of(const Look& seen) {
 }
 
 Error no_master(const topology::Picture& picture) {
-    return {ErrorCode::refused,
-            fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-            {},
-            Hint("status"),
-            "NO_MASTER"};
+    return {ErrorCode::refused, fmt::format("cannot determine the master of {}", picture.full_name()), "",
+            Hint("status"), "NO_MASTER"};
 }
 
 Result<redis::Value> ask_node(Context& context, const fleet::Node& node, redis::Request request) {

@@ -31,6 +31,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <memory>
 #include <utility>
@@ -44,19 +45,8 @@ using changes::Plan;
 using failover::Facts;
 
 std::string name_of(Verb verb) {
-    switch (verb) {
-        case Verb::start:
-            return start_command;
-        case Verb::move:
-            return switch_command;
-        case Verb::back:
-            return back_command;
-        case Verb::finish:
-            return finish_command;
-        case Verb::cancel:
-            break;
-    }
-    return cancel_command;
+    return std::array{start_command, switch_command, back_command, finish_command, cancel_command}.at(
+        static_cast<size_t>(verb));
 }
 
 class Migration {
@@ -83,25 +73,17 @@ class Migration {
         mark_new_hosts(facts, sides_,
                        history_.changes.empty() ? std::vector<std::string>() : history_.changes.front().plan.new_nodes);
         if (returned_ && verb_ != Verb::finish)
-            return not_now(fmt::format("{} has taken over, and {} is a master again that lacks the writes since",
-                                       sides_.target, sides_.source),
-                           "finish");
+            return not_now(
+                fmt::format("{} has taken over, but {} is a master again and lacks the writes since the switch",
+                            sides_.target, sides_.source),
+                "finish");
         // While both are masters the survey cannot know which one it is about.
         facts.master = returned_ ? sides_.target : sides_.master();
         TRY(failover::survey_logins(context_.fleet(), facts, Deadline::after(Millis(5'000))));
-        switch (verb_) {
-            case Verb::start:
-                return start();
-            case Verb::move:
-                return move(Stage::follows, sides_.source, sides_.target);
-            case Verb::back:
-                return move(Stage::moved, sides_.target, sides_.source);
-            case Verb::finish:
-                return finish();
-            case Verb::cancel:
-                break;
-        }
-        return cancel();
+        if (verb_ == Verb::start) return start();
+        if (verb_ == Verb::move) return move(Stage::follows, sides_.source, sides_.target);
+        if (verb_ == Verb::back) return move(Stage::moved, sides_.target, sides_.source);
+        return verb_ == Verb::finish ? finish() : cancel();
     }
 
   private:
@@ -115,15 +97,16 @@ class Migration {
         result_.replica = sides_.target;
         if (sides_.stage == Stage::follows) return await_data(change_.nothing_to_do());
         if (sides_.stage == Stage::moved)
-            return not_now(fmt::format("{} has taken over from {} already", sides_.target, sides_.source), "back");
+            return not_now(fmt::format("{} has already taken over from {}", sides_.target, sides_.source), "back");
         const Facts& facts = one_->facts;
         const bool translated = needs_translation(facts, sides_);
         if ((options_.relayed && is_led(facts, sides_.source)) ||
             ((options_.relayed || translated) && is_led(facts, sides_.target)))
             return change_.refuse(
-                {ErrorCode::refused, "a system of an operator cannot move through a relay",
-                 "the operator lets all of its nodes follow the other system, and the relay leads only one",
-                 options_.relayed ? "let the two systems reach each other, and omit --link"
+                {ErrorCode::refused, "an instance managed by an operator cannot be migrated through a relay",
+                 "the operator makes all its nodes replicate from the other instance, but the relay serves only one "
+                 "node",
+                 options_.relayed ? "allow direct connections between the two instances, and omit --link"
                                   : "stop the writers, and restore a backup there: " + Hint("backup rdb"),
                  "LED"});
         const failover::NodeFacts& target = *facts.find(sides_.target);
@@ -168,18 +151,16 @@ class Migration {
         const int64_t keys = redis::count_keys(target.info);
         if (keys > 0)
             plan.notes.push_back(
-                fmt::format("{} keys of {} are deleted, and no undo brings them back", keys, sides_.target));
+                fmt::format("{} on {} will be deleted; this cannot be undone", counted(keys, "key"), sides_.target));
         TRY_ASSIGN(changes::Ended started,
                    run_plan(std::move(plan), std::move(checks), "the start", keys > 0 ? keys_go() : ""));
-        if (started && translation && translation->error()) {
-            std::vector<Error>& errors = started->report.errors;
-            errors.insert(errors.begin(), *translation->error());
-        }
+        if (started && translation && translation->error())
+            started->report.errors.insert(started->report.errors.begin(), *translation->error());
         if (started && !started->report.steps.empty() && started->report.steps.back().id == "reached" &&
             started->report.steps.back().error)
             started->report.errors.front().hint =
-                (start_.door ? "the relay has to run meanwhile: "
-                             : "if no network leads there, redisctl can carry the replication: ") +
+                (start_.door ? "the relay must be running: "
+                             : "if there is no network route, redisctl can relay the replication traffic: ") +
                 sides_.line("relay");
         return await_data(std::move(started));
     }
@@ -199,7 +180,8 @@ class Migration {
             report.errors.push_back(copy.error());
             return started;
         }
-        started->achieved.push_back(*copy == Copy::complete ? sides_.target + " has all data" : "the copy goes on");
+        started->achieved.push_back(*copy == Copy::complete ? sides_.target + " has all data"
+                                                            : "the full resync continues");
         started->achieved.push_back("next: " + sides_.line(*copy == Copy::complete ? "switch" : "status"));
         return started;
     }
@@ -209,7 +191,8 @@ class Migration {
         result_.from = from;
         result_.to = to;
         if (sides_.stage == Stage::apart)
-            return not_now(fmt::format("{} does not follow {}", to, from), verb_ == Verb::back ? "status" : "start");
+            return not_now(fmt::format("{} does not replicate from {}", to, from),
+                           verb_ == Verb::back ? "status" : "start");
         if (sides_.stage != wanted) return change_.nothing_to_do();
         TRY_ASSIGN(const MoveInput input, move_input(from, to));
         Facts facts = one_->facts;
@@ -218,9 +201,10 @@ class Migration {
                    has_sentinel(input.councils.new_ones, sentinel.name);
         });
         const bool all_left_out = facts.sentinels.empty() && !one_->facts.sentinels.empty();
-        const std::string way_out = input.back ? fmt::format("{} lacks data: stay with {}", to, from)
+        const std::string way_out = input.back ? fmt::format("{} lacks data: keep using {}", to, from)
                                                : sides_.line("cancel") + "\n" + sides_.line("start");
         failover::SwitchOptions options = options_.of_switch;
+        options.probe = options.probe && replicates_own_keys();
         if (failover::watched_by_sentinels(facts)) options.engine = engine_beside_sentinels(facts, to, options);
         TRY_ASSIGN(std::vector<Check> checks, switch_checks(facts, to, options, input.lending, way_out));
         std::erase_if(checks, [&](const Check& check) {
@@ -266,14 +250,14 @@ class Migration {
         TRY_ASSIGN(input.routes, routes_to(node(to)));
         if (input.back)
             input.next = {"to try again: " + sides_.line("switch"),
-                          "to give the migration up: " + sides_.line("cancel")};
+                          "to cancel the migration: " + sides_.line("cancel")};
         else
-            input.next = {"the way back is open: " + sides_.line("back"),
-                          "when no client is left behind: " + sides_.line("finish")};
+            input.next = {"to switch back: " + sides_.line("back"),
+                          "when all clients have moved: " + sides_.line("finish")};
         // The start's journal has their settings, and is on another machine.
         if (!input.back && !is_led(facts, to) && input.councils.new_ones.empty() &&
             std::ranges::any_of(facts.instance.sentinels, &fleet::Node::of_other_system))
-            input.next.push_back("its Sentinels do not watch it yet: " + Hint("status", input.target_flags));
+            input.next.push_back("its Sentinels do not monitor it yet: " + Hint("status", input.target_flags));
         return input;
     }
 
@@ -286,8 +270,8 @@ class Migration {
         if (verb_ == Verb::back) return routes_back(facts, pod);
         const bool tls = has_tls(sides_.source) || has_tls(sides_.target);
         return routes_there(facts, to, pod,
-                            other_password() ? "the new one has another password"
-                            : tls            ? "its clients may not accept the new one's certificate"
+                            other_password() ? "the new instance has a different password"
+                            : tls            ? "its clients may not accept the new instance's certificate"
                                              : "");
     }
 
@@ -300,8 +284,9 @@ class Migration {
         TRY_ASSIGN(std::vector<Check> checks,
                    finish_checks(one_->facts, sentinels, connections, options_.of_switch.overrides));
         return run_plan(
-            plan_finish(one_->facts, sides_, history_, own_logins()), std::move(checks), "the end",
-            returned_ ? fmt::format("What {} has taken since its restart stays there alone. ", sides_.source) : "");
+            plan_finish(one_->facts, sides_, history_, own_logins()), std::move(checks), finish_command,
+            returned_ ? fmt::format("Writes that {} accepted since its restart will not be migrated. ", sides_.source)
+                      : "");
     }
 
     // Many libraries connect to a Sentinel only to ask for the master. In a pod, probes would be counted as well.
@@ -328,7 +313,7 @@ class Migration {
 
     Result<changes::Ended> cancel() {
         if (sides_.stage == Stage::moved)
-            return not_now(fmt::format("{} is the master already", sides_.target), "back");
+            return not_now(fmt::format("{} is already the master", sides_.target), "back");
         const bool let_go = is_let_go(one_->facts, sides_.source);
         if (sides_.stage == Stage::apart && (history_.changes.empty() || let_go)) return nothing_to_end();
         Plan plan = plan_cancel(one_->facts, sides_, history_, own_logins());
@@ -352,7 +337,7 @@ class Migration {
         return clear ? change_.nothing_to_do() : change_.refuse(clear.error());
     }
 
-    std::string keys_go() const { return fmt::format("The keys of {} are deleted. ", sides_.target); }
+    std::string keys_go() const { return fmt::format("The keys on {} will be deleted. ", sides_.target); }
 
     // `warning`: of what is lost; then the instance's name is asked for.
     Result<changes::Ended> run_plan(Plan plan, std::vector<Check> checks, std::string_view what,
@@ -371,9 +356,15 @@ class Migration {
             if (!plan.other.hosts.empty()) plan.other.sentinels.push_back(name);
         }
         change_.examined(instance, one_->facts.picture);
-        return change_.run(
-            std::move(plan),
-            {.what = std::string(what), .consent = {std::move(warning)}, .supersedes = std::move(superseded_)});
+        return change_.run(std::move(plan), {.what = std::string(what),
+                                             .consent = {std::move(warning)},
+                                             .writes_lock_key = replicates_own_keys(),
+                                             .supersedes = std::move(superseded_)});
+    }
+
+    // Probe and lock keys have an expiry. If the old master drops one, the data check refuses the next switch.
+    bool replicates_own_keys() const {
+        return !drops_expiring_keys(*one_->facts.view_of(sides_.source), *one_->facts.view_of(sides_.target));
     }
 
     const fleet::Node& node(const std::string& name) const { return node_named(one_->facts, name); }
@@ -381,8 +372,7 @@ class Migration {
     bool has_tls(const std::string& name) const { return context_.tls(node(name)).has_value(); }
 
     std::optional<redis::Login> login_at(const std::string& name) const {
-        Result<std::optional<redis::Login>> login = context_.login(node(name));
-        return login ? *login : std::nullopt;
+        return context_.login(node(name)).value_or(std::nullopt);
     }
 
     bool other_password() const {

@@ -9,6 +9,7 @@
 #include "kube/resource.h"
 #include "password/plan.h"
 #include "redis/client_list.h"
+#include "redis/info_fields.h"
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>
@@ -48,10 +49,6 @@ bool mounts_secret(const kube::Pod& pod, const fleet::SecretRef& secret) {
 
 std::string user_or_default(std::string_view user) {
     return std::string(user.empty() ? "default" : user);
-}
-
-std::string value_in(const redis::Value& config_get) {
-    return config_get.elements.size() == 2 ? config_get.elements[1].text : std::string();
 }
 
 class PasswordChange {
@@ -169,7 +166,7 @@ class PasswordChange {
                 node.sends = settings->master_password;
             }
             if (const auto& replies = outcomes[i].replies) {
-                node.has_acl_file = !value_in((*replies)[1]).empty();
+                node.has_acl_file = !redis::config_get_value((*replies)[1]).empty();
                 TRY_ASSIGN(const auto clients, redis::read_client_list((*replies)[2]));
                 for (const redis::ConnectedClient& client : clients)
                     if (client.is_application() && user_or_default(client.user) == state.user &&
@@ -192,8 +189,8 @@ class PasswordChange {
             const fleet::SecretRef* secret = context_.password_secret(sentinels[i]);
             sentinel.shared = secret && secret_ && secret->name == secret_->name && secret->key == secret_->key;
             if (const auto& replies = outcomes[i].replies) {
-                sentinel.logs_in_as_user = user_or_default(value_in((*replies)[1])) == state.user;
-                sentinel.sends = Secret(value_in((*replies)[2]));
+                sentinel.logs_in_as_user = user_or_default(redis::config_get_value((*replies)[1])) == state.user;
+                sentinel.sends = Secret(redis::config_get_value((*replies)[2]));
             }
             state.sentinels.push_back(std::move(sentinel));
         }
@@ -216,9 +213,9 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
     const bool from_stdin = options.file == "-";
     if (!state.secret && (options.file.empty() || from_stdin))
         return fail(ErrorCode::usage, "no file is given for the new password",
-                    "no Secret holds it here, and an interrupted change reads it again",
+                    "it is not stored in a Secret, and resuming an interrupted rotation needs it",
                     Hint("password rotate", "--new-password-file", "FILE") +
-                        ", which makes a new password if there is no such file");
+                        ", which generates a password if the file does not exist");
     if (options.file.empty()) return request;
     if (!from_stdin) request.file = absolute_path(options.file);
     request.file_exists = !from_stdin && std::filesystem::exists(request.file);
@@ -226,8 +223,8 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
         TRY_ASSIGN(const Secret password, changes::new_password_from(request.file));
         request.needs_quotes = password.reveal().find_first_of(" \t\v\f\"'") != std::string_view::npos;
     } else if (state.secret) {
-        return fail(ErrorCode::usage, fmt::format("there is no file {}", options.file), {},
-                    "without --new-password-file a new password is made");
+        return fail(ErrorCode::usage, fmt::format("file {} does not exist", options.file), {},
+                    "omit --new-password-file to generate a password");
     }
     return request;
 }
@@ -273,7 +270,7 @@ Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions& o
     TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
     if (std::ranges::all_of(state.nodes, &NodeLogins::differs))
         return fail(ErrorCode::usage, "all nodes refuse the first password", {},
-                    "give the one that they are to have with --password-file FILE");
+                    "pass the password that they should have with --password-file FILE");
     std::vector<Check> checks = common_checks(state);
     if (!needs_password_sync(state) && std::ranges::none_of(checks, changes::refuses)) return change.nothing_to_do();
     return change.run(plan_password_sync(state), std::move(checks));

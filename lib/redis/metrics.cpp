@@ -28,14 +28,14 @@ constexpr std::array<KnownField, 49> gauges{{
     {"used_memory_rss", "memory_used_rss_bytes", "Resident bytes, as counted by the kernel"},
     {"used_memory_peak", "memory_used_peak_bytes", "Peak of the allocated bytes"},
     {"used_memory_lua", "memory_used_lua_bytes", "Bytes of the Lua engine"},
-    {"used_memory_overhead", "memory_used_overhead_bytes", "Bytes used for other things than data"},
+    {"used_memory_overhead", "memory_used_overhead_bytes", "Bytes of overhead"},
     {"used_memory_startup", "memory_used_startup_bytes", "Bytes used at startup"},
     {"used_memory_dataset", "memory_used_dataset_bytes", "Bytes used for data"},
     {"maxmemory", "memory_max_bytes", "Memory limit; 0 is no limit"},
     {"mem_fragmentation_ratio", "mem_fragmentation_ratio", "Ratio of resident to allocated memory"},
     {"mem_clients_slaves", "mem_clients_slaves", "Bytes of the replicas' buffers"},
     {"mem_clients_normal", "mem_clients_normal", "Bytes of the clients' buffers"},
-    {"loading", "loading_dump_file", "The server loads its data"},
+    {"loading", "loading_dump_file", "The server is loading its data"},
     {"rdb_changes_since_last_save", "rdb_changes_since_last_save", "Changes since the last RDB"},
     {"rdb_bgsave_in_progress", "rdb_bgsave_in_progress", "An RDB is being written"},
     {"rdb_last_save_time", "rdb_last_save_timestamp_seconds", "When the last RDB was written"},
@@ -103,11 +103,8 @@ std::optional<double> number_of(const InfoFields& info, std::string_view field) 
 std::string escaped(std::string_view value) {
     std::string out;
     for (const char c : valid_utf8(value)) {
-        if (c == '\\' || c == '"') out += '\\';
-        if (c == '\n')
-            out += "\\n";
-        else
-            out += c;
+        if (c == '\\' || c == '"' || c == '\n') out += '\\';
+        out += c == '\n' ? 'n' : c;
     }
     return out;
 }
@@ -121,16 +118,6 @@ std::string value_text(double value) {
     constexpr double exact = 9007199254740992;  // 2^53
     if (value == std::floor(value) && value < exact) return fmt::format("{}", static_cast<int64_t>(value));
     return fmt::format("{}", value);
-}
-
-// "keys=10,expires=2,avg_ttl=1500"
-std::optional<double> part_of(std::string_view text, std::string_view name) {
-    for (const std::string_view part : split(text, ',')) {
-        const size_t equals = part.find('=');
-        if (equals == std::string_view::npos || part.substr(0, equals) != name) continue;
-        if (const auto number = parse_int(part.substr(equals + 1))) return static_cast<double>(*number);
-    }
-    return std::nullopt;
 }
 
 }  // namespace
@@ -151,7 +138,7 @@ void Metrics::add_silent(const MetricLabels& labels) {
 
 void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& labels) {
     add("up", "The node answered", Type::gauge, labels, 1);
-    add("sentinel_masters", "Masters that the Sentinel watches", Type::gauge, labels,
+    add("sentinel_masters", "Masters that the Sentinel monitors", Type::gauge, labels,
         static_cast<double>(sentinel.masters.size()));
     if (sentinel.tilt) add("sentinel_tilt", "The Sentinel is in TILT mode", Type::gauge, labels, *sentinel.tilt);
     for (const SentinelMaster& master : sentinel.masters) {
@@ -171,11 +158,11 @@ void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& lab
         count("sentinel_master_sentinels", "Sentinels of the master, itself included",
               others ? std::optional(*others + 1) : std::nullopt);
         count("sentinel_master_setting_ckquorum", "Quorum", master.quorum);
-        count("sentinel_master_setting_down_after_milliseconds", "Silence after which the master is down",
-              master.down_after_ms);
+        count("sentinel_master_setting_down_after_milliseconds",
+              "Milliseconds without a reply until the master is marked as down", master.down_after_ms);
         count("sentinel_master_setting_failover_timeout", "Timeout of a failover in milliseconds",
               master.failover_timeout_ms);
-        count("sentinel_master_setting_parallel_syncs", "Replicas that a failover lets copy at the same time",
+        count("sentinel_master_setting_parallel_syncs", "Replicas that resync in parallel after a failover",
               master.parallel_syncs);
     }
 }
@@ -192,12 +179,12 @@ void Metrics::add_finding(const Finding& finding, const MetricLabels& labels) {
     if (known != families_.end() &&
         std::ranges::find(known->second.samples, std::pair(all, 1.0)) != known->second.samples.end())
         return;
-    add("redisctl_finding", "What redisctl status finds: 1 as long as it lasts", Type::gauge, all, 1);
+    add("redisctl_finding", "A finding of redisctl status; 1 while it is present", Type::gauge, all, 1);
 }
 
 void Metrics::add_last_backup(int64_t time, const MetricLabels& labels) {
-    add("redisctl_last_backup_timestamp_seconds", "When the newest whole backup of the data was made; 0: never",
-        Type::gauge, labels, static_cast<double>(time));
+    add("redisctl_last_backup_timestamp_seconds", "Time of the latest complete backup; 0 if there is none", Type::gauge,
+        labels, static_cast<double>(time));
 }
 
 void Metrics::add_node(const InfoFields& info, const MetricLabels& labels) {
@@ -245,10 +232,7 @@ void Metrics::add_replication(const InfoFields& info, const MetricLabels& labels
     for (const auto& [field, text] : info) {
         const std::string_view number = std::string_view(field).substr(std::min<size_t>(field.size(), 5));
         if (!field.starts_with("slave") || !parse_int(number)) continue;
-        std::map<std::string, std::string, std::less<>> parts;
-        for (const std::string_view part : split(text, ','))
-            if (const size_t equals = part.find('='); equals != std::string_view::npos)
-                parts.emplace(part.substr(0, equals), part.substr(equals + 1));
+        const InfoFields parts = parse_assignments(text);
         const MetricLabels of_replica = with(labels, {{"slave_ip", text_of(parts, "ip")},
                                                       {"slave_port", text_of(parts, "port")},
                                                       {"slave_state", text_of(parts, "state")}});
@@ -265,11 +249,12 @@ void Metrics::add_databases(const InfoFields& info, const MetricLabels& labels) 
     for (const auto& [field, text] : info) {
         if (!field.starts_with("db") || !parse_int(std::string_view(field).substr(2))) continue;
         const MetricLabels of_database = with(labels, {{"db", field}});
-        if (const auto keys = part_of(text, "keys"))
+        const InfoFields parts = parse_assignments(text);
+        if (const auto keys = number_of(parts, "keys"))
             add("db_keys", "Keys of the database", Type::gauge, of_database, *keys);
-        if (const auto expires = part_of(text, "expires"))
+        if (const auto expires = number_of(parts, "expires"))
             add("db_keys_expiring", "Keys with a time to live", Type::gauge, of_database, *expires);
-        if (const auto ttl = part_of(text, "avg_ttl"))
+        if (const auto ttl = number_of(parts, "avg_ttl"))
             add("db_avg_ttl_seconds", "Average time to live in seconds", Type::gauge, of_database, *ttl / 1000);
     }
 }

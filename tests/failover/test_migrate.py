@@ -84,7 +84,7 @@ class There(Migrating):
         running.until_event("persist", "done")
         target.stop()
         self.assertTrue(target.start())
-        self.assert_says(self.finished(running, 9, "incomplete"), "CONFLICT", f"{target.address} no longer follows", hint="^redisctl migrate start ")
+        self.assert_says(self.finished(running, 9, "incomplete"), "CONFLICT", f"{target.address} no longer replicates from", hint="^redisctl migrate start ")
         source.command("CONFIG", "SET", "rdb-key-save-delay", 0)
         self.migrate("start", pair)
         self.assertEqual(target.command("DBSIZE"), 100)
@@ -95,8 +95,8 @@ class There(Migrating):
         running.until_event("persist", "done")
         target.stop()
         error, = self.finished(running, 9, "incomplete").result["errors"]
-        self.assertEqual(error["message"], f"{target.address} stopped answering during the copy")
-        self.assertRegex(error["hint"], "^when it answers again: redisctl migrate start ")
+        self.assertEqual(error["message"], f"{target.address} stopped responding during the full resync")
+        self.assertRegex(error["hint"], "^when it responds again: redisctl migrate start ")
 
     def test_there_back_and_finished(self):
         source, target = pair = self.pair()
@@ -140,6 +140,16 @@ class There(Migrating):
                     self.assertEqual((result["engine"], result["lostBytes"], result["proof"]["resyncs"]), (engine, 0, {other.address: "partial"}), moved)
                     self.assert_one_master([master, other], master)
                 self.assert_nothing_lost(writer, source)
+
+    def test_redis_6_0_drops_keys_with_an_expiry(self):
+        """Both switches warn of that, and write no such key. Without a writer the offsets are equal, so the data check sees one missing key."""
+        source, target = pair = self.pair("6.0", "valkey-8.1")
+        self.migrate("start", pair)
+        for verb, name in (("switch", "way-back"), ("back", "refused-commands"), ("switch", "way-back")):
+            check, = (one for one in self.plan(f"migrate {verb}", *self.places(pair), "--override", "latency")["checks"] if one["name"] == name)
+            self.assertEqual((check["verdict"], "with an expiry" in check["value"]), ("warn", True), check)
+            self.migrate(verb, pair)
+            self.assertEqual((source.command("DBSIZE"), target.command("DBSIZE")), (100, 100))
 
     def test_from_redis_8_to_valkey(self):
         """Valkey loads nothing of Redis 7.4 and later; redisctl translates the copy on its way. All types, and the way back. While it loads more than 2 MB
@@ -229,6 +239,10 @@ class There(Migrating):
                 self.assertEqual(findings[0]["code"], code, verb)
                 self.assertNotIn("heal", str([finding["hint"] for finding in findings]), verb)
         self.assertEqual(self.start("status", nodes=[target, replicas[1]]).finish().code, 0)
+        for node in source, replicas[0]:
+            answer = self.start("status", nodes=[node]).finish()
+            self.assertEqual((answer.code, [finding["code"] for finding in answer.document["findings"]]), (0, ["MIGRATION_FINISHED"]), answer)
+            self.assertIn(f"degraded: {source.address} was migrated to {target.address}", answer.document["items"][0]["verdict"])
 
     def test_carried_by_redisctl(self):
         """As where no network leads from one to the other: each follows a port of the relay, which also translates, and is killed in the middle.
@@ -340,7 +354,7 @@ class There(Migrating):
         seen = self.status(pair, code=1)
         self.assertEqual((seen["findings"], seen["hints"]), (["SPLIT_BRAIN"], [f"redisctl migrate finish --host {source.address} --to-host {target.address}"]))
         refused = self.migrate("start", pair, "--replace-all", "--confirm", source.address, code=6, outcome="refused")
-        self.assert_says(refused, "MIGRATION_STAGE", "is a master again that lacks the writes since", hint="migrate finish")
+        self.assert_says(refused, "MIGRATION_STAGE", "is a master again and lacks the writes since", hint="migrate finish")
         self.migrate("finish", pair, "--confirm", source.address)
         self.assertEqual((is_master(source), target.command("GET", "since")), (False, b"1"))
 
@@ -357,7 +371,7 @@ class TwoMachines(Migrating):
         source.command("CONFIG", "SET", "bind", "127.0.0.1")
         change = self.change(*by_loopback, code=6, outcome="refused", **there)
         source.command("CONFIG", "SET", "bind", f"127.0.0.1 {source.place.address}")
-        self.assert_says(change, "CHECK_FAILED", "refused by: source-address", f"127.0.0.1:{source.port}, required: one that the target can use")
+        self.assert_says(change, "CHECK_FAILED", "refused by: source-address", f"127.0.0.1:{source.port}, required: reachable from the target")
         self.assert_apart(source, target)
         self.change(*by_loopback, **there)
         self.assertEqual(target.info()["master_host"], source.place.address)
@@ -498,6 +512,9 @@ class Watched(Migrating):
         self.assertEqual([one.command("SENTINEL", "MASTERS") for one in sentinels], [[], [], []])
         self.assertTrue(is_master(target))
         self.assertEqual(source.info()["master_port"], "1")
+        answer = self.start("status", *named).finish()
+        self.assertEqual([(finding["code"], finding["hint"]) for finding in answer.document["findings"]], [("MIGRATION_FINISHED", None)], answer)
+        self.assertIn(f"{source.address} was migrated to {target.address}", answer.document["findings"][0]["message"])
 
 
 class Refused(Migrating):
@@ -515,12 +532,12 @@ class Refused(Migrating):
     def test_a_target_with_keys(self):
         source, target = pair = self.pair()
         target.command("SET", "own", "1")
-        self.refuses(pair, "target-empty", "1 keys, required: no keys", keys=1)
+        self.refuses(pair, "target-empty", "1 key, required: no keys", keys=1)
         change = self.migrate("start", pair, "--replace-all", code=6, outcome="refused")
         self.assert_says(change, "NOT_CONFIRMED", "not confirmed", hint=f"--confirm {source.address} .*--replace-all --host {source.address}$")
         self.assertEqual(target.command("GET", "own"), b"1")
         dry = self.start("migrate start", *self.places(pair), "--replace-all", "--dry-run").finish()
-        self.assertIn(f"1 keys of {target.address} are deleted, and no undo brings them back", json.loads(dry.out)["notes"], dry)
+        self.assertIn(f"1 key on {target.address} will be deleted; this cannot be undone", json.loads(dry.out)["notes"], dry)
         self.migrate("start", pair, "--replace-all", "--confirm", source.address)
         self.assertIsNone(target.command("GET", "own"))
         self.assertEqual(target.command("GET", "key:1"), b"1")
@@ -542,7 +559,7 @@ class Refused(Migrating):
         source.command("HSET", "session", "token", "1")
         source.command("HEXPIRE", "session", 900, "FIELDS", 1, "token")
         change = self.migrate("start", pair, code=8, outcome="rolled-back")
-        self.assert_says(change, "UNKNOWN_VALUE", "key session of database 0 is a hash whose fields have a time to live", "Valkey does not know")
+        self.assert_says(change, "UNKNOWN_VALUE", "key session of database 0 is a hash whose fields have a time to live", "Valkey does not support")
         self.assert_apart(source, target)
 
     def test_too_little_memory(self):
@@ -574,8 +591,8 @@ class Refused(Migrating):
 
     def test_at_another_point(self):
         source, target = pair = self.pair()
-        for verb, message, hint in (("switch", f"{target.address} does not follow {source.address}", "migrate start"),
-                                    ("back", "does not follow", "migrate status")):
+        for verb, message, hint in (("switch", f"{target.address} does not replicate from {source.address}", "migrate start"),
+                                    ("back", "does not replicate from", "migrate status")):
             change = self.migrate(verb, pair, code=6, outcome="refused")
             self.assert_says(change, "MIGRATION_STAGE", message, hint=hint)
         for verb in ("cancel", "finish"):
@@ -587,7 +604,7 @@ class Refused(Migrating):
         self.assert_says(change, "MIGRATION_STAGE", f"{source.address} is still the master", hint="migrate switch")
         self.migrate("switch", pair)
         change = self.migrate("cancel", pair, code=6, outcome="refused")
-        self.assert_says(change, "MIGRATION_STAGE", f"{target.address} is the master already", hint="migrate back")
+        self.assert_says(change, "MIGRATION_STAGE", f"{target.address} is already the master", hint="migrate back")
 
     def test_a_replica_that_was_always_there(self):
         """Nobody has started its migration, so it is not emptied by a mere yes."""
@@ -619,7 +636,7 @@ class Refused(Migrating):
         pair = self.pair("6.0", options=("client-output-buffer-limit replica 100 0 0",))
         self.writing([pair[0]])
         found = self.warnings(pair)
-        self.assertRegex(found["fence"], "Redis 6.0.* does not stop them")
+        self.assertRegex(found["fence"], "Redis 6.0.* does not block them")
         self.assertRegex(found["output-buffer"], "100B, about .* needed")
 
     def test_a_module_that_the_target_lacks(self):
@@ -634,7 +651,7 @@ class Refused(Migrating):
         source, target = pair = self.pair(to_options=("repl-diskless-load disabled",))
         (target.folder / "dump.rdb").mkdir()
         answer = self.start("migrate start", *self.places(pair), "--yes").finish(50)
-        self.assertEqual((answer.code, f"the copy to {target.address} fails again and again" in answer.err), (9, True), answer)
+        self.assertEqual((answer.code, f"the full resync of {target.address} keeps failing" in answer.err), (9, True), answer)
         self.assertIn(f"redisctl migrate cancel --host {source.address} --to-host {target.address}", answer.err)
         self.migrate("cancel", pair)
         self.assert_apart(source, target)

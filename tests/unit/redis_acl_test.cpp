@@ -67,6 +67,13 @@ TEST_CASE("A user without channel rules is one of Redis 6.0, and may use all cha
     CHECK(may_greet("on resetchannels &__sentinel__:* +@all"));
 }
 
+TEST_CASE("The age of an ACL LOG entry keeps its milliseconds") {
+    redis::Value log;
+    redis::Value& entry = log.elements.emplace_back();
+    for (const char* text : {"age-seconds", "0.25"}) entry.elements.emplace_back().text = text;
+    CHECK(redis::read_acl_log(log).at(0).age_seconds == doctest::Approx(0.25));
+}
+
 TEST_CASE("An ACL user's rules are kept without its passwords") {
     CHECK(acl_user("on " + hash_of_abc + " ~a -@all (~b +set)").rules == "on ~a -@all (~b +set)");
 }
