@@ -32,12 +32,9 @@ Result<void> sentinel_looks_again(Context& context, Facts& facts) {
 }
 
 std::string made_master(const Facts& facts) {
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        const std::string& name = facts.instance.nodes[i].name;
-        if (facts.nodes[i].view && facts.nodes[i].view->role == redis::Role::master &&
-            failover::settled_on(facts, name))
-            return name;
-    }
+    for (const std::string& name : facts.names())
+        if (const auto* view = facts.view_of(name); view && view->role == redis::Role::master)
+            if (failover::settled_on(facts, name)) return name;
     return {};
 }
 
@@ -60,7 +57,7 @@ Result<Waited> await_sentinels(Context& context, OneInstance& one, const failove
         const Millis took = std::chrono::duration_cast<Millis>(SteadyClock::now() - began);
         if (std::string master = made_master(one.facts); !master.empty()) return Waited{std::move(master), took};
         const failover::Outlook seen = failover::outlook(one.facts);
-        const bool at_it = std::any_of(one.facts.sentinels.begin(), one.facts.sentinels.end(), [](const auto& each) {
+        const bool at_it = std::ranges::any_of(one.facts.sentinels, [](const auto& each) {
             return each.word && redis::has_flag(each.word->master.flags, "failover_in_progress");
         });
         if (at_it && !begun && seen.awaited) {
@@ -69,9 +66,8 @@ Result<Waited> await_sentinels(Context& context, OneInstance& one, const failove
             tell(*seen.awaited);
         }
         // Between a promotion and the others' word of it there is neither a failover nor agreement.
-        const bool promoted = std::any_of(one.facts.nodes.begin(), one.facts.nodes.end(), [](const auto& node) {
-            return node.view && node.view->role == redis::Role::master;
-        });
+        const bool promoted = std::ranges::any_of(
+            one.facts.nodes, [](const auto& node) { return node.view && node.view->role == redis::Role::master; });
         if ((!seen.awaited && !promoted) || SteadyClock::now() >= end) return Waited{{}, took};
     }
 }

@@ -5,7 +5,6 @@
 #include "failover/pre_checks_parts.h"
 #include "health/comparison.h"
 #include "topology/data_difference.h"
-#include "topology/lag.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,7 +12,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -45,9 +43,9 @@ class Scores {
         // Where nobody else can tell, the user does.
         if (const NodeView* named = facts.view_of(options.promote); history_.replid.empty() && named != nullptr)
             history_.replid = mode == Mode::emergency ? named->replid : std::string();
-        for (size_t i = 0; i < facts.nodes.size(); i++)
-            if (const Result<NodeView>& view = facts.nodes[i].view; view && on_history(*view))
-                furthest_ = std::max(furthest_, view->applied_offset.value_or(-1));
+        for (const NodeFacts& node : facts.nodes)
+            if (node.view && on_history(*node.view))
+                furthest_ = std::max(furthest_, node.view->applied_offset.value_or(-1));
     }
 
     Score of(size_t i) const {
@@ -69,7 +67,8 @@ class Scores {
 
     // Best first. `read` breaks an emergency's tie: what was read will be applied without the master's help; then whom
     // a Service can lead to.
-    bool before(size_t a, const Score& x, size_t b, const Score& y) const {
+    bool before(const Score& x, const Score& y) const {
+        const size_t a = *facts_.index_of(x.node), b = *facts_.index_of(y.node);
         if (x.eligible != y.eligible) return x.eligible;
         if (x.points != y.points) return x.points > y.points;
         if (x.eligible && mode_ == Mode::emergency) {
@@ -89,10 +88,7 @@ class Scores {
 
     // Among equals as a Sentinel chooses, so that nobody has to be kept from it first.
     static bool before_for_sentinels(const NodeView& a, const NodeView& b) {
-        const auto rank = [](const NodeView& view) {
-            return std::pair(priority_rank(view), std::string_view(view.run_id));
-        };
-        return rank(a) < rank(b);
+        return std::pair(priority_rank(a), a.run_id) < std::pair(priority_rank(b), b.run_id);
     }
 
     const NodeView& view(size_t i) const { return *facts_.nodes[i].view; }
@@ -246,10 +242,8 @@ class Scores {
 Result<void> know(const Facts& facts, const std::string& name, std::string_view flag) {
     const std::vector<std::string> names = facts.names();
     if (listed(names, name)) return {};
-    std::set<std::string> machines;
     for (const fleet::Node& node : facts.instance.nodes)
-        if (!node.k8s_node.empty()) machines.insert("k8s-node/" + node.k8s_node);
-    if (flag == "--avoid" && machines.count(name) > 0) return {};
+        if (flag == "--avoid" && !node.k8s_node.empty() && name == "k8s-node/" + node.k8s_node) return {};
     const auto near = nearest(name, names);
     // --avoid can be repeated, so the typed line with one more would keep the wrong name.
     const std::string hint = !near               ? ""
@@ -292,8 +286,7 @@ Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const
     std::vector<std::string> reasons;
     for (const Score& score : scores) reasons.push_back(fmt::format("{}: {}", score.node, score.why));
     return fail(ErrorCode::refused, fmt::format("no node of {} can become the master", facts.instance.full_name()),
-                reasons.empty() ? "it has no replica" : fmt::format("{}", fmt::join(reasons, "; ")),
-                way_past_priority(facts, options, scores, mode));
+                join_or(reasons, "it has no replica", "; "), way_past_priority(facts, options, scores, mode));
 }
 
 }  // namespace
@@ -318,9 +311,8 @@ History history_of(const Facts& facts) {
     if (found.empty()) return {{}, "no replica has the history of the master"};
     std::vector<std::string> newest;
     for (const auto& [replid, view] : found) {
-        const bool older = std::any_of(found.begin(), found.end(), [&, &id = replid](const auto& other) {
-            return other.first != id && other.second->replid2 == id;
-        });
+        const bool older = std::ranges::any_of(
+            found, [&, &id = replid](const auto& other) { return other.first != id && other.second->replid2 == id; });
         if (!older) newest.push_back(replid);
     }
     if (newest.size() == 1) return {newest.front(), {}};
@@ -330,14 +322,11 @@ History history_of(const Facts& facts) {
 
 std::vector<Score> candidates(const Facts& facts, const SwitchOptions& options, Mode mode) {
     const Scores scores(facts, options, mode);
-    std::vector<std::pair<size_t, Score>> list;
+    std::vector<Score> list;
     for (size_t i = 0; i < facts.nodes.size(); i++)
-        if (facts.instance.nodes[i].name != facts.master) list.emplace_back(i, scores.of(i));
-    std::sort(list.begin(), list.end(),
-              [&](const auto& a, const auto& b) { return scores.before(a.first, a.second, b.first, b.second); });
-    std::vector<Score> result;
-    for (auto& [i, score] : list) result.push_back(std::move(score));
-    return result;
+        if (facts.instance.nodes[i].name != facts.master) list.push_back(scores.of(i));
+    std::ranges::sort(list, [&](const Score& x, const Score& y) { return scores.before(x, y); });
+    return list;
 }
 
 Choice choose(const Facts& facts, const SwitchOptions& options, Mode mode) {

@@ -4,7 +4,6 @@
 #include "topology/candidacy.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -87,17 +86,16 @@ class Sentinels {
         return std::max<int64_t>(0, down_after - master.ping_age_ms.value_or(0));
     }
 
-    bool names_the_dead(size_t i) const {
+    // The node that it reports as the master; nullopt if the address is no node's.
+    std::optional<std::string> named_node(size_t i) const {
         const SentinelMaster& master = facts_.sentinels[i].word->master;
         const auto named = book_.find(master.host, master.port.value_or(0), facts_.instance.sentinels[i]);
-        if (named) return facts_.instance.nodes[*named].name == facts_.master;
-        return fmt::format("{}:{}", master.host, master.port.value_or(0)) == facts_.master;
+        return named ? std::optional(facts_.instance.nodes[*named].name) : std::nullopt;
     }
 
-    bool names(size_t i, const std::string& node) const {
+    bool names_the_dead(size_t i) const {
         const SentinelMaster& master = facts_.sentinels[i].word->master;
-        const auto named = book_.find(master.host, master.port.value_or(0), facts_.instance.sentinels[i]);
-        return named && facts_.instance.nodes[*named].name == node;
+        return named_node(i).value_or(fmt::format("{}:{}", master.host, master.port.value_or(0))) == facts_.master;
     }
 
   private:
@@ -209,9 +207,9 @@ Outlook outlook(const Facts& facts) {
 
 std::string promoter_of(const Outlook& outlook, const std::string& node) {
     const auto& all = outlook.elections;
-    auto found = std::find_if(all.begin(), all.end(), [&](const Election& one) { return one.choice == node; });
+    auto found = std::ranges::find(all, node, &Election::choice);
     if (found == all.end())
-        found = std::find_if(all.begin(), all.end(), [&](const Election& one) { return one.could_promote(node); });
+        found = std::ranges::find_if(all, [&](const Election& one) { return one.could_promote(node); });
     return found == all.end() ? std::string() : found->sentinel;
 }
 
@@ -221,7 +219,8 @@ bool settled_on(const Facts& facts, const std::string& node) {
     for (size_t i = 0; i < facts.sentinels.size(); i++) {
         if (!facts.sentinels[i].word) continue;
         answer++;
-        name += sentinels.names(i, node) && !has_flag(facts.sentinels[i].word->master.flags, "failover_in_progress");
+        name +=
+            sentinels.named_node(i) == node && !has_flag(facts.sentinels[i].word->master.flags, "failover_in_progress");
     }
     return name * 2 > answer;
 }

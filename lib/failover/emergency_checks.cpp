@@ -137,13 +137,11 @@ std::vector<Evidence> of_kubernetes(const Facts& facts) {
     const auto machine = facts.kubernetes->k8s_nodes.find(place.k8s_node);
     if (machine == facts.kubernetes->k8s_nodes.end()) return evidence;
     const std::string witness = "k8s-node/" + place.k8s_node;
-    if (!machine->second)
-        evidence.push_back({witness, SaysDead::unknown, machine->second.error().message});
-    else if (machine->second->ready == "True")
-        evidence.push_back({witness, SaysDead::unknown, "it is Ready: its kubelet reports"});
-    else
-        evidence.push_back({witness, SaysDead::unknown,
-                            "it is not Ready: its kubelet does not report, so its processes may still run"});
+    evidence.push_back({witness, SaysDead::unknown,
+                        !machine->second ? machine->second.error().message
+                        : machine->second->ready == "True"
+                            ? "it is Ready: its kubelet reports"
+                            : "it is not Ready: its kubelet does not report, so its processes may still run"});
     return evidence;
 }
 
@@ -176,7 +174,7 @@ void judge_evidence(const Facts& facts, Checks& out) {
         .block_if_any(alive, "none");
     Verdicts(out, "witness-dead", {}, "at least one besides redisctl",
              "wait until the replicas notice it: " + Hint("replication-info"))
-        .good_if(!dead.empty(), dead.empty() ? "none" : fmt::format("{}", fmt::join(dead, ", ")));
+        .good_if(!dead.empty(), join_or(dead, "none"));
 }
 
 void check_history(const Facts& facts, const SwitchOptions& options, const std::string& target, Checks& out) {

@@ -20,7 +20,7 @@ std::string words_about(const Outlook& outlook, const std::string& node) {
                                  : passed != one.passed_over.end() ? passed->second
                                  : one.choice == node              ? "its choice"
                                                                    : fmt::format("it prefers {}", one.choice);
-        auto same = std::find_if(by_word.begin(), by_word.end(), [&](const auto& each) { return each.first == word; });
+        auto same = std::ranges::find_if(by_word, [&](const auto& each) { return each.first == word; });
         if (same == by_word.end()) same = by_word.insert(by_word.end(), {word, {}});
         same->second.push_back(one.sentinel);
     }
@@ -33,8 +33,8 @@ std::string words_about(const Outlook& outlook, const std::string& node) {
 void check_each_replica(const Facts& facts, const Outlook& outlook, Checks& out) {
     for (const fleet::Node& node : facts.instance.nodes) {
         if (node.name == facts.master) continue;
-        const bool could = std::any_of(outlook.elections.begin(), outlook.elections.end(),
-                                       [&](const Election& one) { return one.could_promote(node.name); });
+        const bool could =
+            std::ranges::any_of(outlook.elections, [&](const Election& one) { return one.could_promote(node.name); });
         Verdicts(out, check_names::sentinel_candidate, node.name, "a Sentinel could promote it")
             .warn_unless(could, words_about(outlook, node.name));
     }
@@ -48,10 +48,8 @@ void check_calm(const Outlook& outlook, const SwitchOptions& options, Checks& ou
     if (!outlook.awaited || (options.waited && !outlook.awaited->begun)) return calm.good_if(true, outlook.idle);
     const std::string value =
         fmt::format("{}: up to {} s", outlook.awaited->what, outlook.awaited->at_most.count() / 1000);
-    if (options.only_plan)
-        calm.hint("the change waits for it first").warn(value);
-    else
-        calm.block(value);
+    if (!options.only_plan) return calm.block(value);
+    calm.hint("the change waits for it first").warn(value);
 }
 
 }  // namespace

@@ -1,5 +1,7 @@
 #include "failover/engine_choice.h"
 
+#include "base/text.h"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -19,23 +21,16 @@ std::string why_no_failover_command(const Facts& facts, std::string_view target,
     }
     const NodeFacts &master = *facts.find(facts.master), &replica = *facts.find(target);
     const auto lacking = [](const NodeFacts& node, std::string_view name, std::string_view command) -> std::string {
-        const std::string shown = command == "failover" ? "FAILOVER" : "REPLCONF";
-        switch (ability(node, command)) {
-            case Ability::yes:
-                return {};
-            case Ability::missing:
-                return fmt::format("{} does not know {}: it is renamed or disabled", name, shown);
-            case Ability::denied:
-                return fmt::format("{} does not allow {} for user {}", name, shown, node.user);
-            case Ability::unknown:
-                break;
-        }
-        return fmt::format("{} does not report whether {} is allowed", name, shown);
+        const Ability can = ability(node, lower(command));
+        if (can == Ability::missing)
+            return fmt::format("{} does not know {}: it is renamed or disabled", name, command);
+        if (can == Ability::denied) return fmt::format("{} does not allow {} for user {}", name, command, node.user);
+        return can == Ability::yes ? "" : fmt::format("{} does not report whether {} is allowed", name, command);
     };
-    if (std::string why = lacking(master, facts.master, "failover"); !why.empty()) return why;
+    if (std::string why = lacking(master, facts.master, "FAILOVER"); !why.empty()) return why;
     // Without GETACK to the replica the writers wait for up to a second.
-    if (std::string why = lacking(replica, target, "replconf"); !why.empty()) return why;
-    if (std::find(overrides.begin(), overrides.end(), "modules") != overrides.end()) return {};
+    if (std::string why = lacking(replica, target, "REPLCONF"); !why.empty()) return why;
+    if (std::ranges::count(overrides, "modules") > 0) return {};
     if (!master.modules) return fmt::format("{} does not report its modules", facts.master);
     if (!master.modules->empty())
         return fmt::format("{} has modules that may write by themselves: {}", facts.master,
@@ -50,7 +45,7 @@ std::string why_no_hello(const Facts& facts) {
 }
 
 bool speak_of_coordination(const Facts& facts) {
-    return std::any_of(facts.sentinels.begin(), facts.sentinels.end(), [](const SentinelFacts& sentinel) {
+    return std::ranges::any_of(facts.sentinels, [](const SentinelFacts& sentinel) {
         return sentinel.word && sentinel.word->server == "valkey" && at_least(sentinel.word->version, "9.0") == true;
     });
 }

@@ -51,17 +51,16 @@ class Planner : SwitchSteps {
         plan_.engine = engines::fenced;
         expect_outage("writes are refused", "a few milliseconds", 15,
                       " (NOREPLICAS, then READONLY), then clients reconnect to the new master");
-        const std::string& old = cast_.old.name;
-        const std::string& target = cast_.target.name;
+        const Condition detached = FollowsAddress{cast_.old.name, redis::parking_host, redis::parking_port};
         ready_to_follow();
         probe_before();
         route_services();
         await_endpoints(options_.settle.count());
-        last_look().already = {FollowsAddress{old, redis::parking_host, redis::parking_port}};
+        last_look().already = {detached};
         fence(fenced_engine_pauses());
         detach_old_master();
-        promote().before = {FollowsAddress{old, redis::parking_host, redis::parking_port},
-                            SameProcess{target, cast_.target.run_id}, RoleIs{target, "replica"}};
+        Step& promotion = add_promotion(plan_, cast_.target, second_probe());
+        promotion.before.insert(promotion.before.begin(), detached);
         demote();
         redirect_clients();
         finish();
@@ -73,8 +72,7 @@ class Planner : SwitchSteps {
         begin_emergency();
         route_services();
         delete_old_pod();
-        Step& step = promote();
-        step.before = {SameProcess{cast_.target.name, cast_.target.run_id}, RoleIs{cast_.target.name, "replica"}};
+        add_promotion(plan_, cast_.target, second_probe());
         move_labels();
         lower_minimum();
         repoint_others();

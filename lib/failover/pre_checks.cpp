@@ -8,7 +8,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <iterator>
 
 namespace redisctl::failover {
 
@@ -37,9 +36,8 @@ const std::vector<std::string_view>& overridable_checks() {
 Result<void> apply_overrides(std::vector<Check>& checks, const std::vector<std::string>& overrides,
                              const std::vector<std::string_view>& names) {
     for (const std::string& name : overrides) {
-        if (std::find(names.begin(), names.end(), name) == names.end()) {
-            const bool known =
-                std::any_of(checks.begin(), checks.end(), [&](const Check& check) { return check.name == name; });
+        if (std::ranges::count(names, name) == 0) {
+            const bool known = std::ranges::count(checks, name, &Check::name) > 0;
             const auto near = nearest(name, {names.begin(), names.end()});
             return fail(ErrorCode::usage,
                         known ? fmt::format("check {} cannot be overridden", name)

@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <set>
 
 namespace redisctl::failover {
@@ -46,7 +45,7 @@ void check_budgets(const Facts& facts, Checks& out) {
                                   one.desired_healthy, one.disruptions_allowed));
         used_up = used_up || one.current_healthy < one.desired_healthy;
     }
-    budget.warn_unless(!used_up, all.empty() ? "none" : fmt::format("{}", fmt::join(all, "; ")));
+    budget.warn_unless(!used_up, join_or(all, "none", "; "));
 }
 
 void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) {
@@ -64,8 +63,7 @@ void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) 
     if (node.unschedulable) bad.push_back("cordoned");
     for (const kube::Taint& taint : node.taints)
         if (taint.effect == "NoExecute") bad.push_back(fmt::format("taint {}:NoExecute", taint.key));
-    machine.good_if(bad.empty(),
-                    fmt::format("{}: {}", name, bad.empty() ? "Ready" : fmt::format("{}", fmt::join(bad, ", "))));
+    machine.good_if(bad.empty(), fmt::format("{}: {}", name, join_or(bad, "Ready")));
 }
 
 void check_drift(const Pair& pair, Checks& out) {

@@ -21,10 +21,7 @@ constexpr Micros slowest_answer{50'000};
 
 void check_roles(const Pair& pair, Checks& out) {
     Verdicts one(out, "one-master", {}, "exactly one", Hint("heal"));
-    if (pair.facts.master.empty())
-        one.block(pair.facts.why_no_master);
-    else
-        one.good_if(true, pair.facts.master);
+    one.good_if(!pair.facts.master.empty(), pair.facts.master.empty() ? pair.facts.why_no_master : pair.facts.master);
 
     Verdicts role(out, "master-role", pair.master_name(), "master",
                   "if it is down, start here: " + Hint("failover", "--dry-run"));
@@ -121,12 +118,10 @@ void check_engine(const Pair& pair, Checks& out) {
                      "the fenced engine is used, because such a module can crash the server during a pause");
     if (!pair.master.modules)
         modules.unknown(pair.master.modules.error());
-    else if (pair.master.modules->empty())
-        modules.good_if(true, "none");
     else if (by_command || pair.options.hold)
-        modules.block(fmt::format("{}", fmt::join(*pair.master.modules, ", ")));
+        modules.block_if_any(*pair.master.modules, "none", ", ");
     else
-        modules.warn(fmt::format("{}", fmt::join(*pair.master.modules, ", ")));
+        modules.warn_unless(pair.master.modules->empty(), join_or(*pair.master.modules, "none"));
 
     Verdicts engine(out, "engine", {}, pair.options.engine.empty() ? "any" : pair.options.engine,
                     ahead || coordinated ? "omit --engine: then a Sentinel makes the switch"

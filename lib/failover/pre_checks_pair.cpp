@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 
 namespace redisctl::failover {
@@ -145,9 +144,7 @@ void check_capacity(const Pair& pair, Checks& out) {
     const auto wanted = setting_count(pair.target, "min-replicas-to-write");
     if (!wanted) return replicas.unknown(why_no_setting(pair.target, "min-replicas-to-write"));
     if (!pair.master.view) return replicas.unknown(pair.master.view.error());
-    const auto& lines = pair.master.view->replicas;
-    const auto attached =
-        std::count_if(lines.begin(), lines.end(), [](const auto& line) { return line.state == "online"; });
+    const auto attached = std::ranges::count(pair.master.view->replicas, "online", &redis::AttachedReplica::state);
     replicas.good_if(*wanted <= attached, fmt::format("{} required, {} left", *wanted, attached));
 }
 
@@ -159,7 +156,7 @@ void check_settings(const Pair& pair, Checks& out) {
     const auto found = names.empty() ? std::nullopt : differences(pair, names);
     // Shown so that nobody is surprised; not to know it is no reason to stay.
     if (!found) return same.warn(fmt::format("unknown: {}", why_not_compared(pair)));
-    same.warn_unless(found->empty(), found->empty() ? "the same" : fmt::format("{}", fmt::join(*found, "; ")));
+    same.warn_unless(found->empty(), join_or(*found, "the same", "; "));
 }
 
 }  // namespace

@@ -31,6 +31,11 @@ NodeFacts absent_node();
 
 using Checks = std::vector<Check>;
 
+// The items as one text; `otherwise` if there are none.
+std::string join_or(const auto& items, std::string_view otherwise, std::string_view separator = ", ") {
+    return items.empty() ? std::string(otherwise) : fmt::format("{}", fmt::join(items, separator));
+}
+
 // A check in the making: at first unknown, then one of these is said of it.
 class Verdicts {
   public:
@@ -40,9 +45,8 @@ class Verdicts {
     void good_if(std::optional<bool> good, std::string value) const;
     void warn_unless(std::optional<bool> good, std::string value) const;
     // Good if `problems` is empty, with `otherwise` as the value. If not, the value lists them.
-    void block_if_any(const auto& problems, std::string otherwise, std::string_view separator = "; ") const {
-        good_if(problems.empty(),
-                problems.empty() ? std::move(otherwise) : fmt::format("{}", fmt::join(problems, separator)));
+    void block_if_any(const auto& problems, std::string_view otherwise, std::string_view separator = "; ") const {
+        good_if(problems.empty(), join_or(problems, otherwise, separator));
     }
     void warn(std::string value) const { say(Verdict::warn, std::move(value)); }
     void block(std::string value) const { say(Verdict::block, std::move(value)); }

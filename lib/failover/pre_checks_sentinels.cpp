@@ -143,8 +143,7 @@ void check_reachable(const Facts& facts, Checks& out) {
         for (const auto& [id, name] : names)
             if (!known.contains(id)) troubles.push_back(fmt::format("{} does not know {}", sentinel.name, name));
     }
-    reachable.warn_unless(troubles.empty(), troubles.empty() ? fmt::format("{}", names.size())
-                                                             : fmt::format("{}", fmt::join(troubles, "; ")));
+    reachable.warn_unless(troubles.empty(), join_or(troubles, std::to_string(names.size()), "; "));
 }
 
 void check_promotable(const Pair& pair, Checks& out) {
@@ -158,7 +157,7 @@ void check_promotable(const Pair& pair, Checks& out) {
         const SentinelFacts& sentinel = facts.sentinels[i];
         if (!sentinel.word || sentinel.word->tilt == true) continue;
         const auto& replicas = sentinel.word->replicas;
-        const auto known = std::find_if(replicas.begin(), replicas.end(), [&](const redis::Remembered& one) {
+        const auto known = std::ranges::find_if(replicas, [&](const redis::Remembered& one) {
             return target && book.find(one.host, one.port.value_or(0), facts.instance.sentinels[i]) == target;
         });
         if (known == replicas.end()) {

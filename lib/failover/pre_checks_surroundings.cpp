@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <set>
 
 namespace redisctl::failover {
@@ -31,7 +30,7 @@ void check_other_nodes(const Pair& pair, Checks& out) {
         silent.push_back(fmt::format("{}: {}", node.name, pair.facts.nodes[i].view.error().message));
         remembered = remembered && node.remembered;
     }
-    const std::string value = silent.empty() ? "all answer" : fmt::format("{}", fmt::join(silent, "; "));
+    const std::string value = join_or(silent, "all answer", "; ");
     remembered ? others.warn_unless(silent.empty(), value) : others.good_if(silent.empty(), value);
 }
 
@@ -110,8 +109,7 @@ void check_sentinels_agree(const topology::Picture& picture, const std::string& 
                                                                         : "names " + sentinel.master_node));
     Verdicts(out, "sentinels-agree", {}, "most Sentinels name the master",
              "wait until the failover ends: " + Hint("sentinel"))
-        .good_if(others.size() * 2 < picture.sentinels.size(),
-                 others.empty() ? "all" : fmt::format("{}", fmt::join(others, ", ")));
+        .good_if(others.size() * 2 < picture.sentinels.size(), join_or(others, "all"));
 }
 
 void check_replicas_agree(const topology::Picture& picture, const std::string& master, Checks& out) {
@@ -123,7 +121,7 @@ void check_replicas_agree(const topology::Picture& picture, const std::string& m
         if (witness.says != master) others.push_back(fmt::format("{} follows {}", witness.by, witness.says));
     }
     Verdicts(out, "replicas-agree", {}, "at least half of the replicas follow the master", Hint("heal"))
-        .good_if(others.size() * 2 <= replicas, others.empty() ? "all" : fmt::format("{}", fmt::join(others, ", ")));
+        .good_if(others.size() * 2 <= replicas, join_or(others, "all"));
 }
 
 void check_other_operations(const Facts& facts, Checks& out) {

@@ -1,6 +1,5 @@
 #include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
-#include "topology/lag.h"
 
 #include <fmt/format.h>
 
@@ -24,9 +23,11 @@ constexpr int64_t longest_silence = 2;
 
 // By its history and by the master's own list: host names lie (NAT, a Service), and a replica of a replica has the same
 // history.
-void check_follows(const Pair& pair, const NodeView& view, Checks& out) {
+void check_follows(const Pair& pair, Checks& out) {
     Verdicts follows(out, "target-follows", pair.target_name, fmt::format("a replica of {}", pair.master_name()),
                      Hint("replication-info"));
+    if (!pair.target.view) return follows.unknown(pair.target.view.error());
+    const NodeView& view = *pair.target.view;
     if (view.role != Role::replica) return follows.block(fmt::format("it is a {}", redis::role_name(view.role)));
     if (!pair.master.view) return follows.unknown(pair.master.view.error());
     if (view.replid.empty() || pair.master.view->replid.empty())
@@ -101,14 +102,9 @@ void check_priority(const std::string& node, const NodeFacts& facts, Checks& out
 }
 
 void check_target(const Pair& pair, Checks& out) {
-    if (!pair.target.view) {
-        Verdicts(out, "target-follows", pair.target_name, fmt::format("a replica of {}", pair.master_name()),
-                 Hint("replication-info"))
-            .unknown(pair.target.view.error());
-        return;
-    }
+    check_follows(pair, out);
+    if (!pair.target.view) return;
     const NodeView& view = *pair.target.view;
-    check_follows(pair, view, out);
     check_link(pair, view, out);
     check_sync(pair.target_name, pair.target, out);
     check_loading("target-loading", pair.target_name, pair.target, out);

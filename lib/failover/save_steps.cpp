@@ -9,12 +9,6 @@
 
 namespace redisctl::failover {
 
-namespace {
-
-constexpr const char* good_replicas = "min-replicas-to-write";
-
-}  // namespace
-
 void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::NodeView& view,
                            const redis::NodeView& versus, SaveDivergentWrites save) {
     const std::string& node = replica.name;
@@ -30,19 +24,10 @@ void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::N
     detach.before = {SameProcess{node, replica.run_id}};
     detach.after = {RoleIs{node, "master"}, WritesRefused{node}};
     detach.undo = {
-        send_to(node, follow_after_saving(replica, replicaof(view.master_host, view.master_port.value_or(0))))};
+        send_to(node, follow_and_unfence(replica, replicaof(view.master_host, view.master_port.value_or(0))))};
     detach.undone = {FollowsAddress{node, view.master_host, view.master_port.value_or(0)},
-                     SettingIs{node, good_replicas, replica.min_replicas}};
-    const std::string why =
-        fmt::format("Save the writes that only {} has to a file; {} does not have them.", node, save.versus);
-    add_step(plan, "save-" + node, why, node, std::move(save));
-}
-
-std::vector<Words> follow_after_saving(const SwitchNode& replica, const Words& follow) {
-    std::vector<Words> commands{{"MULTI"}, follow};
-    for (Words& words : unfence(replica)) commands.push_back(std::move(words));
-    commands.push_back({"EXEC"});
-    return commands;
+                     SettingIs{node, "min-replicas-to-write", replica.min_replicas}};
+    add_save_step(plan, save);
 }
 
 }  // namespace redisctl::failover

@@ -147,29 +147,24 @@ class SentinelPlanner : SwitchSteps {
         }
         step.undo = {restore(changed)};
         step.already = {RoleIs{cast_.target.name, "master"}};
-        Step& seen =
-            add_step(plan_, "preferred", fmt::format("Wait until Sentinel {} has read the priorities.", watch_.leader),
-                     "", Wait{});
-        for (const Borrowed& one : changed)
-            seen.after.push_back(SentinelSees{watch_.leader, watch_.master, one.node->name, std::stoll(one.now)});
-        seen.already = {RoleIs{cast_.target.name, "master"}};
-        seen.timeout_ms = seen_within_ms;
-        preferred_by_all(changed);
+        await_priorities("preferred", fmt::format("Wait until Sentinel {} has read the priorities.", watch_.leader),
+                         {watch_.leader});
+        // Another Sentinel may start a failover during this one. With old priorities it would promote a second node.
+        if (plan_.mode != Mode::planned || watch_.sentinels.size() < 2) return;
+        std::vector<std::string> others = watch_.sentinels;
+        std::erase(others, watch_.leader);
+        await_priorities("preferred-by-all", "Wait until the other Sentinels have read them too.", others).essential =
+            false;
     }
 
-    // Should another Sentinel begin a failover of its own in the middle of this one, it chooses by what it knows, and
-    // two would be promoted.
-    void preferred_by_all(const std::vector<Borrowed>& changed) {
-        if (plan_.mode != Mode::planned || watch_.sentinels.size() < 2) return;
-        Step& all =
-            add_step(plan_, "preferred-by-all", "Wait until the other Sentinels have read them too.", "", Wait{});
-        for (const std::string& sentinel : watch_.sentinels)
-            for (const Borrowed& one : changed)
-                if (sentinel != watch_.leader)
-                    all.after.push_back(SentinelSees{sentinel, watch_.master, one.node->name, std::stoll(one.now)});
-        all.already = {RoleIs{cast_.target.name, "master"}};
-        all.timeout_ms = seen_within_ms;
-        all.essential = false;
+    Step& await_priorities(std::string id, std::string why, const std::vector<std::string>& sentinels) {
+        Step& step = add_step(plan_, std::move(id), std::move(why), "", Wait{});
+        for (const std::string& sentinel : sentinels)
+            for (const Borrowed& one : borrowed())
+                step.after.push_back(SentinelSees{sentinel, watch_.master, one.node->name, std::stoll(one.now)});
+        step.already = {RoleIs{cast_.target.name, "master"}};
+        step.timeout_ms = seen_within_ms;
+        return step;
     }
 
     void promote_by_sentinel() {
@@ -199,7 +194,6 @@ class SentinelPlanner : SwitchSteps {
             step.undone = {RoleIs{cast_.old.name, "master"}, HandsOver{cast_.old.name, false}};
         }
         step.commits = true;
-        step.timeout_ms = 5'000;
     }
 
     void give_back_priorities() {

@@ -61,6 +61,120 @@ Baseline baseline_of(const Facts& facts, const std::string& to) {
     return baseline;
 }
 
+// Where replicas follow a pod by its name they go on doing so: an IP is gone with the pod's next restart.
+void follow_by_name(const Facts& facts, const SwitchNode& old, SwitchNode& target) {
+    if (old.pod.empty() || target.pod.empty() || !facts.instance.other_system.empty()) return;
+    for (const topology::NodePicture& node : facts.picture.nodes) {
+        if (!node.view || node.master_node != old.name || !node.view->master_host.starts_with(old.pod + ".")) continue;
+        target.host = target.pod + node.view->master_host.substr(old.pod.size());
+        target.port = node.view->master_port.value_or(target.port);
+        add_once(target.addresses, joined(target.host, target.port));
+        return;
+    }
+}
+
+// Plain hosts whose replicas follow the master by a name. That the user calls the master by the same name shows that
+// the user's names are also valid on the servers.
+void keep_host_name(const Facts& facts, size_t old, size_t target, SwitchNode& node) {
+    const auto is_name = [](const std::string& host) {
+        return topology::is_host_name(host) && !topology::is_loopback(host);
+    };
+    const fleet::Node &master = facts.instance.nodes[old], &replica = facts.instance.nodes[target];
+    if (!replica.pod.empty() || is_name(node.host) || !is_name(replica.address.host) || !is_name(node.followed_host) ||
+        lower(node.followed_host) != lower(master.address.host))
+        return;
+    node.host = replica.address.host;
+    add_once(node.addresses, joined(node.host, node.port));
+}
+
+// The one that is told to promote needs nobody's vote for it, so any that is not in tilt will do.
+std::optional<SentinelWatch> watch_of(const Facts& facts, size_t target) {
+    SentinelWatch watch;
+    const topology::AddressBook book(facts.instance, answers_of(facts));
+    for (size_t i = 0; i < facts.sentinels.size(); i++) {
+        const SentinelFacts& sentinel = facts.sentinels[i];
+        if (!sentinel.word) continue;
+        const redis::SentinelMaster& said = sentinel.word->master;
+        watch.epoch = std::max(watch.epoch, said.config_epoch.value_or(0));
+        const int64_t down_after = said.down_after_ms.value_or(0);
+        if (watch.sentinels.empty() || down_after < watch.down_after_ms) watch.down_after_ms = down_after;
+        NotifySentinels::Hello& word = watch.words.emplace_back();
+        word.sentinel = sentinel.name;
+        word.from_host = said.host;
+        word.from_port = said.port.value_or(0);
+        if (const auto& memory = sentinel.word->memory; memory && !memory->sentinels.empty()) {
+            const auto up = std::ranges::find_if(memory->sentinels, [](const redis::Remembered& peer) {
+                return !redis::has_flag(peer.flags, "s_down") && !redis::has_flag(peer.flags, "disconnected");
+            });
+            const redis::Remembered& by = up == memory->sentinels.end() ? memory->sentinels.front() : *up;
+            word.by_host = by.host;
+            word.by_port = by.port.value_or(0);
+            word.by_id = by.id;
+        }
+        for (const redis::Remembered& replica : sentinel.word->replicas) {
+            if (book.find(replica.host, replica.port.value_or(0), facts.instance.sentinels[i]) != target) continue;
+            word.host = replica.host;
+            word.port = replica.port.value_or(0);
+            if (replica.reported_role == "master") watch.mistaken.push_back(sentinel.name);
+        }
+        watch.sentinels.push_back(sentinel.name);
+        watch.master = sentinel.word->master.name;
+        if (watch.leader.empty() && sentinel.word->tilt != true) watch.leader = sentinel.name;
+    }
+    if (watch.sentinels.empty()) return std::nullopt;
+    return watch;
+}
+
+// A Service that selects the master's component can only be led elsewhere by the pod's name; at home it selects the
+// component again, as the chart wrote it. The same selector: there is nothing to move.
+std::map<std::string, std::string> selector_for(const Facts& facts, const std::map<std::string, std::string>& from,
+                                                const std::string& new_pod) {
+    std::map<std::string, std::string> to = from;
+    const bool by_component = facts.picture.traits().home == topology::Home::master_component;
+    const auto pinned = to.find(std::string(kube::pod_name_label)), component = to.find(component_label);
+    const auto node = std::ranges::find(facts.instance.nodes, new_pod, &fleet::Node::pod);
+    const bool at_home =
+        by_component && node != facts.instance.nodes.end() && topology::has_master_component(node->labels);
+    if (pinned != to.end()) {
+        pinned->second = new_pod;
+        if (!at_home) return to;
+        to.erase(pinned);
+        to[component_label] = node->labels.at(component_label);
+    } else if (by_component && component != to.end() && !at_home) {
+        to.erase(component);
+        to[std::string(kube::pod_name_label)] = new_pod;
+    }
+    return to;
+}
+
+net::HostPort customary_address(const Facts& facts, size_t index) {
+    const fleet::Node& self = facts.instance.nodes[index];
+    const std::string& pod = self.pod;
+    // What its own replicas call it may mean nothing in the other system's namespace, and no name of a
+    // cluster means anything to a plain host.
+    if (!facts.instance.other_system.empty() && !pod.empty()) {
+        const auto name = std::ranges::find(self.aliases, self.dns_name, &net::HostPort::host);
+        return name != self.aliases.end() && !facts.instance.ns.empty() ? *name : self.address;
+    }
+    std::optional<net::HostPort> by_custom;
+    for (size_t i = 0; i < facts.nodes.size(); i++) {
+        const auto& view = facts.nodes[i].view;
+        if (i == index || !view || view->role != redis::Role::replica || !view->master_port) continue;
+        const std::string& followed = facts.picture.nodes[i].master_node;
+        if (followed == self.name) return {view->master_host, static_cast<uint16_t>(*view->master_port)};
+        const std::optional<size_t> other = facts.index_of(followed);
+        if (!other || pod.empty()) continue;
+        const std::string head = facts.instance.nodes[*other].pod + ".";
+        if (view->master_host.starts_with(head))
+            by_custom = net::HostPort{pod + view->master_host.substr(head.size() - 1),
+                                      static_cast<uint16_t>(*view->master_port)};
+    }
+    if (by_custom) return *by_custom;
+    // An IP is gone with the pod's next restart; this chart's pods have names.
+    if (facts.picture.traits().follows_names && !self.dns_name.empty()) return {self.dns_name, self.address.port};
+    return self.address;
+}
+
 }  // namespace
 
 SwitchNode switch_node_for(const Facts& facts, size_t index) {
@@ -99,75 +213,6 @@ SwitchNode switch_node_for(const Facts& facts, size_t index) {
     return player;
 }
 
-namespace {
-
-// Where replicas follow a pod by its name they go on doing so: an IP is gone with the pod's next restart.
-void follow_by_name(const Facts& facts, const SwitchNode& old, SwitchNode& target) {
-    if (old.pod.empty() || target.pod.empty() || !facts.instance.other_system.empty()) return;
-    for (const topology::NodePicture& node : facts.picture.nodes) {
-        if (!node.view || node.master_node != old.name || !node.view->master_host.starts_with(old.pod + ".")) continue;
-        target.host = target.pod + node.view->master_host.substr(old.pod.size());
-        target.port = node.view->master_port.value_or(target.port);
-        add_once(target.addresses, joined(target.host, target.port));
-        return;
-    }
-}
-
-// Plain hosts whose replicas follow the master by a name. That the user calls the master by the same name shows that
-// the user's names are also valid on the servers.
-void keep_host_name(const Facts& facts, size_t old, size_t target, SwitchNode& node) {
-    const auto is_name = [](const std::string& host) {
-        return topology::is_host_name(host) && !topology::is_loopback(host);
-    };
-    const fleet::Node &master = facts.instance.nodes[old], &replica = facts.instance.nodes[target];
-    if (!replica.pod.empty() || is_name(node.host) || !is_name(replica.address.host) || !is_name(node.followed_host) ||
-        lower(node.followed_host) != lower(master.address.host))
-        return;
-    node.host = replica.address.host;
-    add_once(node.addresses, joined(node.host, node.port));
-}
-
-// The one that is told to promote needs nobody's vote for it, so any that is not in tilt will do.
-std::optional<SentinelWatch> watch_of(const Facts& facts, size_t target) {
-    SentinelWatch watch;
-    const topology::AddressBook book(facts.instance, answers_of(facts));
-    for (size_t i = 0; i < facts.sentinels.size(); i++) {
-        const SentinelFacts& sentinel = facts.sentinels[i];
-        if (!sentinel.word) continue;
-        const redis::SentinelMaster& said = sentinel.word->master;
-        watch.epoch = std::max(watch.epoch, said.config_epoch.value_or(0));
-        const int64_t down_after = said.down_after_ms.value_or(0);
-        if (watch.sentinels.empty() || down_after < watch.down_after_ms) watch.down_after_ms = down_after;
-        NotifySentinels::Hello word;
-        word.sentinel = sentinel.name;
-        word.from_host = said.host;
-        word.from_port = said.port.value_or(0);
-        if (const auto& memory = sentinel.word->memory; memory && !memory->sentinels.empty()) {
-            const auto up = std::ranges::find_if(memory->sentinels, [](const redis::Remembered& peer) {
-                return !redis::has_flag(peer.flags, "s_down") && !redis::has_flag(peer.flags, "disconnected");
-            });
-            const redis::Remembered& by = up == memory->sentinels.end() ? memory->sentinels.front() : *up;
-            word.by_host = by.host;
-            word.by_port = by.port.value_or(0);
-            word.by_id = by.id;
-        }
-        for (const redis::Remembered& replica : sentinel.word->replicas) {
-            if (book.find(replica.host, replica.port.value_or(0), facts.instance.sentinels[i]) != target) continue;
-            word.host = replica.host;
-            word.port = replica.port.value_or(0);
-            if (replica.reported_role == "master") watch.mistaken.push_back(sentinel.name);
-        }
-        watch.words.push_back(std::move(word));
-        watch.sentinels.push_back(sentinel.name);
-        watch.master = sentinel.word->master.name;
-        if (watch.leader.empty() && sentinel.word->tilt != true) watch.leader = sentinel.name;
-    }
-    if (watch.sentinels.empty()) return std::nullopt;
-    return watch;
-}
-
-}  // namespace
-
 std::vector<MovedLabel> labels_to_move(const Facts& facts, size_t old, size_t target) {
     const std::string& says = facts.picture.nodes[old].role_label;
     if (topology::says_master(says) != true) return {};
@@ -190,51 +235,23 @@ std::vector<MovedLabel> labels_to_move(const Facts& facts, size_t old, size_t ta
     return {label};
 }
 
-namespace {
-
-// A Service that selects the master's component can only be led elsewhere by the pod's name; at home it selects the
-// component again, as the chart wrote it. The same selector: there is nothing to move.
-std::map<std::string, std::string> selector_for(const Facts& facts, const std::map<std::string, std::string>& from,
-                                                const std::string& new_pod) {
-    std::map<std::string, std::string> to = from;
-    const bool by_component = facts.picture.traits().home == topology::Home::master_component;
-    const auto pinned = to.find(std::string(kube::pod_name_label)), component = to.find(component_label);
-    const auto node = std::find_if(facts.instance.nodes.begin(), facts.instance.nodes.end(),
-                                   [&](const fleet::Node& one) { return one.pod == new_pod; });
-    const bool at_home =
-        by_component && node != facts.instance.nodes.end() && topology::has_master_component(node->labels);
-    if (pinned != to.end()) {
-        pinned->second = new_pod;
-        if (!at_home) return to;
-        to.erase(pinned);
-        to[component_label] = node->labels.at(component_label);
-    } else if (by_component && component != to.end() && !at_home) {
-        to.erase(component);
-        to[std::string(kube::pod_name_label)] = new_pod;
-    }
-    return to;
-}
-
-}  // namespace
-
 std::vector<MovedService> services_to_move(const Facts& facts, const std::string& new_pod,
                                            std::vector<std::string>& notes) {
     std::vector<MovedService> moved;
     for (const topology::ServicePicture& picture : facts.picture.services) {
         if (picture.type != "master") continue;
-        const auto service = std::find_if(facts.instance.services.begin(), facts.instance.services.end(),
-                                          [&](const kube::Service& one) { return one.meta.name == picture.name; });
+        const auto service = std::ranges::find_if(
+            facts.instance.services, [&](const kube::Service& one) { return one.meta.name == picture.name; });
         if (service == facts.instance.services.end()) continue;
         MovedService move{picture.name, {service->selector.begin(), service->selector.end()}, {}};
         move.to = selector_for(facts, move.from, new_pod);
         if (move.to == move.from) continue;
-        const bool owned = std::any_of(service->meta.owners.begin(), service->meta.owners.end(),
-                                       [](const kube::OwnerReference& owner) { return owner.controller; });
-        if (owned)
+        if (std::ranges::any_of(service->meta.owners, &kube::OwnerReference::controller)) {
             notes.push_back(fmt::format("Service {} is not changed, because a controller owns it", picture.name));
-        else
-            moved.push_back(std::move(move));
-        if (const std::string manager = kube::managed_by(service->meta); !owned && !manager.empty())
+            continue;
+        }
+        moved.push_back(std::move(move));
+        if (const std::string manager = kube::managed_by(service->meta); !manager.empty())
             notes.push_back(kube::put_back_note("Service " + picture.name, manager, "its selector"));
     }
     return moved;
@@ -257,8 +274,7 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
             input.notes.push_back(fmt::format("{} does not answer and is not changed", facts.instance.nodes[i].name));
     }
     input.baseline = baseline_of(facts, target_name);
-    if (target)
-        if (const auto& view = facts.nodes[*target].view) input.baseline.replid = view->replid;
+    if (const redis::NodeView* view = facts.view_of(target_name)) input.baseline.replid = view->replid;
     if (target) input.watch = watch_of(facts, *target);
     input.old_lost_role = facts.lost_role;
     input.has_operator = facts.picture.traits().has_operator();
@@ -301,39 +317,6 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
     return input;
 }
 
-namespace {
-
-net::HostPort customary_address(const Facts& facts, size_t index) {
-    const std::string& node = facts.instance.nodes[index].name;
-    const fleet::Node& self = facts.instance.nodes[index];
-    const std::string& pod = self.pod;
-    // What its own replicas call it may mean nothing in the other system's namespace, and no name of a
-    // cluster means anything to a plain host.
-    if (!facts.instance.other_system.empty() && !pod.empty()) {
-        const auto name = std::ranges::find(self.aliases, self.dns_name, &net::HostPort::host);
-        return name != self.aliases.end() && !facts.instance.ns.empty() ? *name : self.address;
-    }
-    std::optional<net::HostPort> by_custom;
-    for (size_t i = 0; i < facts.nodes.size(); i++) {
-        const auto& view = facts.nodes[i].view;
-        if (i == index || !view || view->role != redis::Role::replica || !view->master_port) continue;
-        const std::string& followed = facts.picture.nodes[i].master_node;
-        if (followed == node) return {view->master_host, static_cast<uint16_t>(*view->master_port)};
-        const std::optional<size_t> other = facts.index_of(followed);
-        if (!other || pod.empty()) continue;
-        const std::string head = facts.instance.nodes[*other].pod + ".";
-        if (view->master_host.starts_with(head))
-            by_custom = net::HostPort{pod + view->master_host.substr(head.size() - 1),
-                                      static_cast<uint16_t>(*view->master_port)};
-    }
-    if (by_custom) return *by_custom;
-    // An IP is gone with the pod's next restart; this chart's pods have names.
-    if (facts.picture.traits().follows_names && !self.dns_name.empty()) return {self.dns_name, self.address.port};
-    return self.address;
-}
-
-}  // namespace
-
 net::HostPort address_to_follow(const Facts& facts, const std::string& node) {
     const size_t index = *facts.index_of(node);
     const net::HostPort address = customary_address(facts, index);
@@ -341,11 +324,7 @@ net::HostPort address_to_follow(const Facts& facts, const std::string& node) {
 }
 
 Plan begin_plan(const Facts& facts, std::string command, const std::string& to) {
-    Plan plan;
-    plan.command = std::move(command);
-    plan.instance = facts.picture.name;
-    plan.ns = facts.picture.ns;
-    plan.system = facts.picture.system;
+    Plan plan = plan_about(facts.picture, std::move(command));
     plan.to = to;
     for (size_t i = 0; i < facts.nodes.size(); i++) {
         const std::string& name = facts.instance.nodes[i].name;

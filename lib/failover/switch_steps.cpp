@@ -183,11 +183,7 @@ void SwitchSteps::move_labels() {
 void SwitchSteps::move_label(const MovedLabel& label, const std::string& id_suffix) {
     const auto set = [&](const std::string& id, std::string why, const std::string& pod, const std::string& from,
                          const std::string& to) {
-        Step& step = add_step(plan_, id + id_suffix, std::move(why), "", PatchLabel{pod, label.key, from, to});
-        step.already = step.after = {LabelIs{pod, label.key, to}};
-        if (label.services.empty()) return;
-        step.undo = {PatchLabel{pod, label.key, to, from}};
-        step.undone = {LabelIs{pod, label.key, from}};
+        add_label_step(plan_, id + id_suffix, std::move(why), {pod, label.key, from, to}, !label.services.empty());
     };
     for (const std::string& pod : label.wrongly)
         set(fmt::format("unlabel-{}-{}", label.key, pod), "Remove the master label from a pod that is not the master.",
@@ -500,9 +496,7 @@ void SwitchSteps::detach_old_master() {
 
 void SwitchSteps::demote() {
     const std::string& old = cast_.old.name;
-    std::vector<Words> commands{{"MULTI"}, replicaof(cast_.target.host, cast_.target.port)};
-    for (Words& words : unfence(cast_.old)) commands.push_back(std::move(words));
-    commands.push_back({"EXEC"});
+    std::vector<Words> commands = follow_and_unfence(cast_.old, replicaof(cast_.target.host, cast_.target.port));
     Step& step =
         add_step(plan_, "demote", fmt::format("Make {} a replica of the new master, and restore its settings.", old),
                  old, send_to(old, with_rewrite(cast_.old, std::move(commands))));
@@ -510,7 +504,7 @@ void SwitchSteps::demote() {
                                  SettingIs{old, "min-replicas-to-write", cast_.old.min_replicas}};
 }
 
-Step& SwitchSteps::hand_over() {
+void SwitchSteps::hand_over() {
     const SwitchNode &old = cast_.old, &target = cast_.target;
     const bool by_default =
         options_.timeout <= SwitchOptions::default_timeout + round_trips_in_timeout * Millis(cast_.round_trip_ms);
@@ -549,15 +543,6 @@ Step& SwitchSteps::hand_over() {
     step.undone = {RoleIs{old.name, "master"}, HandsOver{old.name, false}};
     step.opens_window = step.commits = true;
     step.timeout_ms = options_.timeout.count() + 2'000;
-    return step;
-}
-
-Step& SwitchSteps::promote() {
-    Step& step = add_step(plan_, "promote", fmt::format("Promote {} to master.", cast_.target.name), cast_.target.name,
-                          Promote{cast_.target.name, second_probe()});
-    step.already = step.after = {RoleIs{cast_.target.name, "master"}};
-    step.commits = true;
-    return step;
 }
 
 std::vector<std::string> SwitchSteps::services_that_lead() const {

@@ -59,9 +59,8 @@ class SwitchSteps {
 
     void known_as_replica();
 
-    // The point of no return: FAILOVER, or the word of ours.
-    Step& hand_over();
-    Step& promote();
+    // The point of no return, with FAILOVER.
+    void hand_over();
 
     // An emergency's.
     void begin_emergency();  // mode, outage, what is known of the loss

@@ -1,6 +1,5 @@
 #include "failover/switching.h"
 
-#include "changes/executor/live_instance_client.h"
 #include "changes/plan/engines.h"
 #include "changes/plan/same_system.h"
 #include "changes/runner/other_choice.h"
@@ -17,13 +16,11 @@
 #include "health/survey_sentinels.h"
 #include "kube/ownership.h"
 #include "session/journal_directory.h"
-#include "session/look.h"
 #include "session/node_container.h"
 #include "topology/home.h"
 #include "topology/system.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <set>
@@ -124,24 +121,23 @@ class Switch {
                  fmt::format("{} was restarted and is no longer the master, and other nodes may have more data",
                              facts.master),
                  "", Hint("failover", "--dry-run"), "OLD_MASTER"});
-        if (result_.mode == Mode::emergency) failed_master_ = facts.master;
-        if (result_.mode == Mode::emergency && may_have_died_just_now(facts)) {
-            TRY(context_.loop().pause(Deadline::after(look_again_in)));
-            return run();
-        }
-        if (result_.mode == Mode::emergency && !options_.waited)
-            if (const std::optional<failover::Awaited> awaited = to_wait_for(facts))
-                return after_sentinels(one, *awaited);
-        if (result_.mode == Mode::emergency && awaits_replication_ping(facts)) {
-            TRY(context_.loop().pause(Deadline::after(look_again_in)));
-            return run();
-        }
-        if (result_.mode == Mode::planned)
+        if (result_.mode == Mode::planned) {
             failover::probe_hellos(context_.fleet(), one.facts, Deadline::after(Millis(3'000)));
+            return decide(facts);
+        }
+        failed_master_ = facts.master;
+        if (may_have_died_just_now(facts)) return run_after_pause();
+        if (const std::optional<failover::Awaited> awaited = to_wait_for(facts)) return after_sentinels(one, *awaited);
+        if (awaits_replication_ping(facts)) return run_after_pause();
         return decide(facts);
     }
 
   private:
+    Result<changes::Ended> run_after_pause() {
+        TRY(context_.loop().pause(Deadline::after(look_again_in)));
+        return run();
+    }
+
     // What a switch had still to do when the master that it made died, this one does for the next; its guardian may be
     // at it, in vain.
     void supersede(Facts& facts) {
@@ -190,7 +186,7 @@ class Switch {
 
     // Nobody says that the master lives, and its Sentinels are about to replace it.
     std::optional<failover::Awaited> to_wait_for(const Facts& facts) const {
-        if (!failover::watched_by_sentinels(facts) || options_.only_plan) return std::nullopt;
+        if (options_.waited || options_.only_plan || !failover::watched_by_sentinels(facts)) return std::nullopt;
         for (const failover::Evidence& one : failover::hear_evidence(facts))
             if (one.says_dead == failover::SaysDead::no) return std::nullopt;
         return failover::outlook(facts).awaited;
@@ -312,7 +308,7 @@ class Switch {
     }
 
     static bool may_set_priorities(const Facts& facts) {
-        return std::all_of(facts.nodes.begin(), facts.nodes.end(), [](const failover::NodeFacts& node) {
+        return std::ranges::all_of(facts.nodes, [](const failover::NodeFacts& node) {
             const failover::Ability can = failover::ability(node, "config|set");
             return !node.view || (can != failover::Ability::missing && can != failover::Ability::denied);
         });
@@ -322,8 +318,7 @@ class Switch {
         if (!input.watch) return failover::plan_emergency(input, options_);
         const failover::Outlook seen = failover::outlook(facts);
         input.watch->leader = failover::promoter_of(seen, result_.to);
-        const auto leads = [&](const failover::Election& one) { return one.sentinel == input.watch->leader; };
-        const auto leader = std::find_if(seen.elections.begin(), seen.elections.end(), leads);
+        const auto leader = std::ranges::find(seen.elections, input.watch->leader, &failover::Election::sentinel);
         input.watch->keep_others_out =
             leader != seen.elections.end() &&
             (leader->choice != result_.to || leader->fresh_choice != result_.to || (seen.quorum && seen.restless));

@@ -67,10 +67,8 @@ Result<void> attach(fleet::Fleet& fleet, const fleet::Instance& instance, const 
     const std::vector<fleet::Call> calls{{node, redis::node_view_requests()},
                                          {find_node(instance, guard.master()), redis::node_view_requests()}};
     const std::vector<fleet::Outcome> views = fleet.exec(calls, Deadline::after(request_timeout));
-    TRY(views[0].replies);
-    TRY(views[1].replies);
-    TRY_ASSIGN(const redis::NodeView view, redis::parse_node_view(*views[0].replies));
-    TRY_ASSIGN(const redis::NodeView master, redis::parse_node_view(*views[1].replies));
+    TRY_ASSIGN(const redis::NodeView view, views[0].replies.and_then(redis::parse_node_view));
+    TRY_ASSIGN(const redis::NodeView master, views[1].replies.and_then(redis::parse_node_view));
     if (view.run_id != target.run_id || master.role != redis::Role::master)
         return fail(ErrorCode::conflict, fmt::format("{} or {} changed in the meantime", target.node, guard.master()));
     const std::vector<fleet::Call> change{{node, std::move(follow)}};

@@ -90,8 +90,7 @@ std::optional<changes::LockNote> GuardFailover::find_unfinished() {
         if (!journal.running && !journal.unreadable && ours(journal.plan))
             return changes::LockNote{journal.operation, std::move(journal.plan)};
     const auto lease = changes::LeaseLock::peek(*context_.client(), ns_, instance_, Deadline::after(api_timeout));
-    if (!lease || !*lease) return std::nullopt;
-    Result<std::optional<changes::LockNote>> noted = changes::read_lock_note((*lease)->note);
+    auto noted = changes::read_lock_note(lease ? lease->note : "");
     if (!noted || !*noted || !ours((*noted)->plan)) return std::nullopt;
     return std::move(*noted);
 }
@@ -114,11 +113,9 @@ Result<changes::Continue> GuardFailover::resume_direction(const Plan& plan) {
 }
 
 GuardFailover::Change GuardFailover::change_of(const Result<changes::Ended>& ended) {
+    if (!ended) return {false, {}, {}, ended.error()};
+    if (!*ended) return {false, {}, {}, Error{ErrorCode::internal, "the change was not made", {}, {}, {}}};
     Change change;
-    if (!ended || !*ended) {
-        change.error = ended ? Error{ErrorCode::internal, "the change was not made", {}, {}, {}} : ended.error();
-        return change;
-    }
     changes::OperationResult result = **ended;
     // The guard itself attaches the old master when it returns.
     std::erase_if(result.report.warnings, [](const Error& error) { return error.reason == reasons::old_master_away; });

@@ -5,13 +5,13 @@
 #include "base/text.h"
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal.h"
+#include "changes/plan/steps.h"
 #include "guard/attach.h"
 #include "guard/failover.h"
 #include "guard/guard.h"
 #include "health/one_instance.h"
 #include "session/look.h"
 #include "session/views.h"
-#include "topology/join.h"
 #include "topology/system_traits.h"
 
 #include <fmt/core.h>
@@ -98,11 +98,7 @@ class GuardLoop {
     }
 
     Result<changes::Ended> show_plan(const topology::Picture& picture) {
-        changes::Plan plan;
-        plan.command = result_.command;
-        plan.instance = name_;
-        plan.ns = ns_;
-        plan.system = picture.system;
+        changes::Plan plan = changes::plan_about(picture, result_.command);
         plan.context = context_.kube_context();
         plan.master = picture.master;
         std::vector<changes::Task> steps{
@@ -149,7 +145,7 @@ class GuardLoop {
                               lease.error().cause, "one guard is enough", reasons::locked});
         TRY(lease);
         lease_ = std::move(*lease);
-        if (before && *before) release_lock_of((*before)->holder);
+        if (before && !before->holder.empty()) release_lock_of(before->holder);
         return {};
     }
 
@@ -158,9 +154,9 @@ class GuardLoop {
     void release_lock_of(const std::string& dead) {
         const auto process = [](const std::string& one) { return one.substr(0, one.rfind('/')); };
         const auto lock = LeaseLock::peek(*context_.client(), ns_, name_, Deadline::after(lease_read_timeout));
-        if (dead.empty() || !lock || !*lock || process((*lock)->holder) != process(dead)) return;
+        if (!lock || process(lock->holder) != process(dead)) return;
         changes::Takeover takeover;
-        takeover.has_ended = [&](const std::string& other) { return other == (*lock)->holder; };
+        takeover.has_ended = [&](const std::string& other) { return other == lock->holder; };
         (void)LeaseLock::acquire(*context_.client(), ns_, name_, holder(), takeover);
     }
 

@@ -188,8 +188,7 @@ class MasterChooser {
             if (view->link_up == true) return false;
             result_.no_master = true;
             if (const std::string pod = restarted_master(*view); !pod.empty()) {
-                gone_ = DivergentWrites{};
-                gone_->node = "the previous process of " + pod;
+                gone_ = DivergentWrites{"the previous process of " + pod, ""};
                 gone_->reason = fmt::format("{}:{} is gone, and so are the writes that it had not sent",
                                             view->master_host, view->master_port.value_or(0));
                 continue;

@@ -172,13 +172,10 @@ class Diagnoser {
             add_problem("the Sentinels do not name {}, which an interrupted switch promoted", masters.front());
         }
         if (result_.problems.empty()) return;
-        const auto refuse = [&](std::string value, std::string limit, std::string hint) {
-            block("watchers", "", std::move(value), std::move(limit), std::move(hint));
-        };
         const std::string all = fmt::format("{}", fmt::join(sentinels_, ", "));
         if (!watched_by_sentinels(facts_))
-            return refuse(all, "a reachable Sentinel",
-                          "name a Sentinel: --sentinel HOST:PORT; or let the Sentinels repair it: " + Hint("status"));
+            return block("watchers", "", all, "a reachable Sentinel",
+                         "name a Sentinel: --sentinel HOST:PORT; or let the Sentinels repair it: " + Hint("status"));
         // If every node answers as a replica, the Sentinels are slow to notice, so heal may promote the one with all
         // data.
         const bool may_fail_over = facts_.picture.traits().has_operator() ||
@@ -191,7 +188,8 @@ class Diagnoser {
                 return node.view && node.view->link_up == true;
             });
         if (masters.empty() && (result_.survivor.empty() || may_fail_over || master_was_lost))
-            return refuse(all, "a master (the Sentinels elect one)", Hint("failover", "--accept-data-loss"));
+            return block("watchers", "", all, "a master (the Sentinels elect one)",
+                         Hint("failover", "--accept-data-loss"));
         if (masters.empty()) result_.notify_sentinels = !settled_on(facts_, result_.survivor);
         bool named = false;
         for (size_t i = 0; i < facts_.sentinels.size(); i++) {
@@ -199,8 +197,8 @@ class Diagnoser {
             if (!sentinel.word) continue;
             named = named || !facts_.picture.sentinels[i].master_node.empty();
             if (redis::has_flag(sentinel.word->master.flags, "failover_in_progress"))
-                return refuse(fmt::format("{} is running a failover", sentinel.name), "no failover by the Sentinels",
-                              "wait until it ends: " + Hint("status"));
+                return block("watchers", "", fmt::format("{} is running a failover", sentinel.name),
+                             "no failover by the Sentinels", "wait until it ends: " + Hint("status"));
         }
         // The operator points the Sentinels at the remaining master itself.
         if (!named && facts_.picture.traits().has_operator())
@@ -210,11 +208,12 @@ class Diagnoser {
         std::string sentinel_master;
         for (const std::string& master : masters)
             if (settled_on(facts_, master)) sentinel_master = master;
-        refuse(sentinel_master.empty() ? "the Sentinels do not agree"
-                                       : fmt::format("the Sentinels name {}", sentinel_master),
-               fmt::format("most Sentinels name {}", result_.survivor),
-               sentinel_master.empty() ? "wait until they agree: " + Hint("status")
-                                       : Hint("heal", "--keep", sentinel_master).text());
+        block("watchers", "",
+              sentinel_master.empty() ? "the Sentinels do not agree"
+                                      : fmt::format("the Sentinels name {}", sentinel_master),
+              fmt::format("most Sentinels name {}", result_.survivor),
+              sentinel_master.empty() ? "wait until they agree: " + Hint("status")
+                                      : Hint("heal", "--keep", sentinel_master).text());
     }
 
     void report_cycles() {

@@ -4,7 +4,6 @@
 #include "changes/executor/live_instance_client.h"
 #include "changes/plan/same_system.h"
 #include "failover/access_needed.h"
-#include "failover/switch_input.h"
 #include "heal/diagnosis.h"
 #include "health/one_instance.h"
 #include "health/survey_redis.h"

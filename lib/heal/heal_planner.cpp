@@ -52,7 +52,7 @@ class HealPlanner {
         fence();
         save();
         demote();
-        promote();
+        if (diagnosis_.promote) add_promotion(plan_, nodes_.at(plan_.to), "");
         notify_sentinels();
         move_labels();
         kill_clients();
@@ -151,8 +151,14 @@ class HealPlanner {
 
     // Saves the divergent writes of the losers and of the misdirected replicas.
     void save() {
-        for (const std::string& loser : diagnosis_.losers)
-            add_step(plan_, "save-" + loser, describe_save(loser), loser, save_action(loser));
+        for (const std::string& loser : diagnosis_.losers) {
+            const SaveDivergentWrites action = save_action(loser);
+            Step& step = add_save_step(plan_, action);
+            if (action.all)
+                step.why = fmt::format(
+                    "Save all data of {0} as an RDB, because {1} does not have the writes that only {0} has.", loser,
+                    plan_.to);
+        }
         for (const std::string& name : diagnosis_.misdirected) {
             const bool has_own_writes = std::ranges::any_of(
                 plan_.unshared, [&](const DivergentWrites& one) { return one.node == name && may_hold_writes(one); });
@@ -175,13 +181,6 @@ class HealPlanner {
             known != plan_.unshared.end() && (!known->bytes || !known->whole || (is_loser(node) && !known->writes))};
     }
 
-    std::string describe_save(const std::string& node) const {
-        if (!save_action(node).all)
-            return fmt::format("Save the writes that only {} has to a file; {} does not have them.", node, plan_.to);
-        return fmt::format("Save all data of {0} as an RDB, because {1} does not have the writes that only {0} has.",
-                           node, plan_.to);
-    }
-
     void demote() {
         if (diagnosis_.losers.empty()) return;
         Send send;
@@ -189,27 +188,18 @@ class HealPlanner {
                                  fmt::format("Make {} a replica of {}. Its own writes are discarded.",
                                              fmt::join(diagnosis_.losers, ", "), plan_.to));
         for (const std::string& loser : diagnosis_.losers) {
-            std::vector<Words> commands{{"MULTI"}, follow()};
-            for (Words& words : unfence(nodes_.at(loser), minimum_of(loser))) commands.push_back(std::move(words));
-            if (needs_pause(nodes_.at(loser))) commands.push_back({"CLIENT", "UNPAUSE"});
-            commands.push_back({"EXEC"});
+            SwitchNode node = nodes_.at(loser);
+            node.min_replicas = minimum_of(loser);
+            std::vector<Words> commands = follow_and_unfence(node, follow());
+            if (needs_pause(node)) commands.insert(commands.end() - 1, Words{"CLIENT", "UNPAUSE"});
             send.to.push_back({loser, std::move(commands)});
-            step.before.push_back(SameProcess{loser, nodes_.at(loser).run_id});
+            step.before.push_back(SameProcess{loser, node.run_id});
             step.after.push_back(Follows{loser, plan_.to, false});
-            step.after.push_back(SettingIs{loser, fence_setting, minimum_of(loser)});
+            step.after.push_back(SettingIs{loser, fence_setting, node.min_replicas});
         }
         step.before.push_back(RoleIs{plan_.to, "master"});
         step.already = step.after;
         step.action = std::move(send);
-        step.commits = true;
-    }
-
-    void promote() {
-        if (!diagnosis_.promote) return;
-        const std::string& node = plan_.to;
-        Step& step = add_step(plan_, "promote", fmt::format("Promote {} to master.", node), node, Promote{node, ""});
-        step.before = {SameProcess{node, nodes_.at(node).run_id}, RoleIs{node, "replica"}};
-        step.already = step.after = {RoleIs{node, "master"}};
         step.commits = true;
     }
 
@@ -221,16 +211,12 @@ class HealPlanner {
             if (i == *to) continue;
             for (const MovedLabel& label : labels_to_move(facts_, i, *to)) {
                 const std::string& old = facts_.instance.nodes[i].pod;
-                Step& off = add_step(plan_, fmt::format("unlabel-{}", old),
-                                     fmt::format("Remove the master label from pod {}.", old), "",
-                                     PatchLabel{old, label.key, label.old_value, labelled ? "" : label.replica});
-                off.already = off.after = {LabelIs{old, label.key, labelled ? "" : label.replica}};
+                add_label_step(plan_, "unlabel-" + old, fmt::format("Remove the master label from pod {}.", old),
+                               {old, label.key, label.old_value, labelled ? "" : label.replica}, false);
                 if (labelled) continue;
                 labelled = true;
-                Step& on =
-                    add_step(plan_, fmt::format("label-{}", pod), fmt::format("Set the master label on pod {}.", pod),
-                             "", PatchLabel{pod, label.key, label.new_value, label.master});
-                on.already = on.after = {LabelIs{pod, label.key, label.master}};
+                add_label_step(plan_, "label-" + pod, fmt::format("Set the master label on pod {}.", pod),
+                               {pod, label.key, label.new_value, label.master}, false);
             }
         }
     }
@@ -268,7 +254,7 @@ class HealPlanner {
             step.after.push_back(FollowsAddress{name, master_.host, master_.port});
             // The step that detached this replica has the undo.
             if (detached_.contains(name)) {
-                send.to.push_back({name, follow_after_saving(node, follow())});
+                send.to.push_back({name, follow_and_unfence(node, follow())});
                 continue;
             }
             send.to.push_back({name, {follow()}});

@@ -44,9 +44,7 @@ std::vector<Score> master_histories(const Facts& facts, const Diagnosis& diagnos
     if (masters.size() < 2) return scores;
     for (const std::string& master : masters) {
         const redis::NodeView& view = *facts.view_of(master);
-        Score score;
-        score.node = master;
-        score.eligible = true;
+        Score score{master, true, view.master_offset.value_or(0), "", {}};
         score.reasons.push_back(
             fmt::format("history {}, offset {}", view.replid.substr(0, 8), view.master_offset.value_or(0)));
         std::vector<std::string> keys;
@@ -56,7 +54,6 @@ std::vector<Score> master_histories(const Facts& facts, const Diagnosis& diagnos
         score.reasons.push_back(fmt::format("{} replicas", view.connected_replicas.value_or(0)));
         for (const DivergentWrites& one : diagnosis.compared)
             if (one.node == master) score.reasons.push_back(loss_text(one));
-        score.points = view.master_offset.value_or(0);
         score.why = fmt::format("{}", fmt::join(score.reasons, "; "));
         scores.push_back(std::move(score));
     }

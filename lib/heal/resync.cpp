@@ -33,68 +33,57 @@ namespace {
 using redis::NodeView;
 using redis::Role;
 
-class ReplicaState {
-  public:
-    ReplicaState(const Facts& facts, const ResyncOptions& options)
-        : facts_(facts), options_(options), node_(*facts.find(options.node)), master_(*facts.find(facts.master)) {}
+struct ReplicaState {
+    const Facts& facts;
+    const ResyncOptions& options;
+    const NodeFacts& node = *facts.find(options.node);
+    const NodeFacts& master = *facts.find(facts.master);
 
     bool follows_master() const {
-        const std::optional<size_t> i = facts_.index_of(options_.node);
-        return node_.view && node_.view->role == Role::replica && facts_.picture.nodes[*i].master_node == facts_.master;
+        const std::optional<size_t> i = facts.index_of(options.node);
+        return node.view && node.view->role == Role::replica && facts.picture.nodes[*i].master_node == facts.master;
     }
 
-    bool linked() const { return follows_master() && is_copy(*node_.view); }
+    bool linked() const { return follows_master() && is_copy(*node.view); }
 
     // The other replicas that hold a complete copy of the data.
     std::vector<std::string> other_copies() const {
         std::vector<std::string> names;
-        for (size_t i = 0; i < facts_.nodes.size(); i++) {
-            const std::string& name = facts_.instance.nodes[i].name;
-            const Result<NodeView>& view = facts_.nodes[i].view;
-            if (name == options_.node || name == facts_.master || !view || view->role != Role::replica) continue;
-            if (view->run_id != node_.view->run_id && is_copy(*view)) names.push_back(name);
+        for (size_t i = 0; i < facts.nodes.size(); i++) {
+            const std::string& name = facts.instance.nodes[i].name;
+            const Result<NodeView>& view = facts.nodes[i].view;
+            if (name == options.node || name == facts.master || !view || view->role != Role::replica) continue;
+            if (view->run_id != node.view->run_id && is_copy(*view)) names.push_back(name);
         }
         return names;
     }
 
     // Why a full resync is needed; empty if a partial one is enough.
     std::string why_full() const {
-        if (options_.full) return "as requested";
-        const NodeView& view = *node_.view;
+        if (options.full) return "as requested";
+        const NodeView& view = *node.view;
         const std::optional<int64_t> offset = redis::offset_of(view);
         if (!offset || view.replid.empty()) return "it has no replication history";
-        return fleet::why_not_in_backlog(*master_.view, {view.replid, *offset + 1});
+        return fleet::why_not_in_backlog(*master.view, {view.replid, *offset + 1});
     }
 
     // The writes that the replica has and the master lacks.
     DivergentWrites own_writes() const {
-        redis::Divergence divergence = redis::compare(*node_.view, *master_.view);
+        redis::Divergence divergence = redis::compare(*node.view, *master.view);
         // Data replicated from another system is not lost, because that system still has it.
-        const bool copied = linked() || (node_.view->link_up == true && facts_.instance.stranger_over(options_.node));
-        if (redis::keys_by_database(node_.info).empty() || (copied && !divergence.only_first))
-            divergence.only_first = 0;
-        return divergent_writes_by_offsets(options_.node, facts_.master, divergence);
+        const bool copied = linked() || (node.view->link_up == true && facts.instance.stranger_over(options.node));
+        if (redis::keys_by_database(node.info).empty() || (copied && !divergence.only_first)) divergence.only_first = 0;
+        return divergent_writes_by_offsets(options.node, facts.master, divergence);
     }
 
-    const Facts& facts() const { return facts_; }
-    const NodeFacts& node() const { return node_; }
-    const NodeFacts& master() const { return master_; }
-
-  private:
     bool is_copy(const NodeView& view) const {
-        return view.link_up == true && view.sync_in_progress == false && topology::same_history(view, *master_.view);
+        return view.link_up == true && view.sync_in_progress == false && topology::same_history(view, *master.view);
     }
-
-    const Facts& facts_;
-    const ResyncOptions& options_;
-    const NodeFacts& node_;
-    const NodeFacts& master_;
 };
 
 void check_master_has_data(const ReplicaState& state, Checks& out) {
-    const std::string& master = state.facts().master;
-    const int64_t master_keys = redis::count_keys(state.master().info),
-                  replica_keys = redis::count_keys(state.node().info);
+    const std::string& master = state.facts.master;
+    const int64_t master_keys = redis::count_keys(state.master.info), replica_keys = redis::count_keys(state.node.info);
     Verdicts data(out, "master-data", master, "not empty if the replica has data",
                   "the master lost its data, and the replica would copy that: use " + Hint("failover") +
                       ", or restore the master first");
@@ -104,15 +93,15 @@ void check_master_has_data(const ReplicaState& state, Checks& out) {
 
 // Attaching the replica again would restart a running full resync.
 void check_no_full_resync(const ReplicaState& state, const std::string& node, Checks& out) {
-    const bool copies = state.follows_master() && copies_now(state.facts(), node);
+    const bool copies = state.follows_master() && copies_now(state.facts, node);
     Verdicts(out, "full-copy", node, "none running", Hint("wait", "--for", "healthy", "--timeout", "10m"))
-        .good_if(!copies, copies ? fmt::format("it is copying all data from {}", state.facts().master) : "none");
+        .good_if(!copies, copies ? fmt::format("it is copying all data from {}", state.facts.master) : "none");
 }
 
 void check_replica_login(const ReplicaState& state, const std::string& node, Checks& out) {
-    const std::optional<Result<void>>& tried = state.node().admitted_by_master;
-    Verdicts login(out, "login", node, fmt::format("can log in to {}", state.facts().master),
-                   command_that_mends_login(state.node(), node));
+    const std::optional<Result<void>>& tried = state.node.admitted_by_master;
+    Verdicts login(out, "login", node, fmt::format("can log in to {}", state.facts.master),
+                   command_that_mends_login(state.node, node));
     if (!tried)
         login.warn("not tested, because its settings could not be read");
     else if (*tried)
@@ -170,8 +159,8 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     }
     replica.good_if(node.view->role == Role::replica, std::string(redis::role_name(node.view->role)));
     if (node.view->role != Role::replica) return out;
-    const ReplicaState state(facts, options);
-    check_loading("master-loading", facts.master, state.master(), out);
+    const ReplicaState state{facts, options};
+    check_loading("master-loading", facts.master, state.master, out);
     check_cluster_mode(facts, out);
     check_other_operations(facts, out);
     check_sentinels_agree(facts.picture, facts.master, out);
@@ -191,7 +180,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     if (why_full.empty())
         copy.good_if(true, "not needed: a partial resync is enough");
     else
-        copy.warn_unless(!copies.empty(), copies.empty() ? "none" : fmt::format("{}", fmt::join(copies, ", ")));
+        copy.warn_unless(!copies.empty(), join_or(copies, "none"));
     const int64_t sub_replicas = node.view->connected_replicas.value_or(0);
     if (sub_replicas > 0)
         Verdicts(out, "replicas-of-its-own", options.node, "none", "to attach them to the master: " + Hint("heal"))
@@ -200,17 +189,17 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
 }
 
 bool is_attached(const Facts& facts, const ResyncOptions& options) {
-    return !options.full && ReplicaState(facts, options).linked();
+    return !options.full && ReplicaState{facts, options}.linked();
 }
 
 bool resync_risks_data(const Facts& facts, const ResyncOptions& options) {
-    const ReplicaState state(facts, options);
+    const ReplicaState state{facts, options};
     return state.own_writes().bytes != 0 ||
-           (!state.why_full().empty() && state.other_copies().empty() && redis::count_keys(state.node().info) > 0);
+           (!state.why_full().empty() && state.other_copies().empty() && redis::count_keys(state.node.info) > 0);
 }
 
 Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
-    const ReplicaState state(facts, options);
+    const ReplicaState state{facts, options};
     Plan plan = begin_plan(facts, "resync-replica", facts.master);
     plan.replica = options.node;
     const net::HostPort master = address_to_follow(facts, facts.master);
@@ -223,7 +212,7 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
                                  fmt::format("{}/{}-lost-{}.resp", options.directory, options.operation, options.node)};
         save.must = true;
         save.all = !own.bytes;
-        add_saving_of_replica(plan, replica, *state.node().view, *state.master().view, std::move(save));
+        add_saving_of_replica(plan, replica, *state.node.view, *state.master.view, std::move(save));
         plan.loss_bound = own.bytes;
         plan.loss_reason = fmt::format("writes that {} has and {} does not have: {}", options.node, facts.master,
                                        own_writes_text(own));
@@ -236,14 +225,14 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
                              : fmt::format("a full copy is needed ({}); until it ends, {} has no data or old data",
                                            why_full, options.node));
 
-    const NodeView& view = *state.node().view;
+    const NodeView& view = *state.node.view;
     const Words follow = replicaof(master.host, master.port);
     const bool moves = !state.follows_master();
     std::vector<Words> commands{follow};
     // Redis ignores REPLICAOF with the current address, so a detour through another address forces a reconnect. NO ONE
     // starts a new history, which the master cannot continue, and so forces a full resync.
     if (saves)
-        commands = follow_after_saving(replica, follow);
+        commands = follow_and_unfence(replica, follow);
     else if (options.full)
         commands = {{"MULTI"}, {"REPLICAOF", "NO", "ONE"}, follow, {"EXEC"}};
     else if (!moves)
@@ -253,7 +242,7 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
         fmt::format("Make {} a replica of {}{}.", options.node, facts.master, options.full ? ", with a full copy" : ""),
         options.node, send_to(options.node, std::move(commands)));
     attach.before = {SameProcess{options.node, view.run_id}, RoleIs{options.node, saves ? "master" : "replica"},
-                     SameProcess{facts.master, state.master().view->run_id}, RoleIs{facts.master, "master"}};
+                     SameProcess{facts.master, state.master.view->run_id}, RoleIs{facts.master, "master"}};
     attach.after = {FollowsAddress{options.node, master.host, master.port}};
     if (moves && !saves) {
         attach.already = attach.after;
@@ -266,7 +255,7 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
                  options.node, Wait{});
     linked.after = {Follows{options.node, facts.master}};
     linked.timeout_ms = options.timeout.count();
-    const auto has_counted = [&](const char* field) { return redis::count_of(state.node().info, field) > 0; };
+    const auto has_counted = [&](const char* field) { return redis::count_of(state.node.info, field) > 0; };
     if (options.full && (has_counted("unexpected_error_replies") || has_counted("evicted_keys")))
         add_step(plan, "reset-statistics",
                  "Reset its statistics, whose errors and evictions are about the replaced data.", options.node,

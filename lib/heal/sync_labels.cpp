@@ -5,7 +5,6 @@
 #include "failover/pre_checks.h"
 #include "failover/pre_checks_parts.h"
 #include "kube/access_review.h"
-#include "kube/changes.h"
 #include "session/look.h"
 #include "topology/role_labels.h"
 
@@ -59,7 +58,7 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
     for (const NodePicture* master : masters) names.push_back(master->name);
     Verdicts(checks, "one-master", {}, "exactly one node reports the role master",
              Hint(masters.size() > 1 ? "heal" : "failover"))
-        .good_if(masters.size() == 1, names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", ")));
+        .good_if(masters.size() == 1, join_or(names, "none"));
 
     for (const NodePicture& node : picture.nodes)
         if (!node.view) silent.push_back(node.name);
@@ -78,11 +77,7 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
 
 // One step for each label. Wrong master labels are removed first, because no master is safer than two.
 Plan plan_label_sync(const fleet::Instance& instance, const Picture& picture, std::vector<WrongLabel> wrong) {
-    Plan plan;
-    plan.command = "label sync";
-    plan.instance = picture.name;
-    plan.ns = picture.ns;
-    plan.system = picture.system;
+    Plan plan = plan_about(picture, "label sync");
     plan.loss_bound = 0;
     plan.expected_outage = "writes are not interrupted, because no role changes";
     for (const NodePicture& node : picture.nodes) plan.addresses[node.name] = {node.address};
@@ -91,16 +86,13 @@ Plan plan_label_sync(const fleet::Instance& instance, const Picture& picture, st
     std::set<std::string> keys;
     for (const WrongLabel& one : wrong) {
         const auto node = std::ranges::find(picture.nodes, one.node, &NodePicture::name);
-        Step& step = add_step(
+        Step& step = add_label_step(
             plan, fmt::format("label-{}-{}", one.key, one.pod),
             fmt::format("Set the label of {} ({}): {} from {} to {}.", one.node, one.is_master ? "master" : "replica",
                         one.key, shown_value(one.from), shown_value(one.to)),
-            "", PatchLabel{one.pod, one.key, one.from, one.to});
+            {one.pod, one.key, one.from, one.to}, true);
         step.before = {RoleIs{one.node, one.is_master ? "master" : "replica"},
                        SameProcess{one.node, node->view->run_id}};
-        step.already = step.after = {LabelIs{one.pod, one.key, one.to}};
-        step.undo = {PatchLabel{one.pod, one.key, one.to, one.from}};
-        step.undone = {LabelIs{one.pod, one.key, one.from}};
         step.achieved = fmt::format("pod {} has {}={}", one.pod, one.key, shown_value(one.to));
         keys.insert(one.key);
     }

@@ -24,6 +24,12 @@ namespace {
 
 constexpr Millis failover_timeout{20'000}, poll_interval{500};
 
+std::string list_choices(const auto& items, auto name_of) {
+    std::vector<std::string> names(items.size());
+    std::ranges::transform(items, names.begin(), name_of);
+    return fmt::format("there are: {}", fmt::join(names, ", "));
+}
+
 // The parts that reset, sync and set share.
 class SentinelChange {
   public:
@@ -43,16 +49,12 @@ class SentinelChange {
         }
         context_.messages().progress({});
         const auto& instances = state_.look.found.inventory.instances;
-        if (instances.size() != 1) {
-            std::vector<std::string> names;
-            names.reserve(instances.size());
-            for (const fleet::Instance& instance : instances) names.push_back(instance.full_name());
+        if (instances.size() != 1)
             return fail(ErrorCode::not_found,
                         fmt::format("found {} instances with Sentinels, but this command works on one at a time",
                                     instances.size()),
-                        fmt::format("there are: {}", fmt::join(names, ", ")),
+                        list_choices(instances, &fleet::Instance::full_name),
                         Hint::again("--instance", instances.front().name));
-        }
         GroupFacts facts{state_.look.pictures.front(), state_.councils.front()};
         if (std::ranges::none_of(facts.picture.sentinels,
                                  [](const auto& sentinel) { return sentinel.view.has_value(); }))
@@ -65,13 +67,9 @@ class SentinelChange {
                           sentinel.error->message, sentinel.error->hint, std::string(sentinel.error->name())});
         change_.examined(instance(), facts.picture);
         for (const std::string& name : options_.sentinels)
-            if (!facts.index_of(name)) {
-                std::vector<std::string> names;
-                names.reserve(facts.picture.sentinels.size());
-                for (const auto& sentinel : facts.picture.sentinels) names.push_back(sentinel.name);
+            if (!facts.index_of(name))
                 return fail(ErrorCode::not_found, fmt::format("there is no Sentinel {}", printable(name)),
-                            fmt::format("there are: {}", fmt::join(names, ", ")), Hint("sentinel"));
-            }
+                            list_choices(facts.picture.sentinels, &topology::SentinelPicture::name), Hint("sentinel"));
         return facts;
     }
 

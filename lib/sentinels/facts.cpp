@@ -1,8 +1,8 @@
 #include "sentinels/facts.h"
 
-#include "base/hint.h"
 #include "changes/executor/sentinel_conditions.h"
 #include "changes/plan/steps.h"
+#include "failover/pre_checks_parts.h"
 #include "redis/sentinel_view.h"
 
 #include <fmt/core.h>
@@ -34,32 +34,24 @@ bool is_unreachable(const redis::SentinelMaster& master) {
     return has_flag(master.flags, "s_down") || has_flag(master.flags, "disconnected");
 }
 
-Check sentinel_check(std::string name, std::string node, bool good, std::string value, std::string limit,
-                     std::string hint) {
-    if (good) hint.clear();
-    return {std::move(name), verdict_if(good), std::move(node), std::move(value), std::move(limit), std::move(hint)};
-}
-
 void check_stable(const GroupFacts& facts, std::vector<Check>& out) {
     const NodePicture* master = facts.master();
     const bool answers = master && master->view && master->view->role == Role::master;
-    out.push_back(sentinel_check("master", facts.council.master, answers,
-                                 answers                        ? "answers"
-                                 : facts.council.master.empty() ? "it is unclear which node is the master"
-                                                                : "it does not answer as a master",
-                                 "a master that answers", Hint("sentinel check")));
-    std::string tilted, failing_over;
-    const auto add = [](std::string& list, const std::string& name) { list += (list.empty() ? "" : ", ") + name; };
+    Verdicts(out, "master", facts.council.master, "a master that answers", Hint("sentinel check"))
+        .good_if(answers, answers                        ? "answers"
+                          : facts.council.master.empty() ? "it is unclear which node is the master"
+                                                         : "it does not answer as a master");
+    std::vector<std::string> tilted, failing_over;
     for (const SentinelPicture& sentinel : facts.picture.sentinels) {
-        if (sentinel.view && sentinel.view->tilt == true) add(tilted, sentinel.name);
+        if (sentinel.view && sentinel.view->tilt == true) tilted.push_back(sentinel.name);
         if (sentinel.master && has_flag(sentinel.master->flags, "failover_in_progress"))
-            add(failing_over, sentinel.name);
+            failing_over.push_back(sentinel.name);
     }
-    out.push_back(sentinel_check("tilt", tilted, tilted.empty(), tilted.empty() ? "none" : "in TILT mode",
-                                 "no Sentinel in TILT mode", "wait 30 s"));
-    out.push_back(sentinel_check("failover", failing_over, failing_over.empty(),
-                                 failing_over.empty() ? "none" : "in progress", "no failover in progress",
-                                 "wait until it ends: " + Hint("sentinel")));
+    Verdicts(out, "tilt", join_or(tilted, ""), "no Sentinel in TILT mode", "wait 30 s")
+        .good_if(tilted.empty(), tilted.empty() ? "none" : "in TILT mode");
+    Verdicts(out, "failover", join_or(failing_over, ""), "no failover in progress",
+             "wait until it ends: " + Hint("sentinel"))
+        .good_if(failing_over.empty(), failing_over.empty() ? "none" : "in progress");
 }
 
 std::vector<Condition> stable_conditions(const GroupFacts& facts) {
@@ -112,12 +104,7 @@ Step& add_settings_step(Plan& plan, const SentinelPicture& sentinel, const Senti
         for (const auto& [key, value] : values) words.insert(words.end(), {key, value});
         return words;
     };
-    const auto text_of = [](const SentinelValues& values) {
-        std::string text;
-        for (const auto& [key, value] : values) text += fmt::format("{}{} {}", text.empty() ? "" : ", ", key, value);
-        return text;
-    };
-    Step& set = add_step(plan, "set-" + name, fmt::format("Set {}{}: {}.", name, to, text_of(settings)), name,
+    Step& set = add_step(plan, "set-" + name, fmt::format("Set {}{}: {}.", name, to, describe_settings(settings)), name,
                          Send{{{name, {words_of(settings)}}}});
     set.before = {SentinelIdle{name, master.name},
                   SentinelWatches{name, master.name, master.host, master.port.value_or(0)}};
@@ -126,7 +113,8 @@ Step& add_settings_step(Plan& plan, const SentinelPicture& sentinel, const Senti
         set.undo = {Send{{{name, {words_of(before)}}}}};
         set.undone = {SentinelSettings{name, master.name, before}};
     }
-    set.achieved = fmt::format("{} has {} (previously {})", name, text_of(settings), text_of(before));
+    set.achieved =
+        fmt::format("{} has {} (previously {})", name, describe_settings(settings), describe_settings(before));
     return set;
 }
 
@@ -141,11 +129,7 @@ Step& add_discovery_step(Plan& plan, const SentinelKnows& knows, Millis timeout)
 }
 
 Plan begin_sentinel_plan(const GroupFacts& facts, std::string command) {
-    Plan plan;
-    plan.command = std::move(command);
-    plan.instance = facts.picture.name;
-    plan.ns = facts.picture.ns;
-    plan.system = facts.picture.system;
+    Plan plan = plan_about(facts.picture, std::move(command));
     plan.master = facts.council.master;
     plan.loss_bound = 0;
     for (const SentinelPicture& sentinel : facts.picture.sentinels) plan.sentinels.push_back(sentinel.name);

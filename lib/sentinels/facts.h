@@ -29,10 +29,6 @@ struct GroupFacts {
 // The Sentinel considers this master down, or has no connection to it.
 bool is_unreachable(const redis::SentinelMaster& master);
 
-// A check that passes or blocks. The hint is kept only if it blocks.
-Check sentinel_check(std::string name, std::string node, bool good, std::string value, std::string limit,
-                     std::string hint = {});
-
 // Checks that no Sentinel is in TILT mode or in a failover, and that the master answers as a master.
 void check_stable(const GroupFacts& facts, std::vector<Check>& out);
 

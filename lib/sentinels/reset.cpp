@@ -2,6 +2,7 @@
 
 #include "changes/plan/steps.h"
 #include "failover/pre_checks.h"
+#include "failover/pre_checks_parts.h"
 #include "topology/candidacy.h"
 #include "topology/findings.h"
 
@@ -91,11 +92,12 @@ int64_t highest_quorum(const GroupFacts& facts) {
     return quorum;
 }
 
-std::vector<size_t> selected(const GroupFacts& facts, const ResetOptions& options) {
+// The Sentinels that the user selected and that `matches` accepts.
+std::vector<size_t> selected(const GroupFacts& facts, const ResetOptions& options, const auto& matches) {
     std::vector<size_t> sentinels;
     const auto& names = options.sentinels;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++)
-        if (names.empty() || std::ranges::find(names, facts.picture.sentinels[i].name) != names.end())
+        if ((names.empty() || std::ranges::count(names, facts.picture.sentinels[i].name) > 0) && matches(i))
             sentinels.push_back(i);
     return sentinels;
 }
@@ -103,17 +105,12 @@ std::vector<size_t> selected(const GroupFacts& facts, const ResetOptions& option
 }  // namespace
 
 std::vector<size_t> to_reset(const GroupFacts& facts, const ResetOptions& options) {
-    std::vector<size_t> sentinels;
-    for (const size_t i : selected(facts, options))
-        if (!stale_entries(facts.council.members[i]).empty()) sentinels.push_back(i);
-    return sentinels;
+    return selected(facts, options, [&](size_t i) { return !stale_entries(facts.council.members[i]).empty(); });
 }
 
 std::vector<size_t> unreadable(const GroupFacts& facts, const ResetOptions& options) {
-    std::vector<size_t> sentinels;
-    for (const size_t i : selected(facts, options))
-        if (facts.picture.sentinels[i].master && facts.council.members[i].error) sentinels.push_back(i);
-    return sentinels;
+    return selected(facts, options,
+                    [&](size_t i) { return facts.picture.sentinels[i].master && facts.council.members[i].error; });
 }
 
 std::map<std::string, std::string> silent_replicas(const GroupFacts& facts) {
@@ -138,31 +135,26 @@ Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOpti
     const auto on_master = std::ranges::count_if(
         facts.council.members, [](const CouncilMember& member) { return member.on_master && !member.error; });
     const int64_t quorum = highest_quorum(facts);
-    checks.push_back(sentinel_check(quorum_left, "", on_master - 1 >= quorum,
-                                    fmt::format("{} while one of them is reset", on_master - 1),
-                                    fmt::format("at least the quorum, {}", quorum), "start the missing Sentinels"));
+    Verdicts(checks, quorum_left, "", fmt::format("at least the quorum, {}", quorum), "start the missing Sentinels")
+        .good_if(on_master - 1 >= quorum, fmt::format("{} while one of them is reset", on_master - 1));
     checks.back().overridable = true;
     for (const size_t i : unreadable(facts, options)) {
         const Error& error = *facts.council.members[i].error;
-        checks.push_back(sentinel_check("memory", facts.picture.sentinels[i].name, false,
-                                        fmt::format("unknown: {}", error.message), "its list of nodes can be read",
-                                        error.hint));
-        checks.back().verdict = Verdict::unknown;
+        Verdicts(checks, "memory", facts.picture.sentinels[i].name, "its list of nodes can be read", error.hint)
+            .unknown(error.message);
     }
     for (const size_t i : to_reset(facts, options)) {
         const SentinelPicture& sentinel = facts.picture.sentinels[i];
         const CouncilMember& member = facts.council.members[i];
         const bool connected = member.on_master && !is_unreachable(*sentinel.master);
-        checks.push_back(sentinel_check("watches-master", sentinel.name, connected,
-                                        connected          ? "connected"
-                                        : member.on_master ? "not connected"
-                                                           : "watches " + member.watches,
-                                        "it is connected to the master, through which it finds the others again",
-                                        Hint("sentinel sync")));
+        Verdicts(checks, "watches-master", sentinel.name,
+                 "it is connected to the master, through which it finds the others again", Hint("sentinel sync"))
+            .good_if(connected, connected          ? "connected"
+                                : member.on_master ? "not connected"
+                                                   : "watches " + member.watches);
         const std::vector<std::string> lost = lost_by_reset(facts, i);
-        checks.push_back(sentinel_check("live-nodes", sentinel.name, lost.empty(),
-                                        lost.empty() ? "none" : some_of(lost), "no running node is removed",
-                                        Hint("sentinel", "replicas")));
+        Verdicts(checks, "live-nodes", sentinel.name, "no running node is removed", Hint("sentinel", "replicas"))
+            .good_if(lost.empty(), lost.empty() ? "none" : some_of(lost));
     }
     TRY(apply_overrides(checks, options.overrides, {quorum_left}));
     return checks;

@@ -1,6 +1,7 @@
 #include "sentinels/set.h"
 
 #include "base/text.h"
+#include "failover/pre_checks_parts.h"
 #include "topology/findings.h"
 
 #include <fmt/format.h>
@@ -77,19 +78,17 @@ std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& se
     std::vector<std::string> others;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++)
         if (!facts.council.members[i].on_master) others.push_back(facts.picture.sentinels[i].name);
-    checks.push_back(sentinel_check(
-        "sentinels", "", others.empty(),
-        others.empty() ? fmt::format("all {} watch it", facts.picture.sentinels.size())
-                       : "these do not watch it, or do not answer: " + topology::some_of(others),
-        "every Sentinel answers and watches the master: all take the setting, or none", Hint("sentinel check")));
-    if (setting.name == "quorum") {
-        const size_t count = facts.picture.sentinels.size();
-        checks.push_back(sentinel_check("quorum", "",
-                                        parse_int(setting.value).value_or(0) <= static_cast<int64_t>(count),
-                                        fmt::format("{} of {} Sentinels", setting.value, count),
-                                        "no more than there are Sentinels: else no failover begins",
-                                        Hint("sentinel set", "quorum", count / 2 + 1)));
-    }
+    const auto count = std::ssize(facts.picture.sentinels);
+    Verdicts(checks, "sentinels", "", "every Sentinel answers and watches the master: all take the setting, or none",
+             Hint("sentinel check"))
+        .good_if(others.empty(), others.empty()
+                                     ? fmt::format("all {} watch it", count)
+                                     : "these do not watch it, or do not answer: " + topology::some_of(others));
+    if (setting.name == "quorum")
+        Verdicts(checks, "quorum", "", "no more than there are Sentinels: else no failover begins",
+                 Hint("sentinel set", "quorum", count / 2 + 1))
+            .good_if(parse_int(setting.value).value_or(0) <= count,
+                     fmt::format("{} of {} Sentinels", setting.value, count));
     return checks;
 }
 

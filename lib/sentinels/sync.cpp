@@ -4,6 +4,7 @@
 #include "changes/executor/sentinel_conditions.h"
 #include "changes/plan/steps.h"
 #include "failover/pre_checks.h"
+#include "failover/pre_checks_parts.h"
 #include "topology/addresses.h"
 #include "topology/findings.h"
 #include "topology/sentinel_links.h"
@@ -21,6 +22,8 @@ namespace {
 using redis::SentinelMaster;
 using topology::SentinelPicture;
 using topology::some_of;
+
+constexpr const char* restart_hint = "restart this Sentinel with its own configuration";
 
 // The value that has more than half of the votes; empty if there is none.
 std::string majority(const std::map<std::string, size_t>& votes, size_t total) {
@@ -88,8 +91,7 @@ void check_majority(const GroupFacts& facts, const Agreement& agreement, std::ve
         in_favor += count;
         value += fmt::format("; {} watch {}", count, what);
     }
-    out.push_back(
-        sentinel_check("majority", "", 2 * in_favor > answering, value, "more than half of them", Hint("sentinel")));
+    Verdicts(out, "majority", "", "more than half of them", Hint("sentinel")).good_if(2 * in_favor > answering, value);
     out.back().overridable = !agreement.name.empty();
 }
 
@@ -98,22 +100,20 @@ void check_remonitor(const GroupFacts& facts, const Agreement& agreement, const 
     const SentinelPicture& sentinel = facts.picture.sentinels[fix.sentinel];
     std::set<std::string> scripts;
     for (const SentinelMaster& master : fix.old) scripts.insert(master.scripts.begin(), master.scripts.end());
-    out.push_back(sentinel_check("scripts", sentinel.name, scripts.empty(),
-                                 scripts.empty() ? "none" : fmt::format("it has a {}", fmt::join(scripts, " and a ")),
-                                 "no script, because SENTINEL REMOVE deletes it and SENTINEL SET may not restore it",
-                                 "restart this Sentinel with its own configuration"));
+    Verdicts(out, "scripts", sentinel.name,
+             "no script, because SENTINEL REMOVE deletes it and SENTINEL SET may not restore it", restart_hint)
+        .good_if(scripts.empty(), scripts.empty() ? "none" : fmt::format("it has a {}", fmt::join(scripts, " and a ")));
     std::vector<std::string> lacks;
     for (const std::string& script : agreement.scripts)
         if (!scripts.contains(script)) lacks.push_back(script);
-    out.push_back(sentinel_check(
-        "scripts-elsewhere", sentinel.name, lacks.empty(),
-        lacks.empty() ? "none" : fmt::format("the others have a {}", fmt::join(lacks, " and a ")),
-        "no script that the others have and this one would lack", "restart this Sentinel with its own configuration"));
+    Verdicts(out, "scripts-elsewhere", sentinel.name, "no script that the others have and this one would lack",
+             restart_hint)
+        .good_if(lacks.empty(),
+                 lacks.empty() ? "none" : fmt::format("the others have a {}", fmt::join(lacks, " and a ")));
     out.back().overridable = true;
     const bool elsewhere = topology::is_loopback(agreement.host) && !sentinel.pod.empty();
-    out.push_back(sentinel_check("address", sentinel.name, !elsewhere,
-                                 fmt::format("{}:{}", agreement.host, agreement.port),
-                                 "an address that all Sentinels can use", Hint("sentinel")));
+    Verdicts(out, "address", sentinel.name, "an address that all Sentinels can use", Hint("sentinel"))
+        .good_if(!elsewhere, fmt::format("{}:{}", agreement.host, agreement.port));
 }
 
 }  // namespace
@@ -144,8 +144,7 @@ Agreement agreement_of(const GroupFacts& facts, const std::string& like) {
     agreement.name = majority(names, voters);
     if (agreement.name.empty()) agreement.undecided.emplace_back("the master's name");
     // The master may have two addresses. The more common one works for all Sentinels.
-    const auto most =
-        std::ranges::max_element(addresses, [](const auto& a, const auto& b) { return a.second < b.second; });
+    const auto most = std::ranges::max_element(addresses, {}, [](const auto& one) { return one.second; });
     if (most != addresses.end()) {
         agreement.host = most->first.substr(0, most->first.find(' '));
         agreement.port = parse_int(most->first.substr(most->first.find(' ') + 1)).value_or(0);
@@ -179,26 +178,23 @@ Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement&
     check_majority(facts, agreement, checks);
     const auto& members = facts.council.members;
     const auto agreeing = std::ranges::find_if(members, &topology::CouncilMember::on_master);
-    checks.push_back(sentinel_check(
-        "settings", "", agreement.undecided.empty(),
-        agreement.undecided.empty() ? "most Sentinels agree" : "no majority for " + some_of(agreement.undecided),
-        "the same value on more than half of the Sentinels that watch the master",
-        agreeing == members.end()
-            ? Hint("sentinel")
-            : Hint("sentinel sync", "--like",
-                   facts.picture.sentinels[static_cast<size_t>(agreeing - members.begin())].name)));
+    const auto like = static_cast<size_t>(agreeing - members.begin());
+    Verdicts(checks, "settings", "", "the same value on more than half of the Sentinels that watch the master",
+             agreeing == members.end() ? Hint("sentinel")
+                                       : Hint("sentinel sync", "--like", facts.picture.sentinels[like].name))
+        .good_if(agreement.undecided.empty(), agreement.undecided.empty()
+                                                  ? "most Sentinels agree"
+                                                  : "no majority for " + some_of(agreement.undecided));
     const std::vector<Correction> fixes = corrections(facts, agreement);
     for (const Correction& fix : fixes)
         if (fix.remonitor) check_remonitor(facts, agreement, fix, checks);
     if (std::ranges::any_of(fixes, &Correction::remonitor)) {
-        const bool known = options.renamed.has_value();
-        checks.push_back(sentinel_check(
-            "renamed-commands", facts.council.master, known && options.renamed->empty(),
-            !known                     ? "unknown: the master does not report it"
-            : options.renamed->empty() ? "none"
-                                       : "renamed on the master: " + some_of(*options.renamed),
-            "none, because rename-command cannot be read back", "restart this Sentinel with its own configuration"));
-        if (!known) checks.back().verdict = Verdict::unknown;
+        const Verdicts renamed(checks, "renamed-commands", facts.council.master,
+                               "none, because rename-command cannot be read back", restart_hint);
+        if (const auto& names = options.renamed)
+            renamed.good_if(names->empty(), names->empty() ? "none" : "renamed on the master: " + some_of(*names));
+        else
+            renamed.unknown("the master does not report it");
         checks.back().overridable = true;
     }
     TRY(apply_overrides(checks, options.overrides, {"majority", "scripts-elsewhere", "renamed-commands"}));

@@ -192,11 +192,10 @@ class Performer {
     Result<void> operator()(const T& action) { return client_.merge_patch(merge_patch_of(action)); }
 
     Result<void> operator()(const AwaitFullSync& copy) {
-        const std::vector<std::string> nodes{copy.node};
         Deadline silent_until = Deadline::after(Millis(copy.silent_ms)),
                  busy_until = Deadline::after(resync_busy_timeout);
         for (;;) {
-            const auto views = look_at(client_, nodes, Deadline::after(action_timeout));
+            const auto views = look_at(client_, {&copy.node, 1}, Deadline::after(action_timeout));
             const Result<redis::NodeView>& replica = views.at(copy.node);
             if (replica && replica->link_up == true) return {};
             if (replica) busy_until = Deadline::after(resync_busy_timeout);
@@ -222,16 +221,7 @@ class Performer {
     }
 
     Result<void> operator()(const AwaitEndpoints& wait) {
-        const auto routes_only_to_pod = [&](const std::vector<kube::EndpointSlice>& slices) {
-            bool found = false;
-            for (const kube::EndpointSlice& slice : slices)
-                for (const kube::Endpoint& endpoint : slice.endpoints) {
-                    if (!endpoint.ready) continue;
-                    if (endpoint.pod != wait.pod) return false;
-                    found = true;
-                }
-            return found;
-        };
+        const auto routes_only_to_pod = [&](const auto& slices) { return ready_pods(slices) == std::set{wait.pod}; };
         TRY(client_.await_endpoints(wait.service, routes_only_to_pod, Deadline::after(endpoints_timeout)));
         return wait.settle_ms > 0 ? client_.pause(Millis(wait.settle_ms)) : Result<void>{};
     }
@@ -260,11 +250,9 @@ class Performer {
             if (answer && !answer->front().is_error()) {
                 if (readings_.window_opened && !readings_.first_write) readings_.first_write = SteadyClock::now();
                 if (probe.replicas == 0 || (*answer)[1].integer >= probe.replicas) return {};
-                error = {ErrorCode::timeout,
-                         fmt::format("a write on {} did not reach a replica", probe.node),
+                error = {ErrorCode::timeout, fmt::format("a write on {} did not reach a replica", probe.node),
                          fmt::format("only {} of {} replicas acknowledged it", (*answer)[1].integer, probe.replicas),
-                         Hint("replica-lag"),
-                         {}};
+                         Hint("replica-lag"), ""};
             } else if (answer) {
                 error = redis::reply_error(answer->front(), "SET");
                 // A master that refuses all writes has none to lose, and is a common reason for a switch.
@@ -307,9 +295,7 @@ class Performer {
             if (error.hint.empty()) error.hint = fmt::format("to discard them: --give-up {}", save.node);
             return fail(std::move(error));
         }
-        DivergentWrites& lost = readings_.saved.emplace_back();
-        lost.node = save.node;
-        lost.versus = save.versus;
+        DivergentWrites& lost = readings_.saved.emplace_back(DivergentWrites{save.node, save.versus});
         lost.reason = error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause);
         return {};
     }
@@ -334,10 +320,7 @@ class Performer {
     }
 
     Result<void> operator()(const LogInAs& login) {
-        std::optional<redis::Login> credentials;
-        if (!login.of.empty()) {
-            TRY_ASSIGN(credentials, client_.login(login.of));
-        }
+        TRY_ASSIGN(const auto credentials, login.of.empty() ? std::nullopt : client_.login(login.of));
         const std::string user = credentials ? credentials->user : "",
                           password = credentials ? std::string(credentials->password.reveal()) : "";
         const Ask ask{login.node, {{"CONFIG", "SET", "masterauth", password}, {"CONFIG", "SET", "masteruser", user}}};
@@ -396,8 +379,7 @@ bool may_have_arrived(const Error& error) {
 }
 
 Result<void> perform(InstanceClient& client, const Action& action, Readings& readings) {
-    Performer performer(client, readings);
-    return std::visit(performer, action);
+    return std::visit(Performer(client, readings), action);
 }
 
 }  // namespace redisctl::changes

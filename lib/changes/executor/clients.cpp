@@ -86,10 +86,9 @@ Result<void> close_connections(InstanceClient& client, const std::string& node,
 }
 
 void close_connections_named(InstanceClient& client, const std::vector<std::string>& nodes, const std::string& name) {
-    std::vector<Ask> lists, kills;
-    lists.reserve(nodes.size());
-    for (const std::string& node : nodes) lists.push_back({node, {{"CLIENT", "LIST"}}});
-    const std::vector<Answer> answers = client.ask(lists, Deadline::after(client_command_timeout));
+    const std::vector<Answer> answers =
+        client.ask_all(nodes, {{"CLIENT", "LIST"}}, Deadline::after(client_command_timeout));
+    std::vector<Ask> kills;
     for (size_t i = 0; i < answers.size(); i++) {
         if (!answers[i]) continue;
         Ask ask{nodes[i], {}};

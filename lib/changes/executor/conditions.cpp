@@ -1,6 +1,5 @@
 #include "changes/executor/conditions.h"
 
-#include "base/text.h"
 #include "changes/executor/passwords.h"
 #include "changes/executor/sentinel_conditions.h"
 #include "redis/info_fields.h"
@@ -10,7 +9,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <set>
 
 namespace redisctl::changes {
 
@@ -21,7 +19,7 @@ using redis::Role;
 
 constexpr Millis min_condition_timeout{500};
 
-Holds unknown(const Error& error) {
+Holds unknown_because(const Error& error) {
     return {Truth::unknown, error.cause.empty() ? error.message : fmt::format("{} ({})", error.message, error.cause)};
 }
 
@@ -60,6 +58,7 @@ std::string role_of(const std::string& node, const NodeView& view) {
                        view.link_up.value_or(false) ? "up" : "down");
 }
 
+// An error means that it is unknown whether the condition holds.
 class ConditionEvaluator {
   public:
     ConditionEvaluator(InstanceClient& client, const Plan& plan, const ConditionInputs& inputs, Deadline deadline)
@@ -71,132 +70,107 @@ class ConditionEvaluator {
         const std::vector<Answer> answers = client.ask(asks, deadline);
         size_t i = 0;
         for (const std::string& node : inputs.nodes)
-            views_.emplace(node, answers[i] ? redis::parse_node_view(*answers[i]) : fail(answers[i].error())), i++;
-        for (const auto& setting : inputs.settings) settings_.emplace(setting, value(answers[i++]));
+            views_.emplace(node, answers[i++].and_then(redis::parse_node_view));
+        for (const auto& key : inputs.settings) settings_.emplace(key, answers[i++]);
         for (const auto& sentinel : inputs.sentinels)
             sentinels_.emplace(sentinel, read_sentinel(answers[i++], sentinel.second));
     }
 
-    Holds operator()(const RoleIs& c) const {
-        return with(c.node, [&](const NodeView& view) {
-            return Holds::yes_if(redis::role_name(view.role) == c.role, role_of(c.node, view));
-        });
+    Result<Holds> operator()(const RoleIs& c) const {
+        TRY_ASSIGN(const NodeView view, views_.at(c.node));
+        return Holds::yes_if(redis::role_name(view.role) == c.role, role_of(c.node, view));
     }
-    Holds operator()(const SameProcess& c) const {
-        return with(c.node, [&](const NodeView& view) {
-            return Holds::yes_if(view.run_id == c.run_id, fmt::format("{} was restarted", c.node));
-        });
+    Result<Holds> operator()(const SameProcess& c) const {
+        TRY_ASSIGN(const NodeView view, views_.at(c.node));
+        return Holds::yes_if(view.run_id == c.run_id, fmt::format("{} was restarted", c.node));
     }
-    Holds operator()(const Follows& c) const {
-        return with(c.node, [&](const NodeView& view) {
-            const bool follows = view.role == Role::replica &&
-                                 is_address_of(plan_, c.master, view.master_host, view.master_port.value_or(0));
-            if (!follows || !c.linked) return Holds::yes_if(follows, role_of(c.node, view));
-            const auto master = views_.find(c.master);
-            if (!master->second) return unknown(master->second.error());
-            const bool linked = view.link_up.value_or(false) && !view.sync_in_progress.value_or(true) &&
-                                view.replid == master->second->replid;
-            return Holds::yes_if(linked, role_of(c.node, view));
-        });
+    Result<Holds> operator()(const Follows& c) const {
+        TRY_ASSIGN(const NodeView view, views_.at(c.node));
+        const bool follows = view.role == Role::replica &&
+                             is_address_of(plan_, c.master, view.master_host, view.master_port.value_or(0));
+        if (!follows || !c.linked) return Holds::yes_if(follows, role_of(c.node, view));
+        TRY_ASSIGN(const NodeView master, views_.at(c.master));
+        const bool linked = view.link_up == true && view.sync_in_progress == false && view.replid == master.replid;
+        return Holds::yes_if(linked, role_of(c.node, view));
     }
-    Holds operator()(const FollowsAddress& c) const {
-        return with(c.node, [&](const NodeView& view) {
-            return Holds::yes_if(view.role == Role::replica && view.master_host == c.host && view.master_port == c.port,
-                                 role_of(c.node, view));
-        });
+    Result<Holds> operator()(const FollowsAddress& c) const {
+        TRY_ASSIGN(const NodeView view, views_.at(c.node));
+        return Holds::yes_if(view.role == Role::replica && view.master_host == c.host && view.master_port == c.port,
+                             role_of(c.node, view));
     }
     // Matches any address of the node. The master lists the source address, so an address of no other node matches too,
     // if it has the node's port, or port 0 (redisctl relays the link).
-    Holds operator()(const ListedBy& c) const {
-        return with(c.master, [&](const NodeView& master) {
-            return with(c.node, [&](const NodeView& node) {
-                const auto of_another = [&](const redis::AttachedReplica& line) {
-                    return std::ranges::any_of(plan_.addresses, [&](const auto& one) {
-                        return one.first != c.node && is_address_of(plan_, one.first, line.host, line.port);
-                    });
-                };
-                const bool listed = std::ranges::any_of(master.replicas, [&](const redis::AttachedReplica& line) {
-                    return is_address_of(plan_, c.node, line.host, line.port) ||
-                           ((line.port == node.tcp_port || line.port == 0) && !of_another(line));
-                });
-                return Holds::yes_if(listed, fmt::format("{} does not reach {}, or is not let in", c.node, c.master));
+    Result<Holds> operator()(const ListedBy& c) const {
+        TRY_ASSIGN(const NodeView master, views_.at(c.master));
+        TRY_ASSIGN(const NodeView node, views_.at(c.node));
+        const auto of_another = [&](const redis::AttachedReplica& line) {
+            return std::ranges::any_of(plan_.addresses, [&](const auto& one) {
+                return one.first != c.node && is_address_of(plan_, one.first, line.host, line.port);
             });
+        };
+        const bool listed = std::ranges::any_of(master.replicas, [&](const redis::AttachedReplica& line) {
+            return is_address_of(plan_, c.node, line.host, line.port) ||
+                   ((line.port == node.tcp_port || line.port == 0) && !of_another(line));
         });
+        return Holds::yes_if(listed, fmt::format("{} does not reach {}, or is not let in", c.node, c.master));
     }
-    Holds operator()(const SettingIs& c) const {
-        const Result<std::string>& found = settings_.at({c.node, c.name});
-        if (!found) return unknown(found.error());
-        return Holds::yes_if(*found == c.value, fmt::format("{} has {} {}", c.node, c.name, *found));
+    Result<Holds> operator()(const SettingIs& c) const {
+        TRY_ASSIGN(const std::string found, setting(c.node, c.name));
+        return Holds::yes_if(found == c.value, fmt::format("{} has {} {}", c.node, c.name, found));
     }
-    Holds operator()(const WritesRefused& c) const {
-        return with(c.node, [&](const NodeView& view) {
-            if (view.role == Role::replica) return Holds::yes();
-            const Result<std::string>& minimum = settings_.at({c.node, ConditionInputs::minimum});
-            if (!minimum) return unknown(minimum.error());
-            const bool refused = view.good_replicas && *view.good_replicas < std::atoll(minimum->c_str());
-            return Holds::yes_if(refused, fmt::format("{} accepts writes", c.node));
-        });
+    Result<Holds> operator()(const WritesRefused& c) const {
+        TRY_ASSIGN(const NodeView view, views_.at(c.node));
+        if (view.role == Role::replica) return Holds::yes();
+        TRY_ASSIGN(const std::string minimum, setting(c.node, ConditionInputs::minimum));
+        const bool refused = view.good_replicas && *view.good_replicas < std::atoll(minimum.c_str());
+        return Holds::yes_if(refused, fmt::format("{} accepts writes", c.node));
     }
-    Holds operator()(const HandsOver& c) const {
-        return with(c.node, [&](const NodeView& view) {
-            // Servers before 6.2 have no such field, and no such command.
-            const std::string state = view.failover_state.empty() ? "no-failover" : view.failover_state;
-            return Holds::yes_if((state != "no-failover") == c.under_way, fmt::format("{} reports {}", c.node, state));
-        });
+    Result<Holds> operator()(const HandsOver& c) const {
+        TRY_ASSIGN(const NodeView view, views_.at(c.node));
+        // Servers before 6.2 have no such field, and no such command.
+        const std::string state = view.failover_state.empty() ? "no-failover" : view.failover_state;
+        return Holds::yes_if((state != "no-failover") == c.under_way, fmt::format("{} reports {}", c.node, state));
     }
-    Holds operator()(const OffsetGapAtMost& c) const {
-        return with(c.master, [&](const NodeView& master) {
-            return with(c.replica, [&](const NodeView& replica) {
-                if (!master.master_offset || !replica.applied_offset)
-                    return Holds::no(fmt::format("{} is not a replica any more", c.replica));
-                const int64_t gap = *master.master_offset - *replica.applied_offset;
-                return Holds::yes_if(gap <= c.bytes, fmt::format("{} is {} bytes behind", c.replica, gap));
-            });
-        });
+    Result<Holds> operator()(const OffsetGapAtMost& c) const {
+        TRY_ASSIGN(const NodeView master, views_.at(c.master));
+        TRY_ASSIGN(const NodeView replica, views_.at(c.replica));
+        if (!master.master_offset || !replica.applied_offset)
+            return Holds::no(fmt::format("{} is not a replica any more", c.replica));
+        const int64_t gap = *master.master_offset - *replica.applied_offset;
+        return Holds::yes_if(gap <= c.bytes, fmt::format("{} is {} bytes behind", c.replica, gap));
     }
-    Holds operator()(const SelectorIs& c) const {
-        const Result<kube::Service> service = client_.service(c.service);
-        if (!service) return unknown(service.error());
+    Result<Holds> operator()(const SelectorIs& c) const {
+        TRY_ASSIGN(const kube::Service service, client_.service(c.service));
         std::vector<std::string> pairs;
-        for (const auto& [key, value] : service->selector) pairs.push_back(key + "=" + value);
-        return Holds::yes_if(std::ranges::equal(service->selector, c.selector),
+        for (const auto& [key, value] : service.selector) pairs.push_back(key + "=" + value);
+        return Holds::yes_if(std::ranges::equal(service.selector, c.selector),
                              fmt::format("Service {} selects {}", c.service, fmt::join(pairs, ",")));
     }
-    Holds operator()(const EndpointsAre& c) const {
-        const Result<std::vector<kube::EndpointSlice>> slices = client_.endpoints(c.service);
-        if (!slices) return unknown(slices.error());
-        std::set<std::string> pods;
-        for (const kube::EndpointSlice& slice : *slices)
-            for (const kube::Endpoint& endpoint : slice.endpoints)
-                if (endpoint.ready) pods.insert(endpoint.pod.empty() ? endpoint.address : endpoint.pod);
+    Result<Holds> operator()(const EndpointsAre& c) const {
+        TRY_ASSIGN(const std::set<std::string> pods, client_.endpoints(c.service).map(ready_pods));
         return Holds::yes_if(pods == std::set{c.pod},
                              fmt::format("Service {} leads to {}", c.service,
                                          pods.empty() ? "nothing" : fmt::format("{}", fmt::join(pods, ", "))));
     }
-    Holds operator()(const LabelIs& c) const {
-        const Result<kube::Pod> pod = client_.pod(c.pod);
-        if (!pod) return unknown(pod.error());
-        const auto found = pod->meta.labels.find(c.key);
-        const std::string value = found == pod->meta.labels.end() ? "" : found->second;
+    Result<Holds> operator()(const LabelIs& c) const {
+        TRY_ASSIGN(const kube::Pod pod, client_.pod(c.pod));
+        const std::string value = kube::label(pod.meta, c.key);
         return Holds::yes_if(value == c.value, fmt::format("pod {} has {}={}", c.pod, c.key, value));
     }
-    Holds operator()(const AnnotationIs& c) const {
-        const Result<kube::Service> service = client_.service(c.service);
-        if (!service) return unknown(service.error());
-        const auto found = service->meta.annotations.find(c.key);
-        const std::string value = found == service->meta.annotations.end() ? "" : found->second;
+    Result<Holds> operator()(const AnnotationIs& c) const {
+        TRY_ASSIGN(const kube::Service service, client_.service(c.service));
+        const auto found = service.meta.annotations.find(c.key);
+        const std::string value = found == service.meta.annotations.end() ? "" : found->second;
         return Holds::yes_if(value == c.value, fmt::format("Service {} has {}={}", c.service, c.key, value));
     }
 
-    Holds operator()(const SentinelsName& c) const {
-        std::vector<Ask> asks;
-        for (const std::string& sentinel : c.sentinels) asks.push_back({sentinel, {{"SENTINEL", "MASTER", c.master}}});
-        const std::vector<Answer> answers = client_.ask(asks, deadline_);
+    Result<Holds> operator()(const SentinelsName& c) const {
+        const std::vector<Answer> answers = client_.ask_all(c.sentinels, {{"SENTINEL", "MASTER", c.master}}, deadline_);
         int64_t agree = 0, silent = 0;
         std::vector<std::string> objections;
         for (size_t i = 0; i < answers.size(); i++) {
-            const auto master = answers[i] ? redis::parse_sentinel_master(answers[i]->front())
-                                           : Result<redis::SentinelMaster>(fail(answers[i].error()));
+            const auto master =
+                answers[i] ? redis::parse_sentinel_master(answers[i]->front()) : fail(answers[i].error());
             if (!master) {
                 silent += answers[i] ? 0 : 1;
                 objections.push_back(fmt::format("{}: {}", c.sentinels[i], master.error().message));
@@ -211,54 +185,50 @@ class ConditionEvaluator {
                                                  master->port.value_or(0)));
         }
         if (agree >= c.needed) return Holds::yes();
-        return {agree + silent >= c.needed ? Truth::unknown : Truth::no,
-                fmt::format("{}", fmt::join(objections, ", "))};
+        return Holds{agree + silent >= c.needed ? Truth::unknown : Truth::no,
+                     fmt::format("{}", fmt::join(objections, ", "))};
     }
-    Holds operator()(const SentinelSees& c) const {
+    Result<Holds> operator()(const SentinelSees& c) const {
         const auto compare = [&](std::optional<int64_t> priority) {
             return Holds::yes_if(priority == c.priority, fmt::format("Sentinel {} knows another priority of {}: {}",
                                                                      c.sentinel, c.node, priority.value_or(-1)));
         };
-        Holds listed = check_sentinel_entries({c.sentinel}, c.master, c.node, [&](const redis::Remembered& replica) {
-            return compare(replica.priority);
-        });
-        if (listed.truth != Truth::no) return listed;
+        const auto of_entry = [&](const redis::Remembered& replica) { return compare(replica.priority); };
+        TRY_ASSIGN(const Holds listed, check_sentinel_entries({c.sentinel}, c.master, c.node, of_entry));
+        if (listed.truth == Truth::yes) return listed;
         const std::optional<int64_t> unlisted = unlisted_priority(c);
         return unlisted ? compare(unlisted) : listed;
     }
-    Holds operator()(const SentinelsSeeReplica& c) const {
+    Result<Holds> operator()(const SentinelsSeeReplica& c) const {
         return check_sentinel_entries(c.sentinels, c.master, c.node, [&](const redis::Remembered& replica) {
             return Holds::yes_if(replica.reported_role != "master",
                                  fmt::format("a Sentinel still considers {} a second master", c.node));
         });
     }
 
-    Holds operator()(const SentinelInFailover& c) const {
-        const Answer answer = client_.ask_one({c.node, {{"SENTINEL", "MASTER", c.master}}}, deadline_);
-        if (!answer) return unknown(answer.error());
-        const auto master = redis::parse_sentinel_master(answer->front());
-        if (!master) return unknown(master.error());
-        return Holds::yes_if(redis::has_flag(master->flags, "failover_in_progress"),
+    Result<Holds> operator()(const SentinelInFailover& c) const {
+        TRY_ASSIGN(const auto replies, client_.ask_one({c.node, {{"SENTINEL", "MASTER", c.master}}}, deadline_));
+        TRY_ASSIGN(const redis::SentinelMaster master, redis::parse_sentinel_master(replies.front()));
+        return Holds::yes_if(redis::has_flag(master.flags, "failover_in_progress"),
                              fmt::format("Sentinel {} is not running a failover of {}", c.node, c.master));
     }
 
-    Holds operator()(const PodGone& c) const {
+    Result<Holds> operator()(const PodGone& c) const {
         const Result<kube::Pod> pod = client_.pod(c.pod);
-        if (!pod) return pod.error().code == ErrorCode::not_found ? Holds::yes() : unknown(pod.error());
+        if (!pod) return pod.error().code == ErrorCode::not_found ? Result<Holds>(Holds::yes()) : fail(pod.error());
         return Holds::yes_if(pod->meta.uid != c.uid, fmt::format("pod {} still exists", c.pod));
     }
 
-    Holds operator()(const SentinelCondition auto& c) const {
-        const Result<SentinelAnswer>& answer = sentinels_.at({c.node, c.master});
-        if (!answer) return unknown(answer.error());
-        const std::string found = what_differs(c, *answer);
+    Result<Holds> operator()(const SentinelCondition auto& c) const {
+        TRY_ASSIGN(const SentinelAnswer answer, sentinels_.at({c.node, c.master}));
+        const std::string found = what_differs(c, answer);
         return Holds::yes_if(found.empty(), found);
     }
 
-    Holds operator()(const PasswordKept& c) const { return holds(client_, c); }
-    Holds operator()(const SamePassword& c) const { return holds(client_, c); }
-    Holds operator()(const LogsIn& c) const { return holds(client_, c, deadline_); }
-    Holds operator()(const OnePassword& c) const { return holds(client_, c, deadline_); }
+    Result<Holds> operator()(const PasswordKept& c) const { return holds(client_, c); }
+    Result<Holds> operator()(const SamePassword& c) const { return holds(client_, c); }
+    Result<Holds> operator()(const LogsIn& c) const { return holds(client_, c, deadline_); }
+    Result<Holds> operator()(const OnePassword& c) const { return holds(client_, c, deadline_); }
 
   private:
     // A replica with `replica-announced no` is missing from the Sentinel's lists, but can still be promoted. SENTINEL
@@ -279,19 +249,16 @@ class ConditionEvaluator {
 
     // Evaluates each Sentinel's entry for the replica, and returns the first failure.
     template <class F>
-    Holds check_sentinel_entries(const std::vector<std::string>& sentinels, const std::string& master,
-                                 const std::string& node, F examine) const {
-        std::vector<Ask> asks;
-        for (const std::string& sentinel : sentinels) asks.push_back({sentinel, {{"SENTINEL", "SLAVES", master}}});
-        const std::vector<Answer> answers = client_.ask(asks, deadline_);
+    Result<Holds> check_sentinel_entries(const std::vector<std::string>& sentinels, const std::string& master,
+                                         const std::string& node, F examine) const {
+        const std::vector<Answer> answers = client_.ask_all(sentinels, {{"SENTINEL", "SLAVES", master}}, deadline_);
         for (size_t i = 0; i < answers.size(); i++) {
-            if (!answers[i]) return unknown(answers[i].error());
-            const auto replicas = redis::parse_sentinel_replicas(answers[i]->front());
-            if (!replicas) return unknown(replicas.error());
-            const auto found = std::ranges::find_if(*replicas, [&](const redis::Remembered& one) {
+            TRY_ASSIGN(const auto replies, answers[i]);
+            TRY_ASSIGN(const auto replicas, redis::parse_sentinel_replicas(replies.front()));
+            const auto found = std::ranges::find_if(replicas, [&](const redis::Remembered& one) {
                 return is_address_of(plan_, node, one.host, one.port.value_or(0));
             });
-            if (found == replicas->end())
+            if (found == replicas.end())
                 return Holds::no(fmt::format("Sentinel {} does not know {}", sentinels[i], node));
             Holds holds = examine(*found);
             if (holds.truth != Truth::yes) return holds;
@@ -299,30 +266,32 @@ class ConditionEvaluator {
         return Holds::yes();
     }
 
-    static Result<std::string> value(const Answer& answer) {
-        TRY(answer);
-        const redis::Value& reply = answer->front();
+    Result<std::string> setting(const std::string& node, const std::string& name) const {
+        TRY_ASSIGN(const auto replies, settings_.at({node, name}));
+        const redis::Value& reply = replies.front();
         if (reply.elements.size() != 2)
             return fail(ErrorCode::server, "CONFIG GET failed",
                         reply.is_error() ? reply.text : "the setting does not exist");
         return reply.elements[1].text;
     }
 
-    template <class F>
-    Holds with(const std::string& node, F examine) const {
-        const Result<NodeView>& view = views_.at(node);
-        return view ? examine(*view) : unknown(view.error());
-    }
-
     InstanceClient& client_;
     const Plan& plan_;
     Deadline deadline_;
     std::map<std::string, Result<NodeView>> views_;
-    std::map<std::pair<std::string, std::string>, Result<std::string>> settings_;
+    std::map<std::pair<std::string, std::string>, Answer> settings_;
     std::map<std::pair<std::string, std::string>, Result<SentinelAnswer>> sentinels_;
 };
 
 }  // namespace
+
+std::set<std::string> ready_pods(const std::vector<kube::EndpointSlice>& slices) {
+    std::set<std::string> pods;
+    for (const kube::EndpointSlice& slice : slices)
+        for (const kube::Endpoint& endpoint : slice.endpoints)
+            if (endpoint.ready) pods.insert(endpoint.pod.empty() ? endpoint.address : endpoint.pod);
+    return pods;
+}
 
 bool is_address_of(const Plan& plan, const std::string& node, const std::string& host, int64_t port) {
     const auto found = plan.addresses.find(node);
@@ -331,12 +300,9 @@ bool is_address_of(const Plan& plan, const std::string& node, const std::string&
 
 std::map<std::string, Result<NodeView>> look_at(InstanceClient& client, std::span<const std::string> nodes,
                                                 Deadline deadline) {
-    std::vector<Ask> asks;
-    for (const std::string& node : nodes) asks.push_back({node, redis::node_view_requests()});
-    const std::vector<Answer> answers = client.ask(asks, deadline);
+    const std::vector<Answer> answers = client.ask_all(nodes, redis::node_view_requests(), deadline);
     std::map<std::string, Result<NodeView>> views;
-    for (size_t i = 0; i < nodes.size(); i++)
-        views.emplace(nodes[i], answers[i] ? redis::parse_node_view(*answers[i]) : fail(answers[i].error()));
+    for (size_t i = 0; i < nodes.size(); i++) views.emplace(nodes[i], answers[i].and_then(redis::parse_node_view));
     return views;
 }
 
@@ -346,7 +312,10 @@ std::vector<Holds> examine(InstanceClient& client, const Plan& plan, std::span<c
     for (const Condition& condition : conditions) std::visit(inputs, condition);
     const ConditionEvaluator evaluator(client, plan, inputs, deadline);
     std::vector<Holds> all;
-    for (const Condition& condition : conditions) all.push_back(std::visit(evaluator, condition));
+    for (const Condition& condition : conditions) {
+        const Result<Holds> one = std::visit(evaluator, condition);
+        all.push_back(one ? *one : unknown_because(one.error()));
+    }
     return all;
 }
 

@@ -6,6 +6,7 @@
 #include "redis/node_view.h"
 
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -37,6 +38,9 @@ Holds all_hold(InstanceClient& client, const Plan& plan, std::span<const Conditi
 
 // Polls until all conditions hold. Returns the last result at the deadline, or when interrupted.
 Holds await(InstanceClient& client, const Plan& plan, std::span<const Condition> conditions, Deadline deadline);
+
+// The ready endpoints: their pods, or their addresses if they have no pod.
+std::set<std::string> ready_pods(const std::vector<kube::EndpointSlice>& slices);
 
 // Whether the plan lists this address for the node.
 bool is_address_of(const Plan& plan, const std::string& node, const std::string& host, int64_t port);

@@ -3,6 +3,7 @@
 #include "base/fd.h"
 #include "base/text.h"
 #include "changes/executor/conditions.h"
+#include "changes/plan/journal.h"
 #include "redis/codec.h"
 #include "redis/history.h"
 #include "redis/info_fields.h"
@@ -12,7 +13,6 @@
 #include <fmt/core.h>
 
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <map>
 #include <vector>
@@ -47,18 +47,14 @@ struct BacklogWrites {
 // `known`: the last common offset, used if the nodes no longer report it.
 Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::string& node, const std::string& versus,
                                           const ReadLimits& limits, std::optional<int64_t> known = {}) {
-    const std::vector<std::string> both{node, versus};
-    const auto views = look_at(client, both, Deadline::after(divergence_request_timeout));
+    const auto views = look_at(client, std::vector{node, versus}, Deadline::after(divergence_request_timeout));
     for (const auto& [name, view] : views) TRY(view);
     const redis::NodeView& view = *views.at(node);
     redis::Divergence divergence = redis::compare(view, *views.at(versus));
     if (!divergence.only_first && known && view.master_offset)
         divergence = {view.replid, *known, {}, std::max<int64_t>(0, *view.master_offset - *known), {}};
     BacklogWrites result;
-    DivergentWrites& divergent = result.divergent;
-    divergent.node = node;
-    divergent.versus = versus;
-    divergent.bytes = divergence.only_first;
+    DivergentWrites& divergent = result.divergent = {node, versus, divergence.only_first};
     if (!divergence.only_first) {
         // An empty node has no writes to lose, whatever its history: a pod that restarted without a volume.
         if (const auto keys = keys_of(client, node); keys && keys->empty()) {
@@ -101,31 +97,17 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
     return result;
 }
 
-Error cannot_save(const std::string& path, int number) {
-    return Error{ErrorCode::refused, fmt::format("{} cannot be written", path), std::strerror(number),
-                 "free disk space, or use another folder: XDG_STATE_HOME=/var/tmp redisctl …", "JOURNAL"};
-}
-
 Result<void> write_file(const std::string& path, std::string_view text) {
     const std::filesystem::path directory = std::filesystem::path(path).parent_path();
     std::error_code failed;
     std::filesystem::create_directories(directory, failed);
-    if (failed) return fail(cannot_save(path, failed.value()));
+    if (failed) return fail(state_write_error(path, failed.value()));
     const std::string partial = path + ".part";
-    {
-        const Fd file(::open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-        if (!file) return fail(cannot_save(path, errno));
-        while (!text.empty()) {
-            const ssize_t n = ::write(file.get(), text.data(), text.size());
-            if (n < 0 && errno == EINTR) continue;
-            if (n < 0) return fail(cannot_save(path, errno));
-            text.remove_prefix(static_cast<size_t>(n));
-        }
-        if (::fsync(file.get()) != 0) return fail(cannot_save(path, errno));
-    }
-    if (::rename(partial.c_str(), path.c_str()) != 0) return fail(cannot_save(path, errno));
+    const Fd file(::open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    if (!file || !write_whole(file, text) || ::fsync(file.get()) != 0) return fail(state_write_error(path, errno));
+    if (::rename(partial.c_str(), path.c_str()) != 0) return fail(state_write_error(path, errno));
     const Fd entry(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!entry || ::fsync(entry.get()) != 0) return fail(cannot_save(path, errno));
+    if (!entry || ::fsync(entry.get()) != 0) return fail(state_write_error(path, errno));
     return {};
 }
 
@@ -133,10 +115,7 @@ Result<void> write_file(const std::string& path, std::string_view text) {
 
 DivergentWrites divergent_writes_by_offsets(const std::string& node, const std::string& versus,
                                             const redis::Divergence& divergence) {
-    DivergentWrites divergent;
-    divergent.node = node;
-    divergent.versus = versus;
-    divergent.bytes = divergence.only_first;
+    DivergentWrites divergent{node, versus, divergence.only_first};
     if (divergent.bytes == 0)
         divergent.writes = 0;
     else if (divergent.bytes)

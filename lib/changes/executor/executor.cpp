@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <map>
 #include <utility>
@@ -104,7 +105,7 @@ class PlanExecution {
                 {ErrorCode::server,
                  fmt::format("Sentinel {} could not save its configuration file, so a restart undoes the change",
                              sentinel),
-                 {},
+                 "",
                  "make the file and its directory writable, then: " +
                      Hint("exec", "--node", sentinel, "--", "SENTINEL", "FLUSHCONFIG"),
                  "CONFIG_NOT_SAVED"});
@@ -327,11 +328,8 @@ class PlanExecution {
     }
 
     Error new_master_failed() const {
-        return {ErrorCode::unreachable,
-                fmt::format("{} failed right after it became the master", plan_.to),
-                "the remaining steps need a master",
-                Hint("failover", "--accept-data-loss"),
-                {}};
+        return {ErrorCode::unreachable, fmt::format("{} failed right after it became the master", plan_.to),
+                "the remaining steps need a master", Hint("failover", "--accept-data-loss"), ""};
     }
 
     // A node refuses commands while it loads an RDB. After the switch the action is retried, unless the Sentinels or an
@@ -347,11 +345,8 @@ class PlanExecution {
     }
 
     Result<void> attempt(const Step& step) {
-        if (const Holds holds = evaluate(step.before); holds.truth != Truth::yes) {
-            Error error = unmet_condition_error(step, holds, "before");
-            error.reason.clear();  // nothing was done
-            return fail(std::move(error));
-        }
+        if (const Holds holds = evaluate(step.before); holds.truth != Truth::yes)
+            return fail(unmet_condition_error(step, holds, "before").with_reason(""));  // nothing was done
         if (is_changing(step.action)) {
             if (!report_.committed) TRY(client_.check_lock());
             if (const Result<void> intended = journal_.intend(step.id); !intended && !report_.committed)
@@ -379,11 +374,8 @@ class PlanExecution {
         if (after.truth == Truth::yes && (performed || !step.after.empty())) return {};
         // A switch that is not visible yet may still happen: its command may be in flight or in progress.
         if (!performed && (after.truth != Truth::no || step.commits)) return performed;
-        if (!performed) {
-            Error error = performed.error();
-            error.reason.clear();  // the nodes answer again, and the action had no effect
-            return fail(std::move(error));
-        }
+        // The nodes answer again, and the action had no effect.
+        if (!performed) return fail(std::move(performed).error().with_reason(""));
         return fail(unmet_condition_error(step, after, "after"));
     }
 
@@ -499,23 +491,8 @@ class PlanExecution {
 }  // namespace
 
 std::string_view status_name(StepStatus status) {
-    switch (status) {
-        case StepStatus::started:
-            return "started";
-        case StepStatus::done:
-            return "done";
-        case StepStatus::already:
-            return "already";
-        case StepStatus::failed:
-            return "failed";
-        case StepStatus::undone:
-            return "undone";
-        case StepStatus::undo_failed:
-            return "undo-failed";
-        case StepStatus::skipped:
-            return "skipped";
-    }
-    return "skipped";
+    constexpr std::array names{"started", "done", "already", "failed", "undone", "undo-failed", "skipped"};
+    return names.at(static_cast<size_t>(status));
 }
 
 nlohmann::ordered_json step_record(const StepReport& step) {
@@ -526,21 +503,8 @@ nlohmann::ordered_json step_record(const StepReport& step) {
 }
 
 std::string_view outcome_name(Outcome outcome) {
-    switch (outcome) {
-        case Outcome::done:
-            return "done";
-        case Outcome::noop:
-            return "noop";
-        case Outcome::refused:
-            return "refused";
-        case Outcome::rolled_back:
-            return "rolled-back";
-        case Outcome::incomplete:
-            return "incomplete";
-        case Outcome::unknown:
-            return "unknown";
-    }
-    return "unknown";
+    constexpr std::array names{"done", "noop", "refused", "rolled-back", "incomplete", "unknown"};
+    return names.at(static_cast<size_t>(outcome));
 }
 
 Report execute(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,

@@ -1,6 +1,5 @@
 #include "changes/executor/actions.h"
 #include "changes/executor/clients.h"
-#include "changes/executor/conditions.h"
 #include "changes/executor/promotion.h"
 #include "changes/plan/steps.h"
 #include "fleet/fleet.h"
@@ -120,7 +119,7 @@ class HandOverSupervisor {
         update_target(answers[0]);
         if (target_role_ == Role::replica) readings_.last_blocked = asked;
         if (!with_old_master) return;
-        old_ = answers[1] ? redis::parse_node_view(*answers[1]) : fail(answers[1].error());
+        old_ = answers[1].and_then(redis::parse_node_view);
         // If only redisctl cannot reach the target, the old master's link to it proves the promotion.
         if (*old_ && target_role_ == Role::unknown && follows_target(**old_) && (*old_)->link_up == true)
             promoted_ = true;

@@ -39,6 +39,12 @@ class InstanceClient {
     virtual std::vector<Answer> ask(std::span<const Ask> asks, Deadline deadline) = 0;
     Answer ask_one(const Ask& one, Deadline deadline) { return std::move(ask(std::span(&one, 1), deadline).front()); }
     Answer ask_one(const Ask& one, Millis timeout) { return ask_one(one, Deadline::after(timeout)); }
+    std::vector<Answer> ask_all(std::span<const std::string> nodes, const std::vector<Words>& requests,
+                                Deadline deadline) {
+        std::vector<Ask> asks;
+        for (const std::string& node : nodes) asks.push_back({node, requests});
+        return ask(asks, deadline);
+    }
 
     // Nodes where an abandoned changing command may still run. Any answer from the node clears that.
     virtual std::vector<std::string> nodes_with_abandoned_changes() const { return {}; }

@@ -105,9 +105,8 @@ Result<kube::Pod> LiveInstanceClient::pod(const std::string& name) {
 }
 
 Result<std::string> LiveInstanceClient::resource_version(ObjectKind kind, const std::string& name) {
-    if (kind == ObjectKind::pod)
-        return pod(name).map([](const kube::Pod& found) { return found.meta.resource_version; });
-    return service(name).map([](const kube::Service& found) { return found.meta.resource_version; });
+    const auto version = [](const auto& found) { return found.meta.resource_version; };
+    return kind == ObjectKind::pod ? pod(name).map(version) : service(name).map(version);
 }
 
 // Any write changes the resourceVersion, which the abandoned patch tests.

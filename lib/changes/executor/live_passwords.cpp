@@ -27,12 +27,11 @@ std::string key_path(const std::string& key) {
 Result<void> patch_secret(kube::Client& client, const kube::SecretObject& secret, std::vector<kube::PatchOp> ops) {
     // Fail if the Secret has changed since it was read.
     ops.insert(ops.begin(), {"test", "/metadata/resourceVersion", kube::json_text(secret.meta.resource_version)});
-    const auto patched = kube::guarded_patch(client, kube::resource::secrets, secret.meta.ns, secret.meta.name, ops,
-                                             Deadline::after(password_request_timeout));
+    auto patched = kube::guarded_patch(client, kube::resource::secrets, secret.meta.ns, secret.meta.name, ops,
+                                       Deadline::after(password_request_timeout));
     if (patched) return {};
-    Error error = patched.error();
-    if (error.reason == kube::unknown_outcome) error.reason = uncertain;
-    return fail(std::move(error));
+    if (patched.error().reason == kube::unknown_outcome) patched.error().reason = uncertain;
+    return fail(std::move(patched).error());
 }
 
 }  // namespace
@@ -62,7 +61,7 @@ Result<Secret> LiveInstanceClient::password(const PasswordAt& at) {
         TRY_ASSIGN(const auto replies, ask_one({at.node, {{"CONFIG", "GET", at.setting}}}, password_request_timeout));
         const redis::Value& reply = replies.front();
         if (reply.is_error()) return fail(redis::reply_error(reply, "CONFIG GET"));
-        return Secret(reply.elements.size() == 2 ? reply.elements[1].text : "");
+        return Secret(redis::config_get_value(reply));
     }
     if (!at.node.empty()) {
         TRY_ASSIGN(const std::optional<redis::Login> credentials, login(at.node));

@@ -14,14 +14,6 @@ namespace redisctl::changes {
 
 namespace {
 
-Holds password_unknown(const Error& error) {
-    return {Truth::unknown, error.message};
-}
-
-std::string config_get_value(const redis::Value& reply) {
-    return reply.elements.size() == 2 ? reply.elements[1].text : std::string();
-}
-
 bool is_given(const PasswordAt& at) {
     return !at.node.empty() || !at.secret.empty() || !at.file.empty();
 }
@@ -33,11 +25,8 @@ Result<Send> with_password(InstanceClient& client, const SendPassword& send) {
     if (is_given(send.spared)) {
         TRY_ASSIGN(const Secret spared, client.password(send.spared));
         if (spared == password)
-            return fail(Error{ErrorCode::refused,
-                              "redisctl logs in with the password that is to be removed",
-                              {},
-                              "use the other one: --password-file FILE",
-                              "PASSWORD_IN_USE"});
+            return fail(Error{ErrorCode::refused, "redisctl logs in with the password that is to be removed", "",
+                              "use the other one: --password-file FILE", "PASSWORD_IN_USE"});
     }
     Send filled{send.to};
     for (Send::To& to : filled.to)
@@ -71,38 +60,34 @@ Result<Send> with_rules(InstanceClient& client, const CopyUsers& copy, Deadline 
     return send;
 }
 
-Holds holds(InstanceClient& client, const PasswordKept& condition) {
+Result<Holds> holds(InstanceClient& client, const PasswordKept& condition) {
     const Result<Secret> password = client.password(condition.password);
-    if (!password && password.error().code != ErrorCode::not_found) return password_unknown(password.error());
+    if (!password && password.error().code != ErrorCode::not_found) return fail(password.error());
     return Holds::yes_if(password.has_value() == condition.kept,
                          password ? "the new password is still kept" : password.error().message);
 }
 
-Holds holds(InstanceClient& client, const SamePassword& condition) {
-    const Result<Secret> one = client.password(condition.one), other = client.password(condition.other);
-    if (!one) return password_unknown(one.error());
-    if (!other) return password_unknown(other.error());
+Result<Holds> holds(InstanceClient& client, const SamePassword& condition) {
+    TRY_ASSIGN(const Secret one, client.password(condition.one));
+    TRY_ASSIGN(const Secret other, client.password(condition.other));
     const PasswordAt& at = condition.one;
-    return Holds::yes_if(*one == *other, fmt::format("{} has another password", at.node.empty() ? at.secret : at.node));
+    return Holds::yes_if(one == other, fmt::format("{} has another password", at.node.empty() ? at.secret : at.node));
 }
 
-Holds holds(InstanceClient& client, const LogsIn& condition, Deadline deadline) {
-    const Result<Secret> password = client.password(condition.password);
-    if (!password) return password_unknown(password.error());
-    const redis::Login login{condition.user == "default" ? "" : condition.user, *password, false};
+Result<Holds> holds(InstanceClient& client, const LogsIn& condition, Deadline deadline) {
+    TRY_ASSIGN(const Secret password, client.password(condition.password));
+    const redis::Login login{condition.user == "default" ? "" : condition.user, password, false};
     const Answer answer = client.ask_as({condition.node, {{"PING"}}}, login, deadline);
-    if (!answer && answer.error().code != ErrorCode::unauthenticated) return password_unknown(answer.error());
+    if (!answer && answer.error().code != ErrorCode::unauthenticated) return fail(answer.error());
     return Holds::yes_if(answer.has_value() == condition.accepted,
                          fmt::format("{} {} the new password", condition.node, answer ? "still accepts" : "rejects"));
 }
 
-Holds holds(InstanceClient& client, const OnePassword& condition, Deadline deadline) {
-    const Answer answer = client.ask_one({condition.node, {{"ACL", "GETUSER", condition.user}}}, deadline);
-    if (!answer) return password_unknown(answer.error());
-    const Result<redis::UserPasswords> user = redis::read_user_passwords(answer->front());
-    if (!user) return password_unknown(user.error());
-    return Holds::yes_if((user->hashes.size() == 1) == condition.expected,
-                         fmt::format("{} accepts {} passwords", condition.node, user->hashes.size()));
+Result<Holds> holds(InstanceClient& client, const OnePassword& condition, Deadline deadline) {
+    TRY_ASSIGN(const auto replies, client.ask_one({condition.node, {{"ACL", "GETUSER", condition.user}}}, deadline));
+    TRY_ASSIGN(const redis::UserPasswords user, redis::read_user_passwords(replies.front()));
+    return Holds::yes_if((user.hashes.size() == 1) == condition.expected,
+                         fmt::format("{} accepts {} passwords", condition.node, user.hashes.size()));
 }
 
 Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch) {
@@ -112,7 +97,7 @@ Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch) {
         TRY(client.pause(Millis(100)));
         if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted");
         TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask_one(ask, Millis(3'000)));
-        if (replies[0].is_error() || config_get_value(replies[1]) == "0")
+        if (replies[0].is_error() || redis::config_get_value(replies[1]) == "0")
             return fail(ErrorCode::refused, fmt::format("failed logins cannot be seen on {}", watch.node),
                         replies[0].is_error() ? replies[0].text : "acllog-max-len is 0", Hint::again("--trial", "0s"));
         // Both are rounded down, so an entry from before the start never counts.
@@ -138,10 +123,10 @@ Result<std::optional<redis::Login>> login_for_sentinels(InstanceClient& client, 
                    {"CONFIG", "GET", "masterauth"}}};
     TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask_one(ask, Millis(3'000)));
     const Result<redis::UserPasswords> user = redis::read_user_passwords(replies[0]);
-    if (const std::string password = config_get_value(replies[1]); !password.empty() && (!user || user->enabled))
+    if (const std::string password = redis::config_get_value(replies[1]); !password.empty() && (!user || user->enabled))
         return redis::Login{"", Secret(password)};
-    if (const std::string password = config_get_value(replies[3]); !password.empty())
-        return redis::Login{config_get_value(replies[2]), Secret(password)};
+    if (const std::string password = redis::config_get_value(replies[3]); !password.empty())
+        return redis::Login{redis::config_get_value(replies[2]), Secret(password)};
     return std::nullopt;
 }
 

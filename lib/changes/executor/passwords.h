@@ -20,10 +20,10 @@ Result<Send> with_password(InstanceClient& client, const SendPassword& send);
 // Errors: those of the node that has the users.
 Result<Send> with_rules(InstanceClient& client, const CopyUsers& copy, Deadline deadline);
 
-Holds holds(InstanceClient& client, const PasswordKept& condition);
-Holds holds(InstanceClient& client, const SamePassword& condition);
-Holds holds(InstanceClient& client, const LogsIn& condition, Deadline deadline);
-Holds holds(InstanceClient& client, const OnePassword& condition, Deadline deadline);
+Result<Holds> holds(InstanceClient& client, const PasswordKept& condition);
+Result<Holds> holds(InstanceClient& client, const SamePassword& condition);
+Result<Holds> holds(InstanceClient& client, const LogsIn& condition, Deadline deadline);
+Result<Holds> holds(InstanceClient& client, const OnePassword& condition, Deadline deadline);
 
 // Errors: conflict (LOGINS_FAIL), naming the client; those of the node; interrupted.
 Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch);

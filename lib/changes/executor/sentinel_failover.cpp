@@ -132,9 +132,8 @@ class SentinelFailoverSupervisor {
     void poll(Millis timeout = sentinel_request_timeout) {
         const TimePoint now = SteadyClock::now();
         std::vector<Ask> asks{{failover_.to, {{"ROLE"}}}};
-        std::vector<Words>& requests = asks.front().requests;
         if (failover_.coordinated) {
-            requests.push_back({"REPLCONF", "GETACK", "*"});
+            asks.front().requests.push_back({"REPLCONF", "GETACK", "*"});
             asks.push_back({failover_.from, {{"INFO", "replication"}}});
         }
         const std::vector<Answer> answers = client_.ask(asks, Deadline::after(timeout));

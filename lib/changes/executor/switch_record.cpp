@@ -62,7 +62,7 @@ Json array_at(const Json& object, const char* name) {
 
 SwitchRecord::Node record_node_at(const Json& object, const char* name) {
     SwitchRecord::Node node;
-    if (!object.is_object() || !object.contains(name) || !object[name].is_object()) return node;
+    if (!object.contains(name) || !object[name].is_object()) return node;
     node.run_id = text_at(object[name], "runId");
     for (const Json& address : array_at(object[name], "addresses"))
         if (address.is_string()) node.addresses.push_back(address.get<std::string>());
@@ -194,10 +194,8 @@ std::optional<SwitchRecord> read_switch_record(InstanceClient& client, const std
 }
 
 bool is_running(InstanceClient& client, const std::vector<std::string>& nodes, const SwitchRecord& record) {
-    std::vector<Ask> asks;
-    asks.reserve(nodes.size());
-    for (const std::string& node : nodes) asks.push_back({node, {{"CLIENT", "LIST", "TYPE", "normal"}}});
-    for (const Answer& answer : client.ask(asks, Deadline::after(record_timeout))) {
+    for (const Answer& answer :
+         client.ask_all(nodes, {{"CLIENT", "LIST", "TYPE", "normal"}}, Deadline::after(record_timeout))) {
         const auto clients = answer ? redis::read_client_list(answer->front()) : fail(answer.error());
         if (clients && std::ranges::any_of(*clients, [&](const redis::ConnectedClient& one) {
                 return one.name == record.connection && one.idle_seconds.value_or(0) < abandoned_after_seconds;

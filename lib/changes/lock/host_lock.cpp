@@ -2,7 +2,6 @@
 
 #include "base/fd.h"
 #include "base/interrupt.h"
-#include "base/reasons.h"
 #include "base/text.h"
 #include "redis/codec.h"
 
@@ -165,11 +164,7 @@ class HostLock final : public Lock, private net::Task {
     };
 
     Error held_error(const std::string& holder) const {
-        return {ErrorCode::refused, fmt::format("another change of {} is running", printable(request_.instance)),
-                fmt::format("{} holds the lock", printable(holder)),
-                fmt::format("{}; if its process was killed, the lock is free after {} s", Hint("history"),
-                            lock_lifetime.count() / 1000),
-                reasons::locked};
+        return lock_held(request_.instance, fmt::format("{} holds the lock", printable(holder)));
     }
 
     bool is_ours(const std::string& holder) const {
@@ -209,13 +204,13 @@ class HostLock final : public Lock, private net::Task {
         bool key_is_placed = !request_.with_key;
         for (LockConnection& connection : connections_) {
             const std::vector<redis::Value> replies = connection.take(3);
-            const auto key = replies.empty() ? std::nullopt : key_on_master(replies[0], replies[1]);
+            connection.has_key = false;
+            if (replies.empty()) continue;
+            const auto key = key_on_master(replies[0], replies[1]);
             connection.has_key = key && !std::exchange(key_is_placed, true);
             if (key && is_rival(*key)) return Rival{*key};
             if (key && !key->empty()) replaced_ = *key;
-            const auto clients =
-                replies.empty() ? std::vector<redis::ConnectedClient>()
-                                : redis::read_client_list(replies[2]).value_or(std::vector<redis::ConnectedClient>());
+            const auto clients = redis::read_client_list(replies[2]).value_or(std::vector<redis::ConnectedClient>());
             for (const redis::ConnectedClient& client : clients)
                 if (const auto holder = lock_holder_of(client); holder && is_rival(*holder))
                     rival = Rival{*holder, client.age_seconds.value_or(0) <= 1};

@@ -1,7 +1,6 @@
 #include "changes/lock/lease_lock.h"
 
 #include "base/interrupt.h"
-#include "base/reasons.h"
 #include "base/text.h"
 #include "kube/request.h"
 
@@ -56,12 +55,10 @@ Millis duration_of(const kube::Lease& lease) {
 }
 
 Error lease_held_error(const std::string& instance, const kube::Lease& lease) {
-    return {ErrorCode::refused, fmt::format("another change of {} is running", printable(instance)),
-            fmt::format("{} has held the lock since {}, renewed {}", printable(lease.holder), printable(lease.acquired),
-                        printable(lease.renewed)),
-            fmt::format("{}; if its process was killed, the lock is free after {} s", Hint("history"),
-                        duration_of(lease).count() / 1000),
-            reasons::locked};
+    return lock_held(instance,
+                     fmt::format("{} has held the lock since {}, renewed {}", printable(lease.holder),
+                                 printable(lease.acquired), printable(lease.renewed)),
+                     duration_of(lease));
 }
 
 }  // namespace
@@ -85,11 +82,10 @@ bool LeaseLock::has_note(const kube::Lease& lease) {
     return !note_of(lease).empty();
 }
 
-Result<std::optional<LockHolder>> LeaseLock::peek(kube::Client& client, const std::string& ns,
-                                                  const std::string& instance, Deadline deadline) {
+Result<LockHolder> LeaseLock::peek(kube::Client& client, const std::string& ns, const std::string& instance,
+                                   Deadline deadline) {
     TRY_ASSIGN(const std::optional<kube::Lease> lease, find_lease(client, ns, lease_name(instance), deadline));
-    if (!lease) return std::nullopt;
-    return LockHolder{lease->holder, lease->acquired, lease->renewed, note_of(*lease)};
+    return lease ? LockHolder{lease->holder, note_of(*lease)} : LockHolder{};
 }
 
 Result<std::unique_ptr<LeaseLock>> LeaseLock::acquire(kube::Client& client, const std::string& ns,

@@ -18,9 +18,8 @@ namespace redisctl::changes {
 
 // The holder of an instance's lock, and its operation.
 struct LockHolder {
-    std::string holder;          // "user@host/pid/operation"; empty: it is free
-    std::string since, renewed;  // RFC 3339, by the holder's clock
-    std::string note;            // the text of note(); it outlives the holder of an unfinished change
+    std::string holder;  // "user@host/pid/operation"; empty: it is free
+    std::string note;    // the text of note(); it outlives the holder of an unfinished change
 };
 
 class LeaseLock final : public Lock, private net::Task {
@@ -35,9 +34,9 @@ class LeaseLock final : public Lock, private net::Task {
     static bool may_have_expired(const kube::Lease& lease);
     // Its holder noted a plan that `resume` can finish.
     static bool has_note(const kube::Lease& lease);
-    // nullopt: the Lease does not exist.
-    static Result<std::optional<LockHolder>> peek(kube::Client& client, const std::string& ns,
-                                                  const std::string& instance, Deadline deadline);
+    // A Lease that does not exist is free.
+    static Result<LockHolder> peek(kube::Client& client, const std::string& ns, const std::string& instance,
+                                   Deadline deadline);
     // "redisctl-<instance>", as a valid object name.
     static std::string lease_name(const std::string& instance);
 

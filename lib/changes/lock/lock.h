@@ -39,6 +39,7 @@ class Lock {
 std::string holder_identity(const Environment& environment, const std::string& operation);
 std::string operation_of_holder(const std::string& holder);
 
+Error lock_held(const std::string& instance, std::string by_whom, Millis lifetime = lock_lifetime);
 Error lock_lost(const std::string& instance, std::string why);
 
 }  // namespace redisctl::changes

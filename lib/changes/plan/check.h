@@ -2,18 +2,23 @@
 // journal and a refusal.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace redisctl::changes {
 
 enum class Verdict { ok, warn, block, unknown };
-std::string_view verdict_name(Verdict verdict);  // "ok", "warn", "block", "unknown"
+inline constexpr std::array<std::string_view, 4> verdict_names{"ok", "warn", "block", "unknown"};
+inline std::string_view verdict_name(Verdict verdict) {
+    return verdict_names.at(static_cast<size_t>(verdict));
+}
 
 // ok or block; unknown for nullopt.
-Verdict verdict_if(std::optional<bool> good);
+inline Verdict verdict_if(std::optional<bool> good) {
+    return !good ? Verdict::unknown : *good ? Verdict::ok : Verdict::block;
+}
 
 struct Check {
     std::string name;  // stable, and what --override takes: "target-link", "backlog" …
@@ -30,6 +35,8 @@ struct Check {
 };
 
 // True for block and unknown: a planned switch must not proceed on a fact that cannot be read.
-bool refuses(const Check& check);
+inline bool refuses(const Check& check) {
+    return check.verdict == Verdict::block || check.verdict == Verdict::unknown;
+}
 
 }  // namespace redisctl::changes

@@ -27,11 +27,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-Error cannot_write(const std::string& path, int number) {
-    return Error{ErrorCode::refused, fmt::format("the journal {} cannot be written", path), std::strerror(number),
-                 "free disk space, or use another folder: XDG_STATE_HOME=/var/tmp redisctl …", "JOURNAL"};
-}
-
 struct flock whole_file() {
     struct flock lock {};
     lock.l_type = F_WRLCK;
@@ -56,7 +51,41 @@ bool is_locked(const std::string& path) {
     return file && ::fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
+// The fields of an unreadable plan that identify its instance.
+Plan identity_of_unreadable_plan(const Json& json) {
+    Plan plan;
+    if (!json.is_object()) return plan;
+    plan.command = text_at(json, "command");
+    plan.instance = text_at(json, "instance");
+    plan.ns = text_at(json, "namespace");
+    plan.context = text_at(json, "context");
+    plan.from = text_at(json, "from");
+    plan.to = text_at(json, "to");
+    return plan;
+}
+
+bool names_saved_data(const Json& record) {
+    if (record.contains("undoneBy")) return true;
+    if (!record.contains("result") || !record["result"].contains("unshared")) return false;
+    return std::ranges::any_of(record["result"]["unshared"],
+                               [](const Json& one) { return !text_at(one, "file").empty(); });
+}
+
 }  // namespace
+
+Error state_write_error(const std::string& what, int number) {
+    return {ErrorCode::refused, fmt::format("{} cannot be written", what), std::strerror(number),
+            "free disk space, or use another folder: XDG_STATE_HOME=/var/tmp redisctl …", "JOURNAL"};
+}
+
+bool write_whole(const Fd& file, std::string_view text) {
+    while (!text.empty()) {
+        const ssize_t n = ::write(file.get(), text.data(), text.size());
+        if (n < 0 && errno != EINTR) return false;
+        if (n > 0) text.remove_prefix(static_cast<size_t>(n));
+    }
+    return true;
+}
 
 std::string new_operation() {
     std::random_device random;
@@ -77,9 +106,9 @@ Result<Journal> Journal::create(const Environment& environment, const std::strin
     const std::string path = journal_path(environment, operation);
     std::error_code failed;
     std::filesystem::create_directories(directory, failed);
-    if (failed) return fail(cannot_write(path, failed.value()));
+    if (failed) return fail(state_write_error("the journal " + path, failed.value()));
     Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600));
-    if (!file) return fail(cannot_write(path, errno));
+    if (!file) return fail(state_write_error("the journal " + path, errno));
     TRY(lock_file(file, operation));
     Journal journal(std::move(file), path, operation);
     const std::string holder = holder_identity(environment, operation);
@@ -97,7 +126,7 @@ Result<Journal> Journal::create(const Environment& environment, const std::strin
 Result<Journal> Journal::reopen(const Environment& environment, const std::string& path, const std::string& operation) {
     constexpr Millis lock_timeout{15'000}, retry_interval{100};
     Fd file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
-    if (!file) return fail(cannot_write(path, errno));
+    if (!file) return fail(state_write_error("the journal " + path, errno));
     // The watchdog of a killed run may hold the journal, and ends the operation by itself.
     const Deadline end = Deadline::after(lock_timeout);
     for (Result<void> locked = lock_file(file, operation); !locked; locked = lock_file(file, operation)) {
@@ -105,12 +134,8 @@ Result<Journal> Journal::reopen(const Environment& environment, const std::strin
         std::this_thread::sleep_for(retry_interval);
     }
     // An incomplete operation that its own command continues may be reopened after its end record.
-    if (const Result<Recorded> now = read_journal(path);
-        now && now->ended && (now->continue_command.empty() || now->outcome != "incomplete")) {
-        Error finished = is_finished(*now);
-        finished.reason = ended_meanwhile;
-        return fail(std::move(finished));
-    }
+    if (const Result<Recorded> now = read_journal(path); now && !is_unfinished(*now))
+        return fail(is_finished(*now).with_reason(std::string(ended_meanwhile)));
     Journal journal(std::move(file), path, operation);
     TRY(journal.append({{"record", "resumed"}, {"holder", holder_identity(environment, operation)}}, true));
     return journal;
@@ -120,14 +145,8 @@ Result<void> Journal::append(Json record, bool sync) {
     record["at"] = rfc3339_now();
     // The leading newline separates this record from a truncated one.
     const std::string line = "\n" + record.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
-    size_t written = 0;
-    while (written < line.size()) {
-        const ssize_t n = ::write(file_.get(), line.data() + written, line.size() - written);
-        if (n < 0 && errno == EINTR) continue;
-        if (n < 0) return fail(cannot_write(path_, errno));
-        written += static_cast<size_t>(n);
-    }
-    if (sync && ::fdatasync(file_.get()) != 0) return fail(cannot_write(path_, errno));
+    if (!write_whole(file_, line) || (sync && ::fdatasync(file_.get()) != 0))
+        return fail(state_write_error("the journal " + path_, errno));
     return {};
 }
 
@@ -157,30 +176,6 @@ Result<std::vector<Json>> read_records(const std::string& path) {
     }
     return records;
 }
-
-namespace {
-
-// The fields of an unreadable plan that identify its instance.
-Plan identity_of_unreadable_plan(const Json& json) {
-    Plan plan;
-    if (!json.is_object()) return plan;
-    plan.command = text_at(json, "command");
-    plan.instance = text_at(json, "instance");
-    plan.ns = text_at(json, "namespace");
-    plan.context = text_at(json, "context");
-    plan.from = text_at(json, "from");
-    plan.to = text_at(json, "to");
-    return plan;
-}
-
-bool names_saved_data(const Json& record) {
-    if (record.contains("undoneBy")) return true;
-    if (!record.contains("result") || !record["result"].contains("unshared")) return false;
-    return std::ranges::any_of(record["result"]["unshared"],
-                               [](const Json& one) { return !text_at(one, "file").empty(); });
-}
-
-}  // namespace
 
 Result<Recorded> read_damaged_journal(const std::string& path) {
     TRY_ASSIGN(const std::vector<Json> records, read_records(path));
@@ -261,11 +256,8 @@ bool restores_keys(std::string_view command) {
 }
 
 Error is_finished(const Recorded& recorded) {
-    return {ErrorCode::refused,
-            fmt::format("operation {} is finished: {}", recorded.operation, recorded.outcome),
-            {},
-            Hint("history"),
-            {}};
+    return {ErrorCode::refused, fmt::format("operation {} is finished: {}", recorded.operation, recorded.outcome), "",
+            Hint("history"), ""};
 }
 
 bool concerns(const Recorded& recorded, const SystemId& system) {

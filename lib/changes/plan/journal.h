@@ -94,6 +94,10 @@ bool restores_keys(std::string_view command);
 // A random id of 12 hexadecimal digits.
 std::string new_operation();
 
+// For a file in the state directory. `number`: errno.
+Error state_write_error(const std::string& what, int number);
+bool write_whole(const Fd& file, std::string_view text);  // false: see errno
+
 std::string journal_directory(const Environment& environment);
 std::string journal_path(const Environment& environment, const std::string& operation);
 // Skips half-written lines (full disk, crash). Errors: not_found.

@@ -406,11 +406,11 @@ struct Baseline {
 // The writes that `node` has and `versus` lacks. `reason` explains an unknown count.
 struct DivergentWrites {
     std::string node, versus;
-    std::optional<int64_t> bytes, writes;
-    std::map<std::string, int64_t> commands, prefixes;  // writes by command, and by key prefix
+    std::optional<int64_t> bytes = {}, writes = {};
+    std::map<std::string, int64_t> commands = {}, prefixes = {};  // writes by command, and by key prefix
     bool whole = true;  // false: the limit was reached; `writes` and the file cover only the first ones
-    std::string reason;
-    std::string file;  // the saved writes, or the whole dataset (.rdb); empty: nothing was saved
+    std::string reason = {};
+    std::string file = {};  // the saved writes, or the whole dataset (.rdb); empty: nothing was saved
 };
 
 struct Plan {
@@ -467,6 +467,7 @@ const Step* commit_step(const Plan& plan);
 // One line for each command, patch (as a kubectl command) or wait.
 std::vector<std::string> lines_of(const Action& action);
 std::string sentence_of(const Condition& condition);
+std::string describe_settings(const std::map<std::string, std::string>& settings);  // "parallel-syncs 1, quorum 2"
 // nullopt: the step does not wait, or has no time limit.
 std::optional<Millis> longest_wait(const Step& step);
 

@@ -11,7 +11,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr std::array<std::string_view, 4> verdicts{"ok", "warn", "block", "unknown"};
 constexpr std::array<std::string_view, 2> modes{"planned", "emergency"};
 
 template <class T>
@@ -27,7 +26,7 @@ struct Writer {
         if constexpr (is_plain<T>) {
             return value;
         } else if constexpr (std::is_same_v<T, Verdict>) {
-            return verdicts[static_cast<size_t>(value)];
+            return verdict_name(value);
         } else if constexpr (std::is_same_v<T, Mode>) {
             return modes[static_cast<size_t>(value)];
         } else if constexpr (is_variant<T>) {
@@ -75,7 +74,7 @@ struct Reader {
         if constexpr (is_plain<T>)
             value = from.get<T>();
         else if constexpr (std::is_same_v<T, Verdict>)
-            value = static_cast<Verdict>(index(verdicts, from));
+            value = static_cast<Verdict>(index(verdict_names, from));
         else if constexpr (std::is_same_v<T, Mode>)
             value = static_cast<Mode>(index(modes, from));
         else if constexpr (is_variant<T>)

@@ -35,12 +35,6 @@ std::string list_of(const std::map<std::string, std::string>& known) {
     return fmt::format("{}", fmt::join(addresses, ", "));
 }
 
-std::string settings_text(const std::map<std::string, std::string>& settings) {
-    std::vector<std::string> list;
-    for (const auto& [name, value] : settings) list.push_back(name + " " + value);
-    return fmt::format("{}", fmt::join(list, ", "));
-}
-
 std::vector<std::string> lines_of_monitor(const Monitor& monitor) {
     std::vector<std::string> lines;
     for (const Words& words : monitor_words(monitor)) lines.push_back(command_line(monitor.node, words));
@@ -82,6 +76,12 @@ std::string json_of(const std::map<std::string, std::string>& values) {
 }
 
 }  // namespace
+
+std::string describe_settings(const std::map<std::string, std::string>& settings) {
+    std::string text;
+    for (const auto& [name, value] : settings) text += fmt::format("{}{} {}", text.empty() ? "" : ", ", name, value);
+    return text;
+}
 
 std::vector<Words> monitor_words(const Monitor& monitor) {
     std::vector<Words> commands;
@@ -342,7 +342,7 @@ std::string sentence_of(const Condition& condition) {
                 return c.host.empty() ? fmt::format("{} does not watch {}", c.node, c.master)
                                       : fmt::format("{} watches {} at {}:{}", c.node, c.master, c.host, c.port);
             },
-            [](const SentinelSettings& c) { return fmt::format("{} has {}", c.node, settings_text(c.settings)); },
+            [](const SentinelSettings& c) { return fmt::format("{} has {}", c.node, describe_settings(c.settings)); },
             [](const PasswordKept& c) {
                 return fmt::format("{} {}", password_location(c.password), c.kept ? "is there" : "is gone");
             },

@@ -51,17 +51,29 @@ std::vector<Words> require_all_replicas(const SwitchNode& master) {
 }
 
 std::vector<Words> unfence(const SwitchNode& master) {
-    return unfence(master, master.min_replicas);
+    std::vector<Words> commands{config_set("min-replicas-to-write", master.min_replicas)};
+    if (master.min_replicas_lag == "0") commands.push_back(config_set("min-replicas-max-lag", "0"));
+    return commands;
 }
 
-std::vector<Words> unfence(const SwitchNode& master, const std::string& min_replicas) {
-    std::vector<Words> commands{config_set("min-replicas-to-write", min_replicas)};
-    if (master.min_replicas_lag == "0") commands.push_back(config_set("min-replicas-max-lag", "0"));
+std::vector<Words> follow_and_unfence(const SwitchNode& master, const Words& follow) {
+    std::vector<Words> commands{{"MULTI"}, follow};
+    for (Words& words : unfence(master)) commands.push_back(std::move(words));
+    commands.push_back({"EXEC"});
     return commands;
 }
 
 Send send_to(const std::string& node, std::vector<Words> commands) {
     return Send{{{node, std::move(commands)}}};
+}
+
+Plan plan_about(const topology::Picture& picture, std::string command) {
+    Plan plan;
+    plan.command = std::move(command);
+    plan.instance = picture.name;
+    plan.ns = picture.ns;
+    plan.system = picture.system;
+    return plan;
 }
 
 Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Action action) {
@@ -79,6 +91,31 @@ Step& add_enable_setting(Plan& plan, std::string id, std::string why, const std:
     step.undo = {send_to(node, {config_set(setting, "no")})};
     step.undone = {SettingIs{node, setting, "no"}};
     return step;
+}
+
+Step& add_label_step(Plan& plan, std::string id, std::string why, const PatchLabel& label, bool undoable) {
+    Step& step = add_step(plan, std::move(id), std::move(why), "", label);
+    step.already = step.after = {LabelIs{label.pod, label.key, label.to}};
+    if (!undoable) return step;
+    step.undo = {PatchLabel{label.pod, label.key, label.to, label.from}};
+    step.undone = {LabelIs{label.pod, label.key, label.from}};
+    return step;
+}
+
+Step& add_promotion(Plan& plan, const SwitchNode& node, std::string probe_key) {
+    Step& step = add_step(plan, "promote", fmt::format("Promote {} to master.", node.name), node.name,
+                          Promote{node.name, std::move(probe_key)});
+    step.before = {SameProcess{node.name, node.run_id}, RoleIs{node.name, "replica"}};
+    step.already = step.after = {RoleIs{node.name, "master"}};
+    step.commits = true;
+    return step;
+}
+
+Step& add_save_step(Plan& plan, const SaveDivergentWrites& save) {
+    return add_step(
+        plan, "save-" + save.node,
+        fmt::format("Save the writes that only {} has to a file; {} does not have them.", save.node, save.versus),
+        save.node, save);
 }
 
 Step& add_route(Plan& plan, const MovedService& service, const std::string& target) {

@@ -3,6 +3,7 @@
 
 #include "changes/plan/plan.h"
 #include "redis/node_view.h"
+#include "topology/picture.h"
 
 #include <cstdint>
 #include <string>
@@ -60,15 +61,28 @@ std::vector<Words> fence(const SwitchNode& master);
 // The master accepts writes only while all its replicas follow, so it stops when one of them is promoted.
 std::vector<Words> require_all_replicas(const SwitchNode& master);
 std::vector<Words> unfence(const SwitchNode& master);  // restores the previous values
-std::vector<Words> unfence(const SwitchNode& master, const std::string& min_replicas);
+// Sends `follow` and restores the previous values in one transaction, so that the node is never a writable master.
+std::vector<Words> follow_and_unfence(const SwitchNode& master, const Words& follow);
 
 Send send_to(const std::string& node, std::vector<Words> commands);
+
+// A plan without steps that names the instance.
+Plan plan_about(const topology::Picture& picture, std::string command);
 
 // Appends a step. The reference is valid until the next one is added.
 Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Action action);
 
 // Changes a setting from no to yes; the undo reverts it.
 Step& add_enable_setting(Plan& plan, std::string id, std::string why, const std::string& node, const char* setting);
+
+// `undoable`: the undo restores the label's previous value.
+Step& add_label_step(Plan& plan, std::string id, std::string why, const PatchLabel& label, bool undoable);
+
+// Promotes the node with REPLICAOF NO ONE, which is the point of no return.
+Step& add_promotion(Plan& plan, const SwitchNode& node, std::string probe_key);
+
+// Saves the writes that only save.node has.
+Step& add_save_step(Plan& plan, const SaveDivergentWrites& save);
 
 // Patches the Service's selector so that it routes to `target`; the undo reverts it.
 Step& add_route(Plan& plan, const MovedService& service, const std::string& target);

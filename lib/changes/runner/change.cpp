@@ -2,6 +2,7 @@
 
 #include "base/reasons.h"
 #include "changes/plan/same_system.h"
+#include "changes/plan/steps.h"
 #include "changes/runner/instance_lock.h"
 #include "changes/runner/new_findings.h"
 #include "changes/runner/plan_run.h"
@@ -73,12 +74,8 @@ void Change::examined(const fleet::Instance& instance, const topology::Picture& 
 }
 
 Plan Change::empty_plan() const {
-    Plan plan;
-    plan.command = command();
-    plan.instance = before_.name;
-    plan.ns = before_.ns;
+    Plan plan = plan_about(before_, command());
     plan.context = context_.kube_context();
-    plan.system = before_.system;
     plan.master = before_.master;
     for (const topology::NodePicture& node : before_.nodes) plan.others.push_back(node.name);
     return plan;

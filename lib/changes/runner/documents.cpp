@@ -14,12 +14,17 @@ Json envelope(std::string_view kind) {
     return {{"apiVersion", "redisctl/v1"}, {"kind", kind}};
 }
 
-double milliseconds(Micros took) {
-    return static_cast<double>(took.count()) / 1000.0;
-}
-
 Json error_json(const Error& error, const std::string& node) {
     return output::to_json(output::ErrorItem{"", node, error});
+}
+
+Json step_report_json(const StepReport& step) {
+    return {{"step", step.id},
+            {"status", status_name(step.status)},
+            {"node", text_or_null(step.node)},
+            {"tookMs", step.status == StepStatus::started ? Json(nullptr)
+                                                          : Json(static_cast<double>(step.took.count()) / 1000.0)},
+            {"error", step.error ? error_json(*step.error, step.node) : Json(nullptr)}};
 }
 
 Json step_json(const Task& step) {
@@ -73,11 +78,7 @@ Json event_document(const std::string& operation, int seq, const StepReport& ste
     Json json = envelope("Event");
     json["operation"] = operation;
     json["seq"] = seq;
-    json["step"] = step.id;
-    json["status"] = status_name(step.status);
-    json["node"] = text_or_null(step.node);
-    json["tookMs"] = step.status == StepStatus::started ? Json(nullptr) : Json(milliseconds(step.took));
-    json["error"] = step.error ? error_json(*step.error, step.node) : Json(nullptr);
+    json.update(step_report_json(step));
     return json;
 }
 
@@ -97,7 +98,7 @@ Json result_document(const OperationResult& result) {
     json["writeOutageMs"] = value_or_null(result.outage_ms);
     json["writeOutageIsBound"] = result.outage_is_bound;
     json["lostBytes"] = value_or_null(result.lost_bytes);
-    json["lostIsBound"] = result.lost_is_bound;
+    json["lostIsBound"] = false;
     json["lostReason"] = text_or_null(result.lost_reason);
     json["proof"] = result.proof ? to_json(*result.proof) : result.own_proof;
     json["resyncs"] = Json::object();
@@ -105,12 +106,7 @@ Json result_document(const OperationResult& result) {
     json["unshared"] = Json::array();
     for (const DivergentWrites& one : result.report.readings.saved) json["unshared"].push_back(to_json(one));
     json["steps"] = Json::array();
-    for (const StepReport& step : result.report.steps)
-        json["steps"].push_back({{"step", step.id},
-                                 {"status", status_name(step.status)},
-                                 {"node", text_or_null(step.node)},
-                                 {"tookMs", milliseconds(step.took)},
-                                 {"error", step.error ? error_json(*step.error, step.node) : Json(nullptr)}});
+    for (const StepReport& step : result.report.steps) json["steps"].push_back(step_report_json(step));
     json["errors"] = Json::array();
     for (const Error& error : result.report.errors) json["errors"].push_back(error_json(error, ""));
     json["warnings"] = Json::array();

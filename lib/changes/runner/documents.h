@@ -39,7 +39,6 @@ struct OperationResult {
     std::optional<int64_t> outage_ms;       // from the fence or FAILOVER to the first acknowledged write
     bool outage_is_bound = false;           // outage_ms is an upper bound: the end was not observed
     std::optional<int64_t> lost_bytes;      // nullopt: unknown, then lost_reason says why
-    bool lost_is_bound = false;             // lost_bytes is an upper bound
     std::string lost_reason;
     std::vector<std::string> achieved;  // one sentence for each completed step
     std::vector<Error> new_findings;    // critical ones that the change left; also among the report's errors

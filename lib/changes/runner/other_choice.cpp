@@ -1,6 +1,7 @@
 #include "changes/runner/other_choice.h"
 
 #include "changes/executor/conditions.h"
+#include "changes/plan/steps.h"
 
 #include <fmt/core.h>
 
@@ -30,15 +31,11 @@ void copy_priority_restore(const Plan& plan, Plan& other) {
 }
 
 // The switch waited only for the planned target to catch up, so another replica may lack writes.
-Step old_master_save_step(const Plan& other, const std::string& file_prefix) {
-    Step step;
-    step.id = "save-" + other.from;
-    step.why = fmt::format("Save the writes that only {} has to a file; {} does not have them.", other.from, other.to);
-    step.node = other.from;
-    step.action = SaveDivergentWrites{other.from, other.to, fmt::format("{}-lost-{}.resp", file_prefix, other.from)};
+void add_old_master_save(Plan& other, const std::string& file_prefix) {
+    Step& step = add_save_step(other, {other.from, other.to, fmt::format("{}-lost-{}.resp", file_prefix, other.from)});
     step.already = {Follows{other.from, other.to, false}};
     step.essential = false;
-    return step;
+    std::rotate(other.steps.begin() + 1, other.steps.end() - 1, other.steps.end());  // right after the promotion
 }
 
 }  // namespace
@@ -56,8 +53,7 @@ void add_other_choices(Plan& plan, std::vector<Plan> others, const std::string& 
         commit->undone.clear();
         other.steps.erase(other.steps.begin(), commit);
         copy_priority_restore(plan, other);
-        if (!other.from.empty() && plan.mode == Mode::planned)
-            other.steps.insert(other.steps.begin() + 1, old_master_save_step(other, file_prefix));
+        if (!other.from.empty() && plan.mode == Mode::planned) add_old_master_save(other, file_prefix);
         other.checks.clear();
         other.candidates.clear();
         other.notes.clear();

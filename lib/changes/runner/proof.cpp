@@ -7,6 +7,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include <array>
+#include <set>
+
 namespace redisctl::changes {
 
 namespace {
@@ -31,15 +34,9 @@ std::optional<bool> has_probe(InstanceClient& client, const Plan& plan) {
 }  // namespace
 
 std::optional<bool> Proof::nothing_lost() const {
-    bool unknown = false;
-    for (const std::optional<bool>& part :
-         {same_history, fenced_at_reading, final_offset_frozen, applied_all, history_continues}) {
-        if (!part)
-            unknown = true;
-        else if (!*part)
-            return false;
-    }
-    return unknown ? std::nullopt : std::optional(true);
+    const std::set parts{same_history, fenced_at_reading, final_offset_frozen, applied_all, history_continues};
+    if (parts.contains(false)) return false;
+    return parts.contains(std::nullopt) ? std::nullopt : std::optional(true);
 }
 
 std::optional<int64_t> Proof::lost_bytes() const {
@@ -120,17 +117,8 @@ std::map<std::string, Resync> resyncs_since(InstanceClient& client, const Plan& 
 }
 
 std::string_view resync_name(Resync resync) {
-    switch (resync) {
-        case Resync::none:
-            return "none";
-        case Resync::partial:
-            return "partial";
-        case Resync::full:
-            return "full";
-        case Resync::unknown:
-            return "unknown";
-    }
-    return "unknown";
+    constexpr std::array names{"none", "partial", "full", "unknown"};
+    return names.at(static_cast<size_t>(resync));
 }
 
 nlohmann::ordered_json to_json(const Proof& proof) {

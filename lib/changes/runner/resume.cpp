@@ -107,7 +107,7 @@ Result<std::optional<Recorded>> recorded_here(const Context& context, const std:
 Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& instance, const std::string& wanted) {
     TRY_ASSIGN(const auto holder,
                LeaseLock::peek(*context.client(), instance.ns, instance.name, Deadline::after(Millis(10'000))));
-    TRY_ASSIGN(std::optional<LockNote> noted, read_lock_note(holder ? holder->note : ""));
+    TRY_ASSIGN(std::optional<LockNote> noted, read_lock_note(holder.note));
     if (!noted)
         return fail(ErrorCode::not_found, fmt::format("no unfinished operation of {} found", instance.full_name()),
                     "neither this machine nor the Lease has one", Hint("status"));
@@ -161,8 +161,7 @@ void fence_paused_master(InstanceClient& client, const OneInstance& one, const R
 // True if the old master, which was only paused, has replicated nothing but PINGs since its last offset was read.
 bool nothing_written_since(InstanceClient& client, const Recorded& recorded) {
     constexpr int64_t ping = 14, most = 3 * ping;  // "*1\r\n$4\r\nPING\r\n", one every ten seconds
-    const std::vector<std::string> nodes{recorded.plan.from};
-    const auto views = look_at(client, nodes, Deadline::after(Millis(2'000)));
+    const auto views = look_at(client, {&recorded.plan.from, 1}, Deadline::after(Millis(2'000)));
     const auto& old = views.at(recorded.plan.from);
     if (!old || !old->master_offset || !recorded.final_offset) return false;
     const int64_t written = *old->master_offset - *recorded.final_offset;

@@ -29,11 +29,8 @@ constexpr std::chrono::minutes watchdog_retry_time{10};
 constexpr unsigned max_backoff_seconds = 16;
 
 Error watchdog_start_error(std::string_view call) {
-    return {ErrorCode::io,
-            fmt::format("the background process that guards this change cannot be started: {}", call),
-            std::strerror(errno),
-            {},
-            {}};
+    return {ErrorCode::io, fmt::format("the background process that guards this change cannot be started: {}", call),
+            std::strerror(errno), "", ""};
 }
 
 // Detaches the watchdog from the terminal's signals and output, and closes the inherited connections, locks and files.
