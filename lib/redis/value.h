@@ -29,9 +29,4 @@ struct Value {
     Result<const std::vector<Value>*> as_array() const;
 };
 
-// The value in a reply to CONFIG GET of one setting; empty for an error, or if the setting does not exist.
-inline std::string config_get_value(const Value& reply) {
-    return reply.elements.size() == 2 ? reply.elements[1].text : std::string();
-}
-
 }  // namespace redisctl::redis

@@ -7,6 +7,7 @@
 #include "changes/executor/passwords.h"
 #include "kube/changes.h"
 #include "kube/reads.h"
+#include "redis/info_fields.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -46,7 +47,8 @@ Result<Secret> new_password_from(const std::string& from) {
     const std::string where = from == "-" ? "stdin" : from;
     if (text.empty()) return fail(ErrorCode::usage, fmt::format("{} contains no password", where));
     if (text.find_first_of(std::string_view("\n\r\0", 3)) != text.npos)
-        return fail(ErrorCode::usage, fmt::format("{} has more than one line", where), "a password is one line");
+        return fail(ErrorCode::usage, fmt::format("{} has more than one line", where),
+                    "a password must be a single line");
     return Secret(std::move(text));
 }
 
@@ -69,7 +71,7 @@ Result<Secret> LiveInstanceClient::password(const PasswordAt& at) {
     }
     if (!at.file.empty()) {
         if (!std::filesystem::exists(at.file))
-            return fail(ErrorCode::not_found, fmt::format("there is no file {}", at.file));
+            return fail(ErrorCode::not_found, fmt::format("file {} does not exist", at.file));
         return new_password_from(at.file);
     }
     TRY_ASSIGN(const kube::SecretObject secret, read_secret(at.secret));
