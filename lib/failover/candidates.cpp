@@ -126,15 +126,16 @@ class Scores {
             return list;
         }
         if (view.loading == true) list.emplace_back("it is loading its dataset");
-        if (view.sync_in_progress == true) list.emplace_back("a full copy is running: it has only part of the data");
+        if (view.sync_in_progress == true) list.emplace_back("a full resync is running: it has only part of the data");
         if (view.priority == 0 &&
             !(mode_ == Mode::emergency && listed(options_.overrides, check_names::target_priority)))
             list.emplace_back("it has replica-priority 0, so it must not become the master");
         if (const std::string& followed = facts_.picture.nodes[i].master_node;
             !followed.empty() && followed != facts_.master)
-            list.push_back(fmt::format("it follows {}, not the master", followed));
+            list.push_back(fmt::format("it replicates from {}, not from the master", followed));
         if (const fleet::Stranger* stranger = facts_.instance.stranger_over(place.name))
-            list.push_back(fmt::format("it has the data of {}, which belongs to another system", stranger->node.name));
+            list.push_back(
+                fmt::format("it has the data of {}, which belongs to another instance", stranger->node.name));
         // First, as it is the cause where a replica has not copied its master's data yet.
         if (mode_ == Mode::planned && view.link_up != true) list.emplace_back("its link to the master is down");
         if (!on_history(view))
@@ -151,7 +152,7 @@ class Scores {
         const NodeView& view = *facts_.nodes[i].view;
         const auto* line = line_of(facts_, facts_.instance.nodes[i].name);
         if (line == nullptr)
-            list.emplace_back("no address in the master's replica list is certainly its own");
+            list.emplace_back("it cannot be identified in the master's replica list");
         else if (line->state != "online")
             list.push_back(fmt::format("the master lists it as {}", line->state));
         const NodeView* master = facts_.view_of(facts_.master);
@@ -174,8 +175,7 @@ class Scores {
             give(score, 0, "offset gap unknown");
         const auto* line = line_of(facts_, score.node);
         const bool heard = line != nullptr && line->lag_seconds.value_or(60) <= 1;
-        give(score, heard ? 20 : 0,
-             heard ? "the master heard from it within 1 s" : "the master has not heard from it for more than 1 s");
+        give(score, heard ? 20 : 0, heard ? "last ACK within 1 s" : "no ACK for more than 1 s");
         const NodeView* master = facts_.view_of(facts_.master);
         const bool same_version = master != nullptr && master->version == view.version;
         give(score, same_version ? 50 : 0, same_version ? "same version" : fmt::format("version {}", view.version));
@@ -220,7 +220,8 @@ class Scores {
                                             : fmt::format("{} behind the replica with the most data", bytes(behind)));
         if (lacks_keys_of_others(i)) {
             score.points -= furthest_ + 1;
-            score.reasons.front() = "it has fewer keys than another replica, which their offsets do not explain";
+            score.reasons.front() =
+                "it has fewer keys than another replica, and their offsets do not explain the difference";
         } else if (view.data && view.data->failed_commands > 0) {
             score.points--;  // decides only between equal offsets
             score.reasons.push_back(topology::replication_errors(*view.data));
@@ -308,7 +309,7 @@ History history_of(const Facts& facts) {
         const std::string& followed = facts.picture.nodes[i].master_node;
         if (followed.empty() || followed == facts.master) found.emplace(view->replid, &*view);
     }
-    if (found.empty()) return {{}, "no replica has the history of the master"};
+    if (found.empty()) return {{}, "no replica has the master's replication history"};
     std::vector<std::string> newest;
     for (const auto& [replid, view] : found) {
         const bool older = std::ranges::any_of(

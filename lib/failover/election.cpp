@@ -43,17 +43,17 @@ class Sentinels {
         }
         const SentinelMaster& master = sentinel.word->master;
         if (!names_the_dead(i)) {
-            result.obstacle = fmt::format("it names {}:{}", master.host, master.port.value_or(0));
+            result.obstacle = fmt::format("it reports {}:{} as the master", master.host, master.port.value_or(0));
             return result;
         }
-        if (sentinel.word->tilt == true) result.obstacle = "it is in TILT mode and does nothing for 30 s";
+        if (sentinel.word->tilt == true) result.obstacle = "it is in TILT mode and takes no action for 30 s";
         const Remembered* best = nullptr;
         std::optional<Remembered> fresh_best;
         for (size_t n = 0; n < facts_.nodes.size(); n++) {
             const std::string& node = facts_.instance.nodes[n].name;
             if (node == facts_.master || book_.first_of(n) != n) continue;
             const Remembered* known = line_of(i, n);
-            std::string why = known == nullptr ? "it does not know this replica" : why_not_promoted(i, n, *known);
+            std::string why = known == nullptr ? "it has not discovered this replica" : why_not_promoted(i, n, *known);
             if (!why.empty()) {
                 result.passed_over.emplace(node, std::move(why));
                 continue;
@@ -151,7 +151,7 @@ std::optional<int64_t> agree_in(const Facts& facts, const Sentinels& sentinels) 
 std::string why_no_quorum(const Facts& facts) {
     for (const SentinelFacts& sentinel : facts.sentinels)
         if (sentinel.word && !sentinel.word->quorum) return sentinel.word->quorum.error().message;
-    return "no Sentinel answers";
+    return "no Sentinel responds";
 }
 
 }  // namespace
@@ -185,22 +185,22 @@ Outlook outlook(const Facts& facts) {
         return result;
     }
     if (!somebody) {
-        result.idle = "no Sentinel knows a replica that it would promote";
+        result.idle = "no Sentinel has an eligible replica";
         return result;
     }
     const std::optional<int64_t> time = agree_in(facts, sentinels);
     if (!time) {
-        result.idle = "too few Sentinels consider the master down";
+        result.idle = "too few Sentinels mark the master as down";
     } else if (*time > imminent_ms) {
-        result.idle = fmt::format("the Sentinels will notice it only in {}", seconds(*time));
+        result.idle = fmt::format("the Sentinels will not notice for another {}", seconds(*time));
     } else {
         result.idle = fmt::format(
-            "the Sentinels have considered it down for {} without starting a failover (after a failed one they wait "
+            "the Sentinels have marked it as down for {} without starting a failover (after a failed one they wait "
             "twice the failover-timeout)",
             seconds(std::max<int64_t>(0, -*time)));
         if (-*time < act_within_ms)
             result.awaited =
-                Awaited{Millis(*time + act_within_ms), "enough Sentinels consider the master down, or will soon"};
+                Awaited{Millis(*time + act_within_ms), "enough Sentinels mark the master as down, or will soon"};
     }
     return result;
 }

@@ -56,23 +56,23 @@ Evidence of_ourselves(const Facts& facts) {
     if (master == nullptr)
         return say(SaysDead::yes,
                    facts.instance.ns.empty()
-                       ? fmt::format("{} was not asked: none of the given hosts has this address", facts.master)
+                       ? fmt::format("{} was not queried: none of the given hosts has this address", facts.master)
                        : fmt::format("no pod of {} has the address {}{}", facts.instance.full_name(), facts.master,
                                      leaving(facts)));
     if (!master->view) {
         const Error& error = master->view.error();
         if (error.code == ErrorCode::forbidden && error.reason != reasons::noperm && error.reason != reasons::denied)
-            return say(SaysDead::unknown, fmt::format("{} could not be asked: {}", facts.master, error.message));
+            return say(SaysDead::unknown, fmt::format("{} could not be queried: {}", facts.master, error.message));
         if (speaks_only(error))
             return say(SaysDead::unknown,
-                       fmt::format("{} answers but does not serve clients: {}", facts.master, error.message));
-        if (speaks(error)) return say(SaysDead::no, fmt::format("{} speaks: {}", facts.master, error.message));
-        return say(SaysDead::yes, fmt::format("{} does not answer: {}", facts.master, error.message));
+                       fmt::format("{} responds but does not serve clients: {}", facts.master, error.message));
+        if (speaks(error)) return say(SaysDead::no, fmt::format("{} responds: {}", facts.master, error.message));
+        return say(SaysDead::yes, fmt::format("{} does not respond: {}", facts.master, error.message));
     }
     if (facts.lost_role) return say(SaysDead::yes, lost_sentence(facts));
     if (master->view->loading == true)
         return say(SaysDead::unknown, fmt::format("{} is loading its data", facts.master));
-    return say(SaysDead::no, fmt::format("{} answers as a {}", facts.master, redis::role_name(master->view->role)));
+    return say(SaysDead::no, fmt::format("{} responds as a {}", facts.master, redis::role_name(master->view->role)));
 }
 
 std::optional<Evidence> of_replica(const Facts& facts, size_t i) {
@@ -81,20 +81,21 @@ std::optional<Evidence> of_replica(const Facts& facts, size_t i) {
     if (!view || view->role != Role::replica || name == facts.master) return std::nullopt;
     if (!followed.empty() && followed != facts.master) return std::nullopt;
     // In a circle of replicas the links stay up.
-    if (facts.lost_role && view->link_up == true) return Evidence{name, SaysDead::yes, "it follows a replica"};
+    if (facts.lost_role && view->link_up == true) return Evidence{name, SaysDead::yes, "it replicates from a replica"};
     if (view->link_up == false)
         return Evidence{name, SaysDead::yes,
                         view->link_down_seconds
                             ? fmt::format("its link to the master has been down for {} s", *view->link_down_seconds)
                             : "its link to the master is down"};
     if (view->link_up == true && view->last_io_seconds && *view->last_io_seconds <= just_now)
-        return Evidence{name, SaysDead::no,
-                        fmt::format("its link is up, and it heard from the master {} s ago", *view->last_io_seconds)};
-    return Evidence{
-        name, SaysDead::unknown,
-        view->link_up == true && view->last_io_seconds
-            ? fmt::format("its link is up, but it has not heard from the master for {} s", *view->last_io_seconds)
-            : "it does not report when it last heard from the master"};
+        return Evidence{
+            name, SaysDead::no,
+            fmt::format("its link is up, and it last received data from the master {} s ago", *view->last_io_seconds)};
+    return Evidence{name, SaysDead::unknown,
+                    view->link_up == true && view->last_io_seconds
+                        ? fmt::format("its link is up, but it has received nothing from the master for {} s",
+                                      *view->last_io_seconds)
+                        : "it does not report when it last received data from the master"};
 }
 
 Evidence of_sentinel(const Facts& facts, const topology::SentinelPicture& sentinel) {
@@ -102,21 +103,21 @@ Evidence of_sentinel(const Facts& facts, const topology::SentinelPicture& sentin
         return Evidence{sentinel.name, says, std::move(sentence)};
     };
     if (sentinel.error) return say(SaysDead::unknown, sentinel.error->message);
-    if (!sentinel.master) return say(SaysDead::unknown, "it watches no master of this instance");
+    if (!sentinel.master) return say(SaysDead::unknown, "it monitors no master of this instance");
     if (!sentinel.master_node.empty() && sentinel.master_node != facts.master)
-        return say(SaysDead::unknown, fmt::format("it names {} as the master", sentinel.master_node));
+        return say(SaysDead::unknown, fmt::format("it reports {} as the master", sentinel.master_node));
     const std::string& flags = sentinel.master->flags;
     if (flags.find("_down") != flags.npos) return say(SaysDead::yes, fmt::format("it reports {}", flags));
     if (facts.lost_role)
-        return say(SaysDead::unknown, fmt::format("it reaches the process, but that is not a master: {}", flags));
+        return say(SaysDead::unknown, fmt::format("it can reach the node, but the node is not a master: {}", flags));
     if (const NodeView* master = facts.view_of(facts.master); master != nullptr && master->loading == true)
-        return say(SaysDead::unknown, "it accepts LOADING as a sign of life");
+        return say(SaysDead::unknown, "it treats LOADING as a valid reply");
     if (redis::has_flag(flags, "disconnected")) return say(SaysDead::unknown, fmt::format("it reports {}", flags));
     // In tilt it calls nobody down, whatever it hears.
     const std::optional<int64_t> silent = sentinel.master->ping_age_ms;
     if (silent && *silent >= 1'000 * (just_now + 1))
         return say(SaysDead::unknown,
-                   fmt::format("it reports {}, but has had no answer for {} s", flags, *silent / 1'000));
+                   fmt::format("it reports {}, but has had no response for {} s", flags, *silent / 1'000));
     return say(SaysDead::no, fmt::format("it reports no problem: {}", flags));
 }
 
@@ -137,25 +138,26 @@ std::vector<Evidence> of_kubernetes(const Facts& facts) {
     const auto machine = facts.kubernetes->k8s_nodes.find(place.k8s_node);
     if (machine == facts.kubernetes->k8s_nodes.end()) return evidence;
     const std::string witness = "k8s-node/" + place.k8s_node;
-    evidence.push_back({witness, SaysDead::unknown,
-                        !machine->second ? machine->second.error().message
-                        : machine->second->ready == "True"
-                            ? "it is Ready: its kubelet reports"
-                            : "it is not Ready: its kubelet does not report, so its processes may still run"});
+    evidence.push_back(
+        {witness, SaysDead::unknown,
+         !machine->second ? machine->second.error().message
+         : machine->second->ready == "True"
+             ? "it is Ready: its kubelet is posting status"
+             : "it is not Ready: its kubelet stopped posting status, so its processes may still be running"});
     return evidence;
 }
 
 void judge_evidence(const Facts& facts, Checks& out) {
     const NodeFacts* master = facts.find(facts.master);
-    Verdicts answers(out, "master-answers", facts.master, "no answer", "use a planned switch: " + Hint("switchover"));
+    Verdicts answers(out, "master-answers", facts.master, "no response", "use a planned switch: " + Hint("switchover"));
     if (facts.master.empty())
         answers.block(facts.why_no_master);
     else if (facts.lost_role)
         answers.good_if(true, lost_sentence(facts));
     else if (master != nullptr && master->view && master->view->loading != true)
-        answers.block(fmt::format("it answers as a {}", redis::role_name(master->view->role)));
+        answers.block(fmt::format("it responds as a {}", redis::role_name(master->view->role)));
     else
-        answers.good_if(true, "no answer, or it does not serve clients");
+        answers.good_if(true, "no response, or it does not serve clients");
 
     std::vector<std::string> alive, dead;
     for (const Evidence& one : hear_evidence(facts)) {
@@ -163,14 +165,14 @@ void judge_evidence(const Facts& facts, Checks& out) {
         if (one.says_dead == SaysDead::yes && one.witness != "redisctl") dead.push_back(one.witness);
     }
     if (const std::optional<OpenLink> link = open_link(facts); link && alive.empty())
-        alive.push_back(fmt::format("{}: its link is up, and it heard from the master {} s ago", link->replica,
-                                    link->silent_for.count() / 1'000));
+        alive.push_back(fmt::format("{}: its link is up, and it last received data from the master {} s ago",
+                                    link->replica, link->silent_for.count() / 1'000));
     Verdicts(out, "witness-alive", {}, "none",
              master != nullptr && !master->view && master->view.error().code == ErrorCode::server
                  ? master->view.error().hint
              : leaving(facts).empty()
                  ? "the master is up, and only this machine cannot reach it: run redisctl from another one"
-                 : "the master's pod is being deleted and still serves: wait until it is gone")
+                 : "the master's pod is being deleted and still serves clients: wait until it is gone")
         .block_if_any(alive, "none");
     Verdicts(out, "witness-dead", {}, "at least one besides redisctl",
              "wait until the replicas notice it: " + Hint("replication-info"))
@@ -179,9 +181,9 @@ void judge_evidence(const Facts& facts, Checks& out) {
 
 void check_history(const Facts& facts, const SwitchOptions& options, const std::string& target, Checks& out) {
     Verdicts history(out, "history", target, "the master's history",
-                     "name the node whose data to keep: --promote NODE");
+                     "choose the node whose data to keep: --promote NODE");
     const NodeView* view = facts.view_of(target);
-    if (view == nullptr) return history.unknown("it does not answer");
+    if (view == nullptr) return history.unknown("it does not respond");
     const History wanted = history_of(facts);
     if (!wanted.replid.empty())
         history.good_if(view->replid == wanted.replid, view->replid.substr(0, 8));
@@ -196,11 +198,11 @@ void check_link_age(const SwitchOptions& options, const std::string& target, con
     if (!options.linked_since || !node.view) return;
     const int64_t limit =
         std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - *options.linked_since).count();
-    Verdicts age(out, "target-link-age", target, fmt::format("linked to the master within the last {} s", limit),
-                 "to promote it with the data that it has: " + Hint("failover", "--accept-data-loss"));
+    Verdicts age(out, "target-link-age", target, fmt::format("connected to the master within the last {} s", limit),
+                 "to promote it with its current data: " + Hint("failover", "--accept-data-loss"));
     if (node.view->link_up == true) return age.good_if(true, "up");
     const std::optional<int64_t> down = node.view->link_down_seconds;
-    if (!down || *down < 0) return age.unknown("it was not linked since its start");
+    if (!down || *down < 0) return age.unknown("it has not connected to the master since it started");
     age.good_if(*down <= limit, fmt::format("down for {} s", *down));
 }
 
@@ -211,7 +213,7 @@ void check_other_replicas(const Facts& facts, const SwitchOptions& options, cons
     const bool others =
         std::ranges::any_of(names, [&](const std::string& name) { return name != target && name != facts.master; });
     Verdicts(out, "other-nodes", {}, "all replicas of the old master are known",
-             "name the others too, or a Sentinel: --host HOST:PORT, --sentinel HOST:PORT")
+             "specify the others too, or a Sentinel: --host HOST:PORT, --sentinel HOST:PORT")
         .good_if(others,
                  others ? "others are known" : fmt::format("only {} is known, and others may have more data", target));
 }
@@ -222,9 +224,9 @@ void check_majority(const Facts& facts, Checks& out) {
         std::ranges::count_if(facts.nodes, [](const NodeFacts& node) { return node.view.has_value(); }));
     const size_t known = facts.nodes.size() + (facts.find(facts.master) == nullptr ? 1 : 0);
     if (2 * answering >= known) return;
-    Verdicts(out, "other-nodes", {}, "at least half of the nodes answer",
-             "this machine may be cut off from a running master: try from another one")
-        .block(fmt::format("{} of {} answer", answering, known));
+    Verdicts(out, "other-nodes", {}, "at least half of the nodes respond",
+             "this machine may be partitioned from a running master: try from another one")
+        .block(fmt::format("{} of {} respond", answering, known));
 }
 
 // An emergency sets it lower where it has to; who reads the plan should know.
@@ -255,16 +257,16 @@ void check_old_pod(const Facts& facts, const SwitchOptions& options, Checks& out
     }
     const fleet::Node& place = facts.instance.nodes[*i];
     if (place.pod.empty()) return machine.block("it has no pod");
-    if (place.k8s_node.empty()) return machine.good_if(true, "it runs on no Kubernetes node");
+    if (place.k8s_node.empty()) return machine.good_if(true, "it is not scheduled to a Kubernetes node");
     const auto found = facts.kubernetes->k8s_nodes.find(place.k8s_node);
-    if (found == facts.kubernetes->k8s_nodes.end()) return machine.unknown("it was not asked for");
+    if (found == facts.kubernetes->k8s_nodes.end()) return machine.unknown("its Kubernetes node was not queried");
     // A namespace's own account may not read it; that the pod is gone is waited for all the same.
     if (!found->second && found->second.error().code == ErrorCode::forbidden)
         return machine.warn(fmt::format("unknown: {}", found->second.error().message));
     if (!found->second) return machine.unknown(found->second.error());
     machine.good_if(found->second->ready == "True",
                     fmt::format("{} is Ready: {}", place.k8s_node,
-                                found->second->ready.empty() ? "not told" : found->second->ready));
+                                found->second->ready.empty() ? "not reported" : found->second->ready));
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ std::string words_about(const Outlook& outlook, const std::string& node) {
         const auto passed = one.passed_over.find(node);
         const std::string word = !one.obstacle.empty()             ? one.obstacle
                                  : passed != one.passed_over.end() ? passed->second
-                                 : one.choice == node              ? "its choice"
+                                 : one.choice == node              ? "it would promote this replica"
                                                                    : fmt::format("it prefers {}", one.choice);
         auto same = std::ranges::find_if(by_word, [&](const auto& each) { return each.first == word; });
         if (same == by_word.end()) same = by_word.insert(by_word.end(), {word, {}});
@@ -58,13 +58,13 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
                                   Checks& out) {
     if (!watched_by_sentinels(facts)) {
         if (facts.sentinels.empty())
-            return check_no_sentinels(facts, out, "name a reachable Sentinel: --sentinel HOST:PORT");
+            return check_no_sentinels(facts, out, "specify a reachable Sentinel: --sentinel HOST:PORT");
         std::vector<std::string> silent;
         for (const SentinelFacts& sentinel : facts.sentinels)
             silent.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word.error())));
-        return Verdicts(out, "sentinels-silent", {}, "at least one Sentinel answers",
-                        "start one of them; or promote by hand with --override sentinels-silent. They may choose "
-                        "another master when they are back: then run again: " +
+        return Verdicts(out, "sentinels-silent", {}, "at least one Sentinel responds",
+                        "start one of them; or promote without them with --override sentinels-silent. If they choose "
+                        "another master when they are back, run again: " +
                             Hint("failover"))
             .block(fmt::format("{}", fmt::join(silent, "; ")));
     }
@@ -73,7 +73,7 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
     check_each_replica(facts, seen, out);
     const std::string promoter = promoter_of(seen, target);
     Verdicts sentinels(out, check_names::sentinels, target, "a Sentinel promotes it",
-                       "it is promoted without them, and every Sentinel that answers is told");
+                       "it is promoted without them, and every Sentinel that responds is notified");
     sentinels.warn_unless(!promoter.empty(), promoter.empty() ? "no Sentinel can" : fmt::format("{} can", promoter));
 }
 

@@ -15,7 +15,7 @@ std::string why_no_failover_command(const Facts& facts, std::string_view target,
                                     const std::vector<std::string>& overrides) {
     for (const std::string_view name : {std::string_view(facts.master), target}) {
         const NodeView* view = facts.view_of(name);
-        if (view == nullptr) return fmt::format("{} does not answer", name);
+        if (view == nullptr) return fmt::format("{} does not respond", name);
         if (at_least(view->version, "6.2") != true)
             return fmt::format("{} has version {}, but FAILOVER needs 6.2", name, view->version);
     }
@@ -23,7 +23,7 @@ std::string why_no_failover_command(const Facts& facts, std::string_view target,
     const auto lacking = [](const NodeFacts& node, std::string_view name, std::string_view command) -> std::string {
         const Ability can = ability(node, lower(command));
         if (can == Ability::missing)
-            return fmt::format("{} does not know {}: it is renamed or disabled", name, command);
+            return fmt::format("{} does not support {}: it is renamed or disabled", name, command);
         if (can == Ability::denied) return fmt::format("{} does not allow {} for user {}", name, command, node.user);
         return can == Ability::yes ? "" : fmt::format("{} does not report whether {} is allowed", name, command);
     };
@@ -33,7 +33,7 @@ std::string why_no_failover_command(const Facts& facts, std::string_view target,
     if (std::ranges::count(overrides, "modules") > 0) return {};
     if (!master.modules) return fmt::format("{} does not report its modules", facts.master);
     if (!master.modules->empty())
-        return fmt::format("{} has modules that may write by themselves: {}", facts.master,
+        return fmt::format("{} has modules that may write in the background: {}", facts.master,
                            fmt::join(*master.modules, ", "));
     return {};
 }
@@ -64,7 +64,7 @@ std::string missing_sentinel_rights(const Facts& facts) {
 std::string why_no_coordination(const Facts& facts, std::string_view target,
                                 const std::vector<std::string>& overrides) {
     for (const SentinelFacts& sentinel : facts.sentinels) {
-        if (!sentinel.word) return fmt::format("{} does not answer", sentinel.name);
+        if (!sentinel.word) return fmt::format("{} does not respond", sentinel.name);
         const std::string& version = sentinel.word->version;
         if (sentinel.word->server != "valkey" || at_least(version, "9.0") != true)
             return fmt::format("{} is {} {}, but COORDINATED needs Valkey 9.0", sentinel.name, sentinel.word->server,
@@ -76,7 +76,7 @@ std::string why_no_coordination(const Facts& facts, std::string_view target,
     if (std::string why = why_no_failover_command(facts, target, overrides); !why.empty()) return why;
     const NodeFacts& master = *facts.find(facts.master);
     if (master.sentinel_abilities.empty())
-        return fmt::format("{} does not report what the Sentinels may do", facts.master);
+        return fmt::format("{} does not report the Sentinels' permissions", facts.master);
     const std::string rules = missing_sentinel_rights(facts);
     if (rules.empty()) return {};
     return fmt::format("the Sentinels lack {} on {}, as user {}", rules, facts.master,

@@ -36,8 +36,8 @@ void check_address(const Facts& facts, const std::string& node, Checks& out) {
         address_for_others(facts, *index, followed))
         return;
     Verdicts(out, "address", node, "an address that the other servers can reach",
-             "name it by that address with --host, or run on it: CONFIG SET replica-announce-ip ADDRESS")
-        .block(fmt::format("only {} is known, which means another server on each machine", followed.host));
+             "pass that address with --host, or run on the node: CONFIG SET replica-announce-ip ADDRESS")
+        .block(fmt::format("only {} is known, which refers to a different server on each machine", followed.host));
 }
 
 }  // namespace redisctl::failover

@@ -27,13 +27,13 @@ class Planner : SwitchSteps {
         expect_outage("writes wait",
                       nearby_ms == 0 ? "a few milliseconds" : fmt::format("up to about {} ms", nearby_ms),
                       watched ? 5 : 3,
-                      watched ? ", then all clients reconnect to the new master, also those that ask Sentinels"
+                      watched ? ", then all clients reconnect to the new master, including those that use Sentinels"
                               : ", then clients reconnect to the new master");
         if (watched)
-            plan_.notes.push_back(fmt::format(
-                "if redisctl is killed after hand-over, its background process finishes the switch; without "
-                "that the Sentinels would promote another node {} s later",
-                (cast_.watch->down_after_ms + two_info_periods_ms) / 1'000));
+            plan_.notes.push_back(
+                fmt::format("if redisctl is killed after hand-over, its watchdog process finishes the switch; "
+                            "otherwise the Sentinels would promote another node {} s later",
+                            (cast_.watch->down_after_ms + two_info_periods_ms) / 1'000));
         ready_to_follow();
         probe_before();
         try_hello();
@@ -100,8 +100,8 @@ class Planner : SwitchSteps {
             current.addresses.push_back(fmt::format("{}:{}", word.from_host, word.from_port));
         }
         add_step(plan_, "sentinels-listen",
-                 "Check that each Sentinel accepts messages from redisctl, with facts that it already knows.", "",
-                 std::move(current))
+                 "Check that each Sentinel accepts messages from redisctl, by sending it a hello that changes nothing.",
+                 "", std::move(current))
             .already = {RoleIs{cast_.target.name, "master"}};
     }
 

@@ -34,7 +34,7 @@ void check_kind(const Pair& pair, const std::vector<Difference>& all, Difference
 // Why a part of the inspection of the master or the target is missing; nullptr if both have it.
 template <typename Part>
 const Error* missing_part(const Pair& pair, Result<Part> health::Inspection::*part) {
-    static const Error silent{ErrorCode::timeout, "one of the two did not answer", {}, {}, {}};
+    static const Error silent{ErrorCode::timeout, "one of the two did not respond", {}, {}, {}};
     for (const std::string& name : {pair.master_name(), pair.target_name}) {
         const health::Inspection* inspection = pair.facts.inspection_of(name);
         if (inspection == nullptr) return &silent;

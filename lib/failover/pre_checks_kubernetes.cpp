@@ -110,10 +110,10 @@ void check_permissions(const std::vector<kube::Review>& reviews, Checks& out) {
 
 void check_credentials(const Facts& facts, Checks& out) {
     const auto left = facts.kubernetes->credential_seconds;
-    Verdicts(out, "credentials", {}, fmt::format("good for {}s", shortest_credential_seconds),
+    Verdicts(out, "credentials", {}, fmt::format("valid for {}s", shortest_credential_seconds),
              "log in to the cluster again")
         .good_if(!left || *left >= shortest_credential_seconds,
-                 left ? fmt::format("good for {}s", *left) : "no expiry reported");
+                 left ? fmt::format("valid for {}s", *left) : "no expiry reported");
 }
 
 void check_rollout(const Facts& facts, Checks& out) {
@@ -125,7 +125,7 @@ void check_rollout(const Facts& facts, Checks& out) {
     for (const kube::StatefulSet& set : *workloads) {
         if (set.settled()) continue;
         moving.push_back(set.observed_generation < set.generation
-                             ? fmt::format("{}: its last change is not processed yet", set.meta.name)
+                             ? fmt::format("{}: its controller has not observed the latest change yet", set.meta.name)
                              : fmt::format("{}: {} of {} pods updated, {} ready", set.meta.name, set.updated_replicas,
                                            set.replicas, set.ready_replicas));
     }

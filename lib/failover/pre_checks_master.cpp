@@ -3,7 +3,6 @@
 #include "failover/pre_checks_parts.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -37,10 +36,10 @@ void check_roles(const Pair& pair, Checks& out) {
 // A process that was restarted between the first look and now has lost its settings, and maybe its data.
 void check_process(const std::string& name, const std::string& node, const Pair& pair, Checks& out) {
     Verdicts same(out, name, node, "not restarted since redisctl started",
-                  "it was restarted just now: run the command again");
+                  "it has just restarted: run the command again");
     const auto i = pair.facts.index_of(node);
     const NodeView* now = pair.facts.view_of(node);
-    if (!i || now == nullptr) return same.unknown("it does not answer");
+    if (!i || now == nullptr) return same.unknown("it does not respond");
     const auto& before = pair.facts.picture.nodes[*i].view;
     if (!before || before->run_id.empty() || now->run_id.empty())
         return same.unknown("the server does not report its run id");
@@ -71,7 +70,7 @@ void check_saving(const Pair& pair, Checks& out) {
 void check_state(const Pair& pair, Checks& out) {
     const NodeView& view = *pair.master.view;
     Verdicts failover(out, "failover-state", pair.master_name(), "no-failover",
-                      "a failover is running there: wait, or use " + Hint("resume"));
+                      "a failover is running on the master: wait, or use " + Hint("resume"));
     if (view.failover_state.empty() && at_least(view.version, "6.2") == false)
         failover.good_if(true, "none (FAILOVER exists since 6.2)");
     else if (view.failover_state.empty())
@@ -99,22 +98,22 @@ void check_read_only(const Pair& pair, Checks& out) {
 // any node stands for it.
 void check_latency(const Pair& pair, Checks& out) {
     Verdicts latency(out, "latency", pair.master_name(),
-                     fmt::format("at most {} above the network's latency", millis(slowest_answer)),
+                     fmt::format("at most {} above the network latency", millis(slowest_answer)),
                      fmt::format("a slow command or a busy server, see: {}, SLOWLOG GET", Hint("doctor")));
-    if (!pair.master.latency) return latency.unknown("no PING was answered");
+    if (!pair.master.latency) return latency.unknown("no reply to PING");
     Micros way = pair.master.latency->fastest;
     for (const NodeFacts& node : pair.facts.nodes)
         if (node.latency) way = std::min(way, node.latency->fastest);
     const Micros more = pair.master.latency->p95 - way;
-    latency.good_if(more <= slowest_answer, fmt::format("{} above the network's {}, p95 of {} PINGs", millis(more),
-                                                        millis(way), pair.master.latency->count));
+    latency.good_if(more <= slowest_answer, fmt::format("{} above the network latency of {}, p95 of {} PINGs",
+                                                        millis(more), millis(way), pair.master.latency->count));
 }
 
 void check_engine(const Pair& pair, Checks& out) {
     const bool ahead = pair.options.engine == engines::sentinel_ahead;
     const bool coordinated = pair.options.engine == engines::sentinel_coordinated;
     const bool by_command = ahead || coordinated || pair.options.engine == engines::failover_command;
-    Verdicts modules(out, "modules", pair.master_name(), "none that may write by itself",
+    Verdicts modules(out, "modules", pair.master_name(), "none that may write in the background",
                      "the fenced engine is used, because such a module can crash the server during a pause");
     if (!pair.master.modules)
         modules.unknown(pair.master.modules.error());
@@ -124,7 +123,7 @@ void check_engine(const Pair& pair, Checks& out) {
         modules.warn_unless(pair.master.modules->empty(), join_or(*pair.master.modules, "none"));
 
     Verdicts engine(out, "engine", {}, pair.options.engine.empty() ? "any" : pair.options.engine,
-                    ahead || coordinated ? "omit --engine: then a Sentinel makes the switch"
+                    ahead || coordinated ? "omit --engine: then a Sentinel performs the switch"
                                          : "omit --engine: the fenced engine loses no writes either");
     const std::string why_not = coordinated
                                     ? why_no_coordination(pair.facts, pair.target_name, pair.options.overrides)

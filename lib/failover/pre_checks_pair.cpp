@@ -3,7 +3,6 @@
 #include "health/comparison.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -26,7 +25,7 @@ std::string comparable(const NodeFacts& node, bool same_server) {
 // certain. Upwards is how a system is upgraded.
 void check_version(const Pair& pair, Checks& out) {
     Verdicts version(out, check_names::version, pair.target_name, "not older than the master's", Hint("version"));
-    if (!pair.master.view || !pair.target.view) return version.unknown("one of the two does not answer");
+    if (!pair.master.view || !pair.target.view) return version.unknown("one of the two does not respond");
     const bool same_server = pair.master.view->server == pair.target.view->server;
     const std::string master = comparable(pair.master, same_server), target = comparable(pair.target, same_server);
     const std::string both = fmt::format("{} {} after {} {}", pair.target.view->server, pair.target.view->version,
@@ -101,12 +100,13 @@ void check_memory(const Pair& pair, Checks& out) {
     compare(check_names::maxmemory_policy, {"maxmemory-policy"},
             "run CONFIG SET maxmemory-policy on the target, with the master's value");
     compare(check_names::persistence, {"appendonly", "save"},
-            "run CONFIG SET appendonly and save on the target: otherwise its writes are not as safe as today");
+            "run CONFIG SET appendonly and save on the target: otherwise writes are less durable than they are now");
 }
 
 void check_tls(const Pair& pair, Checks& out) {
-    Verdicts tls(out, check_names::tls_replication, pair.target_name, "same as on the master",
-                 "otherwise the old master cannot follow the new one: " + Hint("config set", "tls-replication", "yes"));
+    Verdicts tls(
+        out, check_names::tls_replication, pair.target_name, "same as on the master",
+        "otherwise the old master cannot replicate from the new one: " + Hint("config set", "tls-replication", "yes"));
     if (!pair.master.view || !pair.master.settings || !pair.target.view || !pair.target.settings)
         return tls.unknown(why_not_compared(pair));
     const std::string master = tls_replication(pair.master), target = tls_replication(pair.target);
@@ -115,9 +115,9 @@ void check_tls(const Pair& pair, Checks& out) {
 }
 
 void check_capacity(const Pair& pair, Checks& out) {
-    Verdicts backlog(
-        out, check_names::backlog_size, pair.target_name, fmt::format("{}s of writes", backlog_seconds),
-        "run CONFIG SET repl-backlog-size on the target: a replica that is away for longer needs a full copy");
+    Verdicts backlog(out, check_names::backlog_size, pair.target_name, fmt::format("{}s of writes", backlog_seconds),
+                     "run CONFIG SET repl-backlog-size on the target: a replica that is disconnected for longer needs "
+                     "a full resync");
     const auto rate = write_rate(pair.master);
     const auto size = pair.target.view ? pair.target.view->backlog_size : std::nullopt;
     if (!rate || !size)
@@ -138,8 +138,8 @@ void check_capacity(const Pair& pair, Checks& out) {
 
     // The old master takes the target's place in the list.
     Verdicts replicas(out, "min-replicas", pair.target_name, "at most the number of replicas left",
-                      "run CONFIG SET min-replicas-to-write on the target: otherwise it refuses every write. If a "
-                      "killed run left it: " +
+                      "run CONFIG SET min-replicas-to-write on the target: otherwise it refuses every write. If an "
+                      "interrupted run left this value: " +
                           Hint("heal"));
     const auto wanted = setting_count(pair.target, "min-replicas-to-write");
     if (!wanted) return replicas.unknown(why_no_setting(pair.target, "min-replicas-to-write"));

@@ -52,7 +52,7 @@ std::string named(const SentinelWord& word) {
 
 // One of them is told to promote, and the others have to believe it.
 void check_agreement(const Facts& facts, Checks& out) {
-    Verdicts agreement(out, "sentinel-agreement", {}, "all answer, and name the master with the same epoch",
+    Verdicts agreement(out, "sentinel-agreement", {}, "all respond, and report the same master and epoch",
                        "see what each Sentinel reports: " + Hint("status"));
     std::set<std::string> names, words, epochs;
     std::vector<std::string> troubles;
@@ -69,16 +69,16 @@ void check_agreement(const Facts& facts, Checks& out) {
         words.insert(named(*sentinel.word));
         epochs.insert(shown(said.config_epoch));
         if (book.find(said.host, said.port.value_or(0), facts.instance.sentinels[i]) != master)
-            troubles.push_back(fmt::format("{} names {}", sentinel.name, named(*sentinel.word)));
+            troubles.push_back(fmt::format("{} reports {} as the master", sentinel.name, named(*sentinel.word)));
     }
-    if (names.size() > 1) troubles.push_back(fmt::format("they use the names {}", fmt::join(names, " and ")));
+    if (names.size() > 1) troubles.push_back(fmt::format("they use the master names {}", fmt::join(names, " and ")));
     if (epochs.size() > 1) troubles.push_back(fmt::format("their epochs are {}", fmt::join(epochs, ", ")));
-    agreement.block_if_any(troubles, fmt::format("{} name {}", facts.sentinels.size(), fmt::join(words, ", ")));
+    agreement.block_if_any(troubles, fmt::format("{} report {}", facts.sentinels.size(), fmt::join(words, ", ")));
 }
 
 void check_quorum(const Facts& facts, Checks& out) {
     Verdicts quorum(out, check_names::sentinel_quorum, {}, "SENTINEL CKQUORUM is OK on all",
-                    "start the missing Sentinels first: without them nothing replaces a master that fails");
+                    "start the missing Sentinels first: without them there is no automatic failover");
     std::vector<std::string> troubles;
     for (const SentinelFacts& sentinel : facts.sentinels)
         if (sentinel.word && !sentinel.word->quorum)
@@ -94,31 +94,31 @@ void check_calm(const Facts& facts, Checks& out) {
         if (!sentinel.word) continue;
         for (const char* flag : {"s_down", "o_down", "failover_in_progress"})
             if (redis::has_flag(sentinel.word->master.flags, flag))
-                troubles.push_back(fmt::format("{} says {}", sentinel.name, flag));
+                troubles.push_back(fmt::format("{} reports {}", sentinel.name, flag));
         if (sentinel.word->tilt == true) troubles.push_back(fmt::format("{} is in TILT mode", sentinel.name));
     }
-    calm.block_if_any(troubles, "calm");
+    calm.block_if_any(troubles, "stable");
 }
 
 // Those that are known and do not answer us can hold another opinion for ever, and count against a majority.
 void check_ghosts(const Facts& facts, Checks& out) {
-    Verdicts ghosts(out, "sentinel-ghosts", {}, "all known Sentinels answer",
-                    "remove Sentinels that are gone for good: " + Hint("sentinel reset"));
+    Verdicts ghosts(out, "sentinel-ghosts", {}, "all known Sentinels respond",
+                    "remove Sentinels that are permanently gone: " + Hint("sentinel reset"));
     int64_t most = 0, there = 0;
     for (const SentinelFacts& sentinel : facts.sentinels) {
         if (!sentinel.word) continue;
         there++;
         most = std::max(most, sentinel.word->master.known_sentinels.value_or(0) + 1);
     }
-    ghosts.warn_unless(most <= there, fmt::format("{} known, {} answer", most, there));
+    ghosts.warn_unless(most <= there, fmt::format("{} known, {} respond", most, there));
 }
 
 // A Sentinel that redisctl cannot notify learns of the switch from the new master's hello channel.
 void check_reachable(const Facts& facts, Checks& out) {
     const std::string refusal = why_no_hello(facts);
     Verdicts reachable(
-        out, check_names::sentinel_peers, {}, "each accepts a hello, and knows all others",
-        refusal.empty() ? Hint("sentinel check").text() : "omit --engine: then a Sentinel makes the switch");
+        out, check_names::sentinel_peers, {}, "each accepts a hello, and has discovered all others",
+        refusal.empty() ? Hint("sentinel check").text() : "omit --engine: then a Sentinel performs the switch");
     if (!refusal.empty()) return reachable.block(refusal);
     std::map<std::string, std::string> names;  // by id
     std::vector<std::string> troubles;
@@ -137,11 +137,11 @@ void check_reachable(const Facts& facts, Checks& out) {
         for (const redis::Remembered& other : sentinel.word->memory->sentinels) {
             known.insert(other.id);
             if (!names.contains(other.id))
-                troubles.push_back(fmt::format("{} knows {}:{}, which was not asked", sentinel.name, other.host,
+                troubles.push_back(fmt::format("{} lists {}:{}, which was not queried", sentinel.name, other.host,
                                                other.port.value_or(0)));
         }
         for (const auto& [id, name] : names)
-            if (!known.contains(id)) troubles.push_back(fmt::format("{} does not know {}", sentinel.name, name));
+            if (!known.contains(id)) troubles.push_back(fmt::format("{} has not discovered {}", sentinel.name, name));
     }
     reachable.warn_unless(troubles.empty(), join_or(troubles, std::to_string(names.size()), "; "));
 }
@@ -161,14 +161,15 @@ void check_promotable(const Pair& pair, Checks& out) {
             return target && book.find(one.host, one.port.value_or(0), facts.instance.sentinels[i]) == target;
         });
         if (known == replicas.end()) {
-            troubles.push_back(fmt::format("{} does not know it", sentinel.name));
+            troubles.push_back(fmt::format("{} has not discovered it", sentinel.name));
             continue;
         }
         for (const char* flag : {"s_down", "o_down", "disconnected"})
             if (redis::has_flag(known->flags, flag))
                 troubles.push_back(fmt::format("{} reports it as {}", sentinel.name, flag));
         if (known->info_age_ms.value_or(0) > info_at_most_ms)
-            troubles.push_back(fmt::format("{} has no news of it for {} s", sentinel.name, *known->info_age_ms / 1000));
+            troubles.push_back(
+                fmt::format("{} has had no INFO reply from it for {} s", sentinel.name, *known->info_age_ms / 1000));
     }
     promotable.block_if_any(troubles, "all");
 }
@@ -178,10 +179,10 @@ void check_orders(const Pair& pair, Checks& out) {
     const auto say = [&](const std::string& name, const NodeFacts& node) {
         Verdicts orders(
             out, "sentinel-rights", name, "it accepts the Sentinels' commands",
-            "grant the right, or restore the command's name, on every node; then run " + Hint("sentinel check"));
+            "grant the permission, or restore the command's name, on every node; then run " + Hint("sentinel check"));
         if (!node.view) return orders.unknown(node.view.error());
         const std::string why = why_no_orders(node);
-        orders.good_if(why.empty(), why.empty() ? "no obstacle is known" : why);
+        orders.good_if(why.empty(), why.empty() ? "no known problem" : why);
     };
     say(pair.master_name(), pair.master);
     say(pair.target_name, pair.target);
@@ -202,14 +203,14 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
     const std::optional<int64_t> down_after = shortest_down_after(pair.facts);
     const int64_t pause = pair.options.timeout.count();
     Verdicts hold(out, "hold", pair.master_name(),
-                  "shorter than the time after which Sentinels consider the master down", "omit --hold");
+                  "shorter than the time after which Sentinels mark the master as down", "omit --hold");
     const std::string& engine = pair.options.engine;
     if (!watched)
         return hold
             .hint(
                 "omit --hold: with FAILOVER writers wait anyway, and the fenced engine refuses writes only for "
                 "milliseconds")
-            .block("no reachable Sentinel watches it");
+            .block("no reachable Sentinel monitors it");
     if (!engine.empty() && engine != engines::sentinel)
         return hold.hint(engine == engines::fenced ? "omit --engine and --hold" : "omit --hold: writers wait anyway")
             .block(fmt::format("--hold works only with engine sentinel, not {}", engine));
@@ -222,7 +223,7 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
     if (!shorter && *down_after - pause_margin_ms >= shortest_pause_ms)
         hold.hint(fmt::format("use --handover-timeout {}ms, or omit --hold", *down_after - pause_margin_ms));
     hold.good_if(shorter && pause >= shortest_pause_ms,
-                 fmt::format("the pause lasts {} ms, and the Sentinels consider the master down after {} ms", pause,
+                 fmt::format("the pause lasts {} ms, and the Sentinels mark the master as down after {} ms", pause,
                              *down_after));
 }
 
@@ -233,7 +234,7 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
 void check_no_sentinels(const Facts& facts, Checks& out, std::string hint) {
     for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
         if (sentinel.error && sentinel.error->code == ErrorCode::unauthenticated) hint = sentinel.error->hint;
-    Verdicts watching(out, check_names::sentinels, {}, "none watch it", std::move(hint));
+    Verdicts watching(out, check_names::sentinels, {}, "no Sentinel monitors it", std::move(hint));
     const Watchers watchers = watchers_of(facts);
     const auto& found = watchers.found;
     if (found.empty() && !watchers.unread.empty()) return watching.unknown(watchers.unread);
@@ -245,13 +246,13 @@ void check_sentinels(const Pair& pair, Checks& out) {
     const std::string& engine = pair.options.engine;
     if (pair.options.hold) check_hold(pair, watched, out);
     if (!watched && engine.starts_with("sentinel"))
-        return Verdicts(out, check_names::sentinels, {}, "they make the switch",
-                        "omit --engine, or name a Sentinel: --sentinel HOST:PORT")
-            .block("no reachable Sentinel watches it");
-    if (!watched) return check_no_sentinels(pair.facts, out, "name a reachable Sentinel: --sentinel HOST:PORT");
+        return Verdicts(out, check_names::sentinels, {}, "they perform the switch",
+                        "omit --engine, or specify a Sentinel: --sentinel HOST:PORT")
+            .block("no reachable Sentinel monitors it");
+    if (!watched) return check_no_sentinels(pair.facts, out, "specify a reachable Sentinel: --sentinel HOST:PORT");
     Verdicts(
-        out, check_names::sentinels, {}, "they make the switch",
-        "omit --engine: the Sentinels would revert a switch that they did not make, and may promote another replica")
+        out, check_names::sentinels, {}, "they perform the switch",
+        "omit --engine: the Sentinels would revert a switch that they did not perform, and may promote another replica")
         .good_if(engine.empty() || engine.starts_with("sentinel"), engine.empty() ? "sentinel" : engine);
     check_agreement(pair.facts, out);
     check_quorum(pair.facts, out);

@@ -13,15 +13,15 @@ namespace {
 
 // What the chart does with a switch that it did not make.
 void check_system(const Facts& facts, Checks& out) {
-    Verdicts(out, "system", {}, "one that keeps a switch",
+    Verdicts(out, "system", {}, "one that keeps the new master after a restart",
              "this chart makes its default pod the master at every restart and upgrade; the same chart with Sentinel "
              "does not")
         .warn_unless(facts.picture.traits().home != topology::Home::master_component, facts.picture.system);
 }
 
 void check_other_nodes(const Pair& pair, Checks& out) {
-    Verdicts others(out, "other-nodes", {}, "all answer",
-                    "a node that does not answer may be a master too: repair or remove it first");
+    Verdicts others(out, "other-nodes", {}, "all respond",
+                    "a node that does not respond may be a master too: fix or remove it first");
     std::vector<std::string> silent;
     bool remembered = true;  // all of the silent ones: they may have been taken away long ago
     for (size_t i = 0; i < pair.facts.nodes.size(); i++) {
@@ -30,7 +30,7 @@ void check_other_nodes(const Pair& pair, Checks& out) {
         silent.push_back(fmt::format("{}: {}", node.name, pair.facts.nodes[i].view.error().message));
         remembered = remembered && node.remembered;
     }
-    const std::string value = join_or(silent, "all answer", "; ");
+    const std::string value = join_or(silent, "all respond", "; ");
     remembered ? others.warn_unless(silent.empty(), value) : others.good_if(silent.empty(), value);
 }
 
@@ -103,11 +103,11 @@ void check_sentinels_agree(const topology::Picture& picture, const std::string& 
     std::vector<std::string> others;
     for (const topology::SentinelPicture& sentinel : picture.sentinels)
         if (sentinel.master_node != master)
-            others.push_back(fmt::format("{} {}", sentinel.name,
-                                         !sentinel.view                 ? "does not answer"
-                                         : sentinel.master_node.empty() ? "names another node"
-                                                                        : "names " + sentinel.master_node));
-    Verdicts(out, "sentinels-agree", {}, "most Sentinels name the master",
+            others.push_back(!sentinel.view
+                                 ? fmt::format("{} does not respond", sentinel.name)
+                                 : fmt::format("{} reports {} as the master", sentinel.name,
+                                               sentinel.master_node.empty() ? "another node" : sentinel.master_node));
+    Verdicts(out, "sentinels-agree", {}, "most Sentinels agree on this master",
              "wait until the failover ends: " + Hint("sentinel"))
         .good_if(others.size() * 2 < picture.sentinels.size(), join_or(others, "all"));
 }
@@ -118,9 +118,9 @@ void check_replicas_agree(const topology::Picture& picture, const std::string& m
     for (const topology::Witness& witness : picture.witnesses) {
         if (witness.source != "role" || witness.by == master) continue;
         replicas++;
-        if (witness.says != master) others.push_back(fmt::format("{} follows {}", witness.by, witness.says));
+        if (witness.says != master) others.push_back(fmt::format("{} replicates from {}", witness.by, witness.says));
     }
-    Verdicts(out, "replicas-agree", {}, "at least half of the replicas follow the master", Hint("heal"))
+    Verdicts(out, "replicas-agree", {}, "at least half of the replicas replicate from the master", Hint("heal"))
         .good_if(others.size() * 2 <= replicas, join_or(others, "all"));
 }
 

@@ -33,14 +33,14 @@ void check_follows(const Pair& pair, Checks& out) {
     if (view.replid.empty() || pair.master.view->replid.empty())
         return follows.unknown("a server does not report its replication id");
     if (view.replid != pair.master.view->replid)
-        return follows.block(fmt::format("its history is {}, but the master's is {}", view.replid.substr(0, 8),
+        return follows.block(fmt::format("its replication ID is {}, but the master's is {}", view.replid.substr(0, 8),
                                          pair.master.view->replid.substr(0, 8)));
     const auto i = pair.facts.index_of(pair.target_name);
     const std::string& followed = pair.facts.picture.nodes[*i].master_node;
     if (!followed.empty() && followed != pair.master_name())
-        return follows.block(fmt::format("it follows {}, which is a replica itself", followed));
+        return follows.block(fmt::format("it replicates from {}, which is a replica itself", followed));
     if (followed.empty() && line_of(pair.facts, pair.target_name) == nullptr)
-        return follows.block(fmt::format("it follows {}:{}", view.master_host, view.master_port.value_or(0)));
+        return follows.block(fmt::format("it replicates from {}:{}", view.master_host, view.master_port.value_or(0)));
     follows.good_if(true, fmt::format("a replica of {}", pair.master_name()));
 }
 
@@ -57,17 +57,17 @@ void check_line(const Pair& pair, Checks& out) {
     Verdicts announced(out, check_names::target_announced, pair.target_name, "in the master's replica list",
                        Hint("replication-info"));
     Verdicts online(out, "target-online", pair.target_name,
-                    fmt::format("online, heard from at most {} s ago", longest_silence), Hint("replication-info"));
+                    fmt::format("online, last ACK at most {} s ago", longest_silence), Hint("replication-info"));
     const AttachedReplica* line = line_of(pair.facts, pair.target_name);
     if (!pair.master.view) {
         announced.unknown(pair.master.view.error());
         online.unknown(pair.master.view.error());
     } else if (line == nullptr) {
-        announced.block("no address in the master's replica list is certainly this node's");
+        announced.block("this node cannot be identified in the master's replica list");
         online.block("not in the master's replica list");
     } else {
         announced.good_if(true, fmt::format("{}:{}", line->host, line->port));
-        const std::string heard = line->lag_seconds ? fmt::format(", heard from {} s ago", *line->lag_seconds) : "";
+        const std::string heard = line->lag_seconds ? fmt::format(", last ACK {} s ago", *line->lag_seconds) : "";
         const bool good = line->state == "online" && line->lag_seconds && *line->lag_seconds <= longest_silence;
         online.good_if(good, line->state + heard);
     }
@@ -86,7 +86,7 @@ void check_gap(const Pair& pair, Checks& out) {
 }  // namespace
 
 void check_sync(const std::string& node, const NodeFacts& facts, Checks& out) {
-    Verdicts sync(out, "target-sync", node, "no full copy running",
+    Verdicts sync(out, "target-sync", node, "no full resync running",
                   "wait: until it ends the node has only part of the data");
     if (!facts.view) return sync.unknown(facts.view.error());
     const auto is = facts.view->sync_in_progress;
@@ -111,11 +111,11 @@ void check_target(const Pair& pair, Checks& out) {
     check_line(pair, out);
     check_gap(pair, out);
     Verdicts(out, "target-read-only", pair.target_name, "read-only",
-             "it may have its own writes: compare its keys, and run CONFIG SET replica-read-only yes")
+             "it may have local writes: compare its keys, and run CONFIG SET replica-read-only yes")
         .good_if(view.read_only, shown(view.read_only, "read-only", "writable"));
     check_priority(pair.target_name, pair.target, out);
     Verdicts(out, "backlog", pair.target_name, "active",
-             "without a backlog the other replicas need a full copy: check that repl-backlog-size is not 0")
+             "without a backlog the other replicas need a full resync: check that repl-backlog-size is not 0")
         .good_if(view.backlog_active, shown(view.backlog_active, "active", "not active"));
 }
 

@@ -23,8 +23,8 @@ class SentinelPlanner : SwitchSteps {
         const std::string& target = cast_.target.name;
         plan_.engine = engines::sentinel;
         expect_outage(options_.hold ? "writes wait" : "writes are refused", "0.2 to 0.4 s", 12,
-                      options_.hold ? " until the Sentinel has promoted"
-                                    : " (NOREPLICAS, then READONLY) until the Sentinel has promoted");
+                      options_.hold ? " until the Sentinel has promoted the replica"
+                                    : " (NOREPLICAS, then READONLY) until the Sentinel has promoted the replica");
         ready_to_follow();
         probe_before();
         prefer();
@@ -34,9 +34,10 @@ class SentinelPlanner : SwitchSteps {
         const bool stays_master = options_.hold || (cast_.old.can_pause && !writes_pass_fence(cast_.old.version));
         if (options_.hold) {
             hold();
-            plan_.notes.push_back(fmt::format(
-                "writes are paused for at most {} ms; after that {} accepts them only while all its replicas follow",
-                options_.timeout.count(), old));
+            plan_.notes.push_back(
+                fmt::format("writes are paused for at most {} ms; after that {} accepts them only while all its "
+                            "replicas are connected",
+                            options_.timeout.count(), old));
         } else {
             fence(cast_.old.can_pause);
         }
@@ -179,10 +180,9 @@ class SentinelPlanner : SwitchSteps {
         Step& step = add_step(
             plan_, "sentinel-failover",
             coordinated
-                ? fmt::format(
-                      "Let Sentinel {} make {} hold all writes until {} has every byte, and then switch the roles.",
-                      watch_.leader, cast_.old.name, target)
-                : fmt::format("Let Sentinel {} promote {}.", watch_.leader, target),
+                ? fmt::format("Have Sentinel {} pause writes on {} until {} has caught up, and then switch the roles.",
+                              watch_.leader, cast_.old.name, target)
+                : fmt::format("Have Sentinel {} promote {}.", watch_.leader, target),
             watch_.leader, std::move(failover));
         if (planned) step.before = {SameProcess{cast_.old.name, cast_.old.run_id}};
         if (planned && !coordinated && !held) step.before.push_back(WritesRefused{cast_.old.name});

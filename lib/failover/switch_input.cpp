@@ -271,7 +271,7 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
         else if (facts.nodes[i].view)
             input.others.push_back(switch_node_for(facts, i));
         else
-            input.notes.push_back(fmt::format("{} does not answer and is not changed", facts.instance.nodes[i].name));
+            input.notes.push_back(fmt::format("{} does not respond and is not changed", facts.instance.nodes[i].name));
     }
     input.baseline = baseline_of(facts, target_name);
     if (const redis::NodeView* view = facts.view_of(target_name)) input.baseline.replid = view->replid;
@@ -303,11 +303,10 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
     for (const kube::Service& service : facts.instance.services)
         if (service.meta.annotations.contains(drift_annotation)) input.annotated.push_back(service.meta.name);
     if (input.home != input.target.pod)
-        input.notes.push_back(
-            fmt::format("this chart assigns roles at every start: a restart of {} makes a second master, and a restart "
-                        "of another pod makes it follow {}; before any restart, drain or helm upgrade run: {}; "
-                        "until then run: {}",
-                        input.home, input.home, Hint("return-home"), Hint("guard")));
+        input.notes.push_back(fmt::format(
+            "this chart assigns roles at every start: a restart of {} creates a second master, and any other pod that "
+            "restarts replicates from {}; before any restart, drain or helm upgrade run: {}; until then run: {}",
+            input.home, input.home, Hint("return-home"), Hint("guard")));
     if (!input.services.empty())
         input.notes.push_back(facts.picture.traits().home == topology::Home::master_component
                                   ? "helm upgrade adds the chart's selector to the one that redisctl sets: the "

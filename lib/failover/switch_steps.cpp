@@ -101,17 +101,18 @@ void SwitchSteps::ready_to_follow() {
     const std::string& old = cast_.old.name;
     if (cast_.old.lacks_tls_to_follow)
         add_enable_setting(plan_, "replicate-over-tls",
-                           fmt::format("Let {} replicate over TLS, as its replicas do.", old), old, replicate_over_tls);
+                           fmt::format("Enable TLS replication on {}, as on its replicas.", old), old,
+                           replicate_over_tls);
     if (!cast_.old.exits_as_replica) return;
     Step& step = add_enable_setting(
         plan_, "outlive-disk",
-        fmt::format("Keep {} running as a replica: it cannot write to its disk, and a replica would stop for that.",
+        fmt::format("Keep {} running as a replica: it cannot write to its disk, and a replica exits on that error.",
                     old),
         old, ignore_disk_errors);
     step.achieved = fmt::format("when the disk of {} is writable again, run: {}", old,
                                 Hint("config set", ignore_disk_errors, "no", "--node", old));
     plan_.notes.push_back(
-        fmt::format("{} of {} is set to yes: set it back when its disk is writable again", ignore_disk_errors, old));
+        fmt::format("{} of {} is set to yes: revert it when its disk is writable again", ignore_disk_errors, old));
 }
 
 void SwitchSteps::route_selectors(bool before_promotion) {
@@ -152,8 +153,8 @@ void SwitchSteps::known_as_replica() {
     if (!cast_.watch || cast_.watch->mistaken.empty()) return;
     const std::string& target = cast_.target.name;
     Step& known = add_step(plan_, "known-as-replica",
-                           fmt::format("Wait until all Sentinels know that {} is a replica: it was a master a moment "
-                                       "ago, and they could demote it again.",
+                           fmt::format("Wait until all Sentinels list {} as a replica: it was a master a moment ago, "
+                                       "and they could demote it again.",
                                        target),
                            "", Wait{});
     known.after = {SentinelsSeeReplica{cast_.watch->mistaken, cast_.watch->master, target}};
@@ -209,8 +210,8 @@ void SwitchSteps::delete_old_pod() {
     if (cast_.old_lost_role) return;
     if (!options_.delete_old_pod || old.pod.empty()) {
         plan_.notes.push_back(fmt::format(
-            "the old master{} may only be hanging or cut off: connected clients could still write to it, "
-            "and those writes would be lost{}",
+            "the old master{} may only be frozen or partitioned: connected clients could still write to it, and those "
+            "writes would be lost{}",
             old.name.empty() ? "" : " " + old.name, old.pod.empty() ? "" : "; to prevent that, use --delete-old-pod"));
         return;
     }
@@ -240,9 +241,10 @@ void SwitchSteps::detach_replicas() {
     }
     if (send.to.empty()) return;
     step.id = "detach";
-    step.why =
-        fmt::format("Detach the replicas from {}: the pod that replaces it may be empty, and they would copy that.",
-                    cast_.old.name);
+    step.why = fmt::format(
+        "Detach the replicas from {}: the pod that replaces it may be empty, and a resync from it would erase their "
+        "data.",
+        cast_.old.name);
     step.action = std::move(send);
     step.undo = {std::move(back)};
     step.already = step.after;
@@ -261,7 +263,7 @@ void SwitchSteps::lower_minimum() {
     step.achieved = "when the replicas are back, run: " +
                     Hint("config set", "min-replicas-to-write", cast_.target.min_replicas, "--node", cast_.target.name);
     plan_.notes.push_back(
-        fmt::format("min-replicas-to-write of {} is lowered from {} to {}: set it back when the replicas are back",
+        fmt::format("min-replicas-to-write of {} is lowered from {} to {}: revert it when the replicas are back",
                     cast_.target.name, cast_.target.min_replicas, left));
 }
 
@@ -271,7 +273,7 @@ void SwitchSteps::notify_sentinels() {
     // Where they refuse the hello, the Sentinel that promoted has to finish its failover first.
     if (sentinel_failover_of(plan_) != nullptr) tell.timeout_ms *= 3;
     add_step(plan_, "tell-sentinels",
-             fmt::format("Notify each Sentinel, as another Sentinel would, that {} is the master; their settings stay.",
+             fmt::format("Notify each Sentinel with a hello message that {} is the master; their settings are kept.",
                          cast_.target.name),
              "", std::move(tell))
         .already = {sentinels_name(cast_.target.name, true)};
@@ -300,10 +302,9 @@ void SwitchSteps::redirect_clients() {
     }
     if (!routed) await_endpoints(options_.settle.count());
     if (Send early = repoint_before_close(); !early.to.empty()) {
-        Step& step = add_step(plan_, "repoint-early",
-                              "Make replicas before Redis 7.0.1 follow the new master now, or they could need a full "
-                              "resync.",
-                              "", early);
+        Step& step =
+            add_step(plan_, "repoint-early",
+                     "Point replicas older than Redis 7.0.1 at the new master now, to avoid a full resync.", "", early);
         for (const Send::To& to : early.to)
             step.already.push_back(FollowsAddress{to.node, cast_.target.host, cast_.target.port});
         step.essential = false;
@@ -324,7 +325,7 @@ void SwitchSteps::confirm_redirection() {
         NotifySentinels tell = sentinel_notice(*cast_.watch, cast_.target);
         tell.stable_ms = cast_.has_operator ? operator_pass_ms : late_clients_ms;
         Step& agree = add_step(plan_, "sentinels-agree",
-                               "Check that all Sentinels keep naming the new master, and correct those that do not.",
+                               "Check that all Sentinels still report the new master, and correct those that do not.",
                                "", std::move(tell));
         if (planned) agree.after = {sentinels_name(cast_.target.name, true)};
         agree.timeout_ms = three_hellos_ms;
@@ -335,8 +336,8 @@ void SwitchSteps::confirm_redirection() {
         for (const MovedLabel& label : cast_.labels) move_label(label, "-again");
     if (!cast_.watch && cast_.proxy_interval_ms == 0 && services_that_lead().empty()) return;
     Step& late = add_step(plan_, "move-late-clients",
-                          "Disconnect applications that have still reached the old master during the switch.",
-                          cast_.old.name, CloseClients{cast_.old.name, cast_.watch ? 0 : late_clients_ms});
+                          "Disconnect applications that connected to the old master during the switch.", cast_.old.name,
+                          CloseClients{cast_.old.name, cast_.watch ? 0 : late_clients_ms});
     if (cast_.watch) late.before = {sentinels_name(cast_.target.name, false)};
     late.essential = false;
 }
@@ -353,7 +354,7 @@ void SwitchSteps::repoint_others() {
     if (cast_.old_lost_role) repoint(cast_.old);
     for (const SwitchNode& other : cast_.others) repoint(other);
     if (send.to.empty()) return;
-    Step& step = add_step(plan_, "repoint", "Make the other replicas follow the new master.", "", std::move(send));
+    Step& step = add_step(plan_, "repoint", "Point the other replicas at the new master.", "", std::move(send));
     step.already = step.after = std::move(follow);
 }
 
@@ -367,8 +368,9 @@ void SwitchSteps::await_others() {
 // Behind all that concerns the others: an old master that does not come back must not keep them from the new one.
 void SwitchSteps::await_old() {
     if (plan_.mode == Mode::emergency && !cast_.old_lost_role) return;
-    Step& step = add_step(plan_, "old-follows", fmt::format("Wait until {} follows the new master.", cast_.old.name),
-                          cast_.old.name, Wait{});
+    Step& step =
+        add_step(plan_, "old-follows", fmt::format("Wait until {} replicates from the new master.", cast_.old.name),
+                 cast_.old.name, Wait{});
     step.after = {Follows{cast_.old.name, cast_.target.name}};
     step.timeout_ms = 10'000;
     if (plan_.mode == Mode::planned) return;
@@ -411,8 +413,8 @@ void SwitchSteps::persist() {
     if (plan_.mode == Mode::planned) rewrite(cast_.old);
     for (const SwitchNode& other : cast_.others) rewrite(other);
     if (send.to.empty()) return;
-    add_step(plan_, "persist", "Save the roles in the configuration files, for a server that restarts from its file.",
-             "", std::move(send))
+    add_step(plan_, "persist", "Save the roles in the configuration files, so that a restart keeps them.", "",
+             std::move(send))
         .essential = false;
 }
 
@@ -451,7 +453,7 @@ void SwitchSteps::hold() {
     commands.push_back(pause_writes(options_.timeout));
     Step& step = add_step(plan_, "hold",
                           fmt::format("Pause all writes on {} for at most {} ms; if the promotion takes more than half "
-                                      "of that, they are blocked.",
+                                      "of that, they are refused instead.",
                                       old, options_.timeout.count()),
                           old, send_to(old, std::move(commands)));
     step.before = {SameProcess{old, cast_.old.run_id}, RoleIs{old, "master"}};
@@ -483,14 +485,14 @@ void SwitchSteps::detach_old_master() {
     if (at_least(cast_.old.version, "6.2") == false) commands = {close_clients().front(), {"WAIT", "1", "100"}};
     commands.push_back(replicaof(redis::parking_host, redis::parking_port));
     Step& park = add_step(
-        plan_, "park",
-        fmt::format("Demote {}: it follows an address that does not exist, until the new master is there.", old), old,
-        send_to(old, std::move(commands)));
+        plan_, "park", fmt::format("Demote {}: point it at an unused address until the new master is promoted.", old),
+        old, send_to(old, std::move(commands)));
     park.before = {SameProcess{old, cast_.old.run_id}};
     park.already = park.after = {detached};
     park.undo = {send_to(old, {{"REPLICAOF", "NO", "ONE"}})};
     park.undone = {RoleIs{old, "master"}};
-    add_step(plan_, "drain", fmt::format("Wait until {} has the last byte; no new writes can arrive.", target), target,
+    add_step(plan_, "drain",
+             fmt::format("Wait until {} has applied the final offset; no new writes can arrive.", target), target,
              CatchUp{old, target, options_.timeout.count()});
 }
 
@@ -532,8 +534,8 @@ void SwitchSteps::hand_over() {
         if (!channel.commands.empty()) over.after_promotion.to.push_back(std::move(channel));
     }
     const std::string why = fmt::format(
-        "Pause writes on {} until {} has every byte, switch their roles, {}and close the clients; after {} ms the "
-        "server gives up by itself. If the target stops answering, writes stay blocked until its role is known.",
+        "Pause writes on {} until {} has caught up, switch their roles, {}and disconnect the clients; the server "
+        "aborts after {} ms. If the target stops responding, writes stay blocked until its role is known.",
         old.name, target.name, cast_.watch ? "notify the Sentinels, " : "", over.timeout_ms);
     Step& step = add_step(plan_, "hand-over", why, old.name, std::move(over));
     step.before = {SameProcess{old.name, old.run_id}, SameProcess{target.name, target.run_id}};

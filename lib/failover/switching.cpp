@@ -85,15 +85,15 @@ class Switch {
         if (const Error* denied = failover::denied_everywhere(facts)) return fail(*denied);
         if (facts.picture.traits().master_outside)
             return change_.refuse(
-                {ErrorCode::refused, fmt::format("{} is in bootstrap mode: its master is outside", result_.instance),
-                 "the operator makes every node follow spec.bootstrapNode of the RedisFailover, so none can be "
+                {ErrorCode::refused, fmt::format("{} is in bootstrap mode: its master is external", result_.instance),
+                 "the operator makes every node replicate from spec.bootstrapNode of the RedisFailover, so none can be "
                  "promoted",
                  "remove bootstrapNode from the RedisFailover: the operator then makes the oldest pod the master",
                  "BOOTSTRAP"});
         if (facts.master.empty()) {
             const std::optional<size_t> closed = failover::keeps_us_out(facts);
             return change_.refuse(
-                {ErrorCode::refused, fmt::format("cannot tell which node of {} is the master", result_.instance),
+                {ErrorCode::refused, fmt::format("cannot determine which node of {} is the master", result_.instance),
                  facts.why_no_master,
                  closed ? facts.nodes[*closed].view.error().hint : topology::way_to_one_master(facts.picture.system),
                  "NO_MASTER"});
@@ -112,7 +112,7 @@ class Switch {
         const bool is_good = options_.promote == facts.master || options_.emergency_only;
         if (is_good && result_.mode == Mode::planned) return change_.nothing_to_do();
         if (result_.mode == Mode::emergency && options_.planned_only)
-            return change_.refuse({ErrorCode::refused, fmt::format("{} does not answer as a master", facts.master),
+            return change_.refuse({ErrorCode::refused, fmt::format("{} does not respond as a master", facts.master),
                                    "a switchover needs a running master",
                                    "if it is really down: " + Hint("failover", "--accept-data-loss"), "MASTER_DEAD"});
         if (facts.lost_role && options_.promote == facts.master)
@@ -163,9 +163,9 @@ class Switch {
         if (heard_by.empty() || options_.only_plan) return false;
         if (!signs_are_old_at_) {
             signs_are_old_at_ = Deadline::after(signs_get_old_in);
-            context_.messages().note(
-                fmt::format("{} does not answer, but {} heard from it a moment ago; checking again for up to {} s",
-                            facts.master, heard_by, signs_get_old_in.count() / 1'000));
+            context_.messages().note(fmt::format(
+                "{} does not respond, but {} was in contact with it a moment ago; checking again for up to {} s",
+                facts.master, heard_by, signs_get_old_in.count() / 1'000));
         }
         return !signs_are_old_at_->passed();
     }
@@ -177,10 +177,9 @@ class Switch {
         const Millis waited = std::chrono::floor<Millis>(SteadyClock::now() - began_);
         if (!link || options_.only_plan || link->silent_for + Millis(2'000) < waited) return false;
         if (!std::exchange(awaits_ping_, true))
-            context_.messages().note(
-                fmt::format("{} does not answer, but the link of {} is up; waiting up to {} s for its "
-                            "next replication ping",
-                            facts.master, link->replica, (link->limit - link->silent_for).count() / 1'000));
+            context_.messages().note(fmt::format(
+                "{} does not respond, but the link of {} is up; waiting up to {} s for its next replication ping",
+                facts.master, link->replica, (link->limit - link->silent_for).count() / 1'000));
         return true;
     }
 
@@ -196,7 +195,7 @@ class Switch {
         TRY_ASSIGN(const Waited waited, await_sentinels(context_, one, awaited));
         options_.waited = true;
         if (waited.master.empty()) {
-            context_.messages().note(fmt::format("the Sentinels did nothing for {:.1f} s: {}",
+            context_.messages().note(fmt::format("the Sentinels took no action for {:.1f} s: {}",
                                                  static_cast<double>(waited.took.count()) / 1000.0,
                                                  failover::outlook(one.facts).idle));
             return run();
@@ -216,7 +215,7 @@ class Switch {
                                              static_cast<double>(waited.took.count()) / 1000.0));
         result_.report.outcome = changes::Outcome::noop;
         result_.lost_reason =
-            "the Sentinels made the switch, so it is unknown which of the old master's last writes no replica had "
+            "the Sentinels performed the switch, so it is unknown which of the old master's last writes no replica had "
             "received";
         return result_;
     }
@@ -240,7 +239,8 @@ class Switch {
             options_.engine = changes::engines::sentinel_ahead;
             return;
         }
-        engine_notes_.push_back("a Sentinel makes the switch, because redisctl cannot notify them: " + why_not);
+        engine_notes_.push_back("a Sentinel performs the switch, because redisctl cannot notify the Sentinels: " +
+                                why_not);
         if (!failover::speak_of_coordination(facts)) return;
         why_not = failover::why_no_coordination(facts, result_.to, options_.overrides);
         if (!why_not.empty()) return engine_notes_.push_back("COORDINATED is not used: " + why_not);
@@ -258,7 +258,7 @@ class Switch {
         if (result_.mode == Mode::emergency && options_.hold)
             return change_.refuse(
                 {ErrorCode::refused, "--hold needs a running master",
-                 fmt::format("{} does not answer as a master, so it cannot hold writes", facts.master), "omit --hold",
+                 fmt::format("{} does not respond as a master, so it cannot pause writes", facts.master), "omit --hold",
                  "HOLD"});
         if (result_.mode == Mode::planned) pick_engine(facts);
         TRY_ASSIGN(std::vector<changes::Check> checks, result_.mode == Mode::planned
@@ -325,13 +325,13 @@ class Switch {
         // Left to choose by itself it would take another one.
         if (input.watch->keep_others_out && !may_set_priorities(facts)) input.watch->leader.clear();
         if (input.watch->leader.empty()) {
-            input.notes.push_back(
-                fmt::format("no Sentinel can promote {}, so redisctl does it and tells the Sentinels", result_.to));
+            input.notes.push_back(fmt::format(
+                "no Sentinel can promote {}, so redisctl promotes it and notifies the Sentinels", result_.to));
             for (const failover::SentinelFacts& sentinel : facts.sentinels)
                 if (!sentinel.word)
                     input.notes.push_back(
-                        fmt::format("{} does not answer: if it comes back with an old state, it can change the master "
-                                    "again; then run again: {}",
+                        fmt::format("{} does not respond: if it comes back with stale state, it can change the master "
+                                    "again; in that case run: {}",
                                     sentinel.name, Hint("failover")));
             return failover::plan_emergency(input, options_);
         }

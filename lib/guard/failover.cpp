@@ -53,22 +53,20 @@ const changes::DeletePod* pod_deletion(const Plan& plan) {
 Result<std::optional<Error>> why_no_failover_by_guard(Context& context, OneInstance& one) {
     const topology::Picture& picture = one.facts.picture;
     const auto refused = [&](std::string cause, std::string hint, std::string reason) {
-        return std::optional(Error{ErrorCode::refused, fmt::format("a guard may not fail over {}", picture.full_name()),
+        return std::optional(Error{ErrorCode::refused, fmt::format("guard cannot fail over {}", picture.full_name()),
                                    std::move(cause), std::move(hint), std::move(reason)});
     };
     if (picture.traits().has_operator())
-        return refused("its operator makes sure that there is a master, and two who promote make two masters",
+        return refused("its operator elects the master, and a second promotion would create two masters",
                        "omit --failover-after", "ELECTED");
     if (!picture.sentinels.empty() || picture.traits().has_sentinels())
-        return refused("its Sentinels elect the master, and two who promote make two masters", Hint("sentinel"),
-                       "ELECTED");
+        return refused("its Sentinels elect the master, and a second promotion would create two masters",
+                       Hint("sentinel"), "ELECTED");
     if (!context.in_kubernetes())
-        return refused(
-            "on plain hosts nobody can make sure that a silent master has stopped, and it could go on "
-            "accepting writes",
-            "run three Sentinels, which elect a master; until then, when the host is off: " +
-                Hint("failover", "--accept-data-loss"),
-            "NO_FENCE");
+        return refused("on plain hosts an unresponsive master cannot be fenced, and it could keep accepting writes",
+                       "run three Sentinels, which elect a master; until then, when the host is off: " +
+                           Hint("failover", "--accept-data-loss"),
+                       "NO_FENCE");
     TRY(survey(context, one, failover::access_for(unattended_options())));
     std::vector<changes::Check> checks;
     failover::check_permissions(one.facts.kubernetes->reviews, checks);
@@ -106,8 +104,8 @@ Result<changes::Continue> GuardFailover::resume_direction(const Plan& plan) {
     if (!pod || pod->meta.uid != deleted->uid) return changes::Continue::forward;
     if (!pod->meta.terminating) return changes::Continue::backward;
     return fail(Error{
-        ErrorCode::conflict, fmt::format("{} is not replaced yet: its pod is not gone", deleted->pod),
-        "its machine does not say that the process has ended, and it may still accept writes",
+        ErrorCode::conflict, fmt::format("{} is not replaced yet: its pod is still terminating", deleted->pod),
+        "its kubelet has not confirmed that the process has ended, and it may still accept writes",
         "make sure that the machine is off, then: " + Hint::kubectl("delete pod", "-n", ns_, deleted->pod, "--force"),
         "NOT_GONE"});
 }

@@ -82,13 +82,13 @@ redis::Request called_commands_request(const std::vector<redis::Value>& replies)
 
 Result<OwnWrites> read_own_writes(const std::vector<redis::Value>& replies) {
     if (replies.size() != own_writes_requests().size() + 1)
-        return fail(ErrorCode::protocol, "the node did not answer INFO, TIME and COMMAND");
+        return fail(ErrorCode::protocol, "the node did not respond to INFO, TIME and COMMAND");
     TRY_ASSIGN(const redis::InfoFields info, redis::read_info(replies[0], "server"));
     const auto changes = redis::count_of(info, "rdb_changes_since_last_save");
     const auto saved = redis::count_of(info, "rdb_last_save_time"), uptime = redis::count_of(info, "uptime_in_seconds");
     const auto now = replies[1].elements.empty() ? std::nullopt : parse_int(replies[1].elements.front().text);
     if (!changes || !saved || !uptime || !now)
-        return fail(ErrorCode::protocol, "the node does not report how much it has changed since its start");
+        return fail(ErrorCode::protocol, "the node does not report how many changes it has made since it started");
     OwnWrites result;
     // Redis sets the last save time at startup. Data loaded from an AOF counts as changes, but not as command calls.
     const bool changed = *changes != 0 || *saved > *now - *uptime + clock_seconds;
@@ -154,9 +154,9 @@ void Guard::find_master(const std::string& routed_to) {
         // Accept an external switchover only to a process that ran before, not to one that started as a master.
         const bool moved = masters.size() == 1 && !restarted(*find(masters.front()));
         if (!moved) {
-            why_no_master_ = same                     ? fmt::format("{} is not the master any more", master_)
+            why_no_master_ = same                     ? fmt::format("{} is no longer the master", master_)
                              : before && before->view ? fmt::format("{} was restarted", master_)
-                                                      : fmt::format("{} does not answer", master_);
+                                                      : fmt::format("{} does not respond", master_);
             return;
         }
         master_ = masters.front();

@@ -103,7 +103,7 @@ class GuardLoop {
         plan.master = picture.master;
         std::vector<changes::Task> steps{
             {"watch", fmt::format("Check the nodes every {} ms.", options_.interval.count())},
-            {"attach", "Make a pod that restarts as a second master follow the master."}};
+            {"attach", "Attach a pod that restarts as a second master to the master as a replica."}};
         if (options_.failover_after)
             steps.push_back({"failover", "If the master stays down, delete its pod and promote a replica."});
         TRY(observer_.planned({plan, steps}));
@@ -112,7 +112,7 @@ class GuardLoop {
 
     std::optional<Error> why_unneeded(const topology::Picture& picture) const {
         if (context_.in_kubernetes() && picture.traits().home != topology::Home::none) return std::nullopt;
-        return Error{ErrorCode::refused, fmt::format("{} needs no guard", picture.full_name()),
+        return Error{ErrorCode::refused, fmt::format("{} does not need a guard", picture.full_name()),
                      fmt::format("its system is {}: no pod becomes the master at every start", picture.system),
                      Hint("status"), "NO_HOME"};
     }
@@ -136,12 +136,12 @@ class GuardLoop {
         takeover.any = true;
         takeover.wait = [this](const std::string& other) {
             context_.messages().note(fmt::format(
-                "another guard ({}) holds the lock; waiting to see whether it still runs", printable(other)));
+                "another guard ({}) holds the lock; waiting to see whether it is still running", printable(other)));
         };
         const auto before = LeaseLock::peek(*context_.client(), ns_, guard_name(), Deadline::after(lease_read_timeout));
         auto lease = LeaseLock::acquire(*context_.client(), ns_, guard_name(), holder(), takeover);
         if (!lease && lease.error().reason == reasons::locked)
-            return fail(Error{ErrorCode::refused, fmt::format("another guard already watches {}", name_),
+            return fail(Error{ErrorCode::refused, fmt::format("another guard is already running for {}", name_),
                               lease.error().cause, "one guard is enough", reasons::locked});
         TRY(lease);
         lease_ = std::move(*lease);
@@ -245,9 +245,11 @@ class GuardLoop {
         const auto took = std::chrono::duration_cast<Micros>(SteadyClock::now() - began);
         notify({"attach", target.node, attached ? StepStatus::done : StepStatus::failed, took,
                 attached ? std::nullopt : std::optional(attached.error())},
-               fmt::format("{} came back as {} and follows {}", target.node,
-                           target.was_master ? "a second master" : "a replica of the chart's default pod",
-                           guard_.master()));
+               target.was_master
+                   ? fmt::format("{} came back as a second master and now replicates from {}", target.node,
+                                 guard_.master())
+                   : fmt::format("{} came back as a replica of the chart's default pod and now replicates from {}",
+                                 target.node, guard_.master()));
     }
 
     // Reports an alarm when it begins and when it ends, not at every poll.

@@ -70,7 +70,7 @@ class MasterChooser {
         const std::vector<std::string> ready = candidates();
         if (std::ranges::count(ready, input_.keep) > 0) return settle(input_.keep, "as requested");
         if (!input_.keep.empty())
-            return block("keep", input_.keep + " has no data to serve", "a replica that answers", Hint("status"));
+            return block("keep", input_.keep + " has no data to serve", "a replica that responds", Hint("status"));
         if (ready.empty()) return block("survivor", "no replica has data to serve", "one", Hint("status"));
         // Between equal offsets the lower replica-priority wins, and 0 comes last.
         const auto rank = [&](const std::string& name) {
@@ -135,8 +135,8 @@ class MasterChooser {
             if (points <= most) continue;
             most = points;
             best = node;
-            evidence = sources.empty() ? "no Sentinel, Service or replica names another node"
-                                       : fmt::format("named by {}", fmt::join(sources, ", "));
+            evidence = sources.empty() ? "no Sentinel, Service or replica points to another node"
+                                       : fmt::format("reported as the master by {}", fmt::join(sources, ", "));
         }
         return {best, evidence};
     }
@@ -166,7 +166,7 @@ class MasterChooser {
 
     // No replica may be promoted while a node that did not answer could be the master.
     bool ready_to_choose() {
-        const char* required = "all nodes answer, or are certainly down";
+        const char* required = "all nodes respond, or are confirmed down";
         const Hint emergency_failover("failover", "--accept-data-loss");
         for (size_t i = 0; i < facts_.nodes.size(); i++) {
             const std::string& name = facts_.instance.nodes[i].name;
@@ -177,8 +177,8 @@ class MasterChooser {
                 const Error& error = view.error();
                 const bool replied = error.code == ErrorCode::server;
                 block("silent",
-                      fmt::format("{} {}, and could be the master", name,
-                                  replied ? "cannot be asked (" + error.message + ")" : "does not answer"),
+                      replied ? fmt::format("{} cannot be queried ({}), and could be the master", name, error.message)
+                              : fmt::format("{} does not respond, and could be the master", name),
                       required, replied ? error.hint : emergency_failover.text());
                 return false;
             }
@@ -189,12 +189,12 @@ class MasterChooser {
             result_.no_master = true;
             if (const std::string pod = restarted_master(*view); !pod.empty()) {
                 gone_ = DivergentWrites{"the previous process of " + pod, ""};
-                gone_->reason = fmt::format("{}:{} is gone, and so are the writes that it had not sent",
-                                            view->master_host, view->master_port.value_or(0));
+                gone_->reason = fmt::format("{}:{} is gone, and its unreplicated writes are lost", view->master_host,
+                                            view->master_port.value_or(0));
                 continue;
             }
             block("silent",
-                  fmt::format("{} follows {}:{}, which does not answer", name, view->master_host,
+                  fmt::format("{} replicates from {}:{}, which does not respond", name, view->master_host,
                               view->master_port.value_or(0)),
                   required, emergency_failover);
             return false;

@@ -169,13 +169,14 @@ class Diagnoser {
         if (masters.size() == 1 && was_promoted_by_record(masters.front()) && watched_by_sentinels(facts_) &&
             !settled_on(facts_, masters.front())) {
             result_.notify_sentinels = true;
-            add_problem("the Sentinels do not name {}, which an interrupted switch promoted", masters.front());
+            add_problem("the Sentinels do not report {} as the master, although an interrupted switch promoted it",
+                        masters.front());
         }
         if (result_.problems.empty()) return;
         const std::string all = fmt::format("{}", fmt::join(sentinels_, ", "));
         if (!watched_by_sentinels(facts_))
             return block("watchers", "", all, "a reachable Sentinel",
-                         "name a Sentinel: --sentinel HOST:PORT; or let the Sentinels repair it: " + Hint("status"));
+                         "specify a Sentinel: --sentinel HOST:PORT; or let the Sentinels fix it: " + Hint("status"));
         // If every node answers as a replica, the Sentinels are slow to notice, so heal may promote the one with all
         // data.
         const bool may_fail_over = facts_.picture.traits().has_operator() ||
@@ -203,15 +204,15 @@ class Diagnoser {
         // The operator points the Sentinels at the remaining master itself.
         if (!named && facts_.picture.traits().has_operator())
             return result_.notes.push_back(
-                "the Sentinels name none of these masters; the operator tells them which one is left");
+                "the Sentinels monitor none of these masters; the operator points them at the remaining one");
         if (result_.survivor.empty() || result_.notify_sentinels || settled_on(facts_, result_.survivor)) return;
         std::string sentinel_master;
         for (const std::string& master : masters)
             if (settled_on(facts_, master)) sentinel_master = master;
         block("watchers", "",
               sentinel_master.empty() ? "the Sentinels do not agree"
-                                      : fmt::format("the Sentinels name {}", sentinel_master),
-              fmt::format("most Sentinels name {}", result_.survivor),
+                                      : fmt::format("the Sentinels report {}", sentinel_master),
+              fmt::format("most Sentinels report {}", result_.survivor),
               sentinel_master.empty() ? "wait until they agree: " + Hint("status")
                                       : Hint("heal", "--keep", sentinel_master).text());
     }
@@ -222,9 +223,9 @@ class Diagnoser {
             names.reserve(cycle.size());
             for (const size_t i : cycle) names.push_back(name_of(i));
             if (names.size() == 1)
-                add_problem("{} is configured to follow itself", names.front());
+                add_problem("{} is configured to replicate from itself", names.front());
             else
-                add_problem("{} follow each other in a circle", fmt::join(names, ", "));
+                add_problem("{} replicate from each other in a cycle", fmt::join(names, ", "));
         }
     }
 
@@ -251,7 +252,7 @@ class Diagnoser {
         for (size_t i = 0; i < facts_.nodes.size(); i++) {
             const Result<NodeView>& view = facts_.nodes[i].view;
             if (!view) {
-                result_.notes.push_back(fmt::format("{} does not answer and is not changed", name_of(i)));
+                result_.notes.push_back(fmt::format("{} does not respond and is not changed", name_of(i)));
                 continue;
             }
             if (view->role != Role::replica || i == survivor || graph_.first[i] != i) continue;
@@ -265,10 +266,12 @@ class Diagnoser {
                     block_unreachable_master(i, *followed);
                     continue;
                 }
-                add_problem("{} follows {}, which does not answer", name_of(i), name_of(*followed));
+                add_problem("{} replicates from {}, which does not respond", name_of(i), name_of(*followed));
             } else if (!in_cycle.contains(i)) {  // report_cycles() has reported the others
-                add_problem("{} follows {}{}", name_of(i), name_of(*followed),
-                            master->role == Role::replica ? ", which is a replica itself" : "");
+                if (master->role == Role::replica)
+                    add_problem("{} replicates from {}, which is a replica itself", name_of(i), name_of(*followed));
+                else
+                    add_problem("{} replicates from {}", name_of(i), name_of(*followed));
             }
             add_misdirected(i);
         }
@@ -280,8 +283,8 @@ class Diagnoser {
         const fleet::Stranger* foreign = facts_.instance.stranger_over(name_of(i));
         if (foreign && foreign->certain)
             result_.notes.push_back(
-                fmt::format("the Sentinels of the other system will take {} back until they forget it: the owner of "
-                            "that system should run {}",
+                fmt::format("the Sentinels of the other instance will reconfigure {} again until they are reset: the "
+                            "owner of that instance should run {}",
                             name_of(i), Hint("sentinel reset", "--host", foreign->node.name)));
         if (!foreign || foreign->certain || !input_.keep.empty()) return;
         const std::string& other = foreign->node.name;
@@ -290,26 +293,26 @@ class Diagnoser {
         // An empty survivor loses nothing by following that master, so suggest naming it as a node of this instance.
         Hint with_all_hosts("heal", "--host", other);
         for (const fleet::Node& node : facts_.instance.nodes) with_all_hosts = with_all_hosts.with("--host", node.name);
-        block("whose-replica", name_of(i), fmt::format("it follows {}", other),
-              fmt::format("clear to which system {} belongs: --host names it as a node of this one too", other),
+        block("whose-replica", name_of(i), fmt::format("it replicates from {}", other),
+              fmt::format("it is clear which instance {} belongs to: --host adds it to this one", other),
               emptied && facts_.instance.ns.empty() ? with_all_hosts : Hint::again("--keep", survivor));
     }
 
     std::string describe_foreign_master(size_t i) const {
         const NodeView& view = *facts_.nodes[i].view;
         if (redis::is_parked(view))
-            return fmt::format("{} was detached on purpose: it follows {}:{}, which does not exist", name_of(i),
-                               redis::parking_host, redis::parking_port);
+            return fmt::format("{} was deliberately detached: it replicates from {}:{}, which does not exist",
+                               name_of(i), redis::parking_host, redis::parking_port);
         if (const fleet::Stranger* foreign = facts_.instance.stranger_over(name_of(i)))
-            return fmt::format("{} follows {}, which belongs to another system: {}", name_of(i), foreign->node.name,
-                               foreign->why);
-        return fmt::format("{} follows {}:{}, which is not a node of this instance", name_of(i), view.master_host,
-                           view.master_port.value_or(0));
+            return fmt::format("{} replicates from {}, which belongs to another instance: {}", name_of(i),
+                               foreign->node.name, foreign->why);
+        return fmt::format("{} replicates from {}:{}, which is not a node of this instance", name_of(i),
+                           view.master_host, view.master_port.value_or(0));
     }
 
     void block_unreachable_master(size_t i, size_t master) {
-        add_problem("{} follows {}, which redisctl cannot reach", name_of(i), name_of(master));
-        block("silent-master", name_of(master), fmt::format("{} still has its link to it", name_of(i)), "it answers",
+        add_problem("{} replicates from {}, which redisctl cannot reach", name_of(i), name_of(master));
+        block("silent-master", name_of(master), fmt::format("{} is still connected to it", name_of(i)), "it responds",
               "it is up, but not reachable from here: try another route with --via");
     }
 
@@ -323,8 +326,12 @@ class Diagnoser {
                  find_leftovers(facts_.instance.nodes[i], node.view->run_id, node.settings->values, input_.record)) {
                 if (const auto before = one.assumed ? value_before(input_, one.node, one.name) : std::nullopt)
                     one.back = *before, one.assumed = false;
-                add_problem("{} has {} {}: a killed run left {}", one.node, one.name, one.found,
-                            one.name == minimum_setting ? "its writes blocked" : "that temporary value");
+                if (one.name == minimum_setting)
+                    add_problem("{} has {} {}: an interrupted run left its writes blocked", one.node, one.name,
+                                one.found);
+                else
+                    add_problem("{} has {} {}: an interrupted run left that temporary value", one.node, one.name,
+                                one.found);
                 result_.leftovers.push_back(std::move(one));
             }
         }
@@ -396,12 +403,12 @@ void check_logins(const Facts& facts, Diagnosis& diagnosis) {
         const NodeFacts& node = *facts.find(name);
         if (tls == "no" && node.settings && tls_replication(node) == "yes")
             diagnosis.checks.push_back({"tls-replication", Verdict::block, name, "yes",
-                                        "no, as on the replicas with a link",
+                                        "no, as on the connected replicas",
                                         fmt::format("run CONFIG SET tls-replication no on {}", name)});
         const std::optional<Result<void>>& tried = node.admitted_by_master;
         if (!tried)
             diagnosis.notes.push_back(
-                fmt::format("it could not be tested whether {} can log in to {}", name, diagnosis.survivor));
+                fmt::format("could not test whether {} can log in to {}", name, diagnosis.survivor));
         else if (!*tried)
             diagnosis.checks.push_back({"login", Verdict::block, name, tried->error().message,
                                         fmt::format("{} can log in to {}", name, diagnosis.survivor),
@@ -424,8 +431,9 @@ void check_saving(const Facts& facts, Diagnosis& diagnosis, const std::vector<st
             if (can != Ability::missing && can != Ability::denied) continue;
             diagnosis.checks.push_back(
                 {"save", Verdict::block, loser,
-                 fmt::format("{} is {} there", command, can == Ability::denied ? "denied" : "renamed or disabled"),
-                 "its own writes can be saved",
+                 can == Ability::denied ? fmt::format("{} is denied on this node", command)
+                                        : fmt::format("{} is renamed or disabled on this node", command),
+                 "its divergent writes can be saved",
                  fmt::format("allow the command; or discard those writes: --give-up {}", loser)});
             break;
         }

@@ -50,7 +50,7 @@ class Heal {
         change_.result().to = diagnosis.survivor;
         if (diagnosis.healthy() && !request_.keep.empty() && request_.keep != diagnosis.survivor)
             return fail(ErrorCode::refused, fmt::format("--keep {}: it is not the master", request_.keep),
-                        "nothing needs repair, and heal does not switch a healthy instance",
+                        "nothing needs to be fixed, and heal does not switch a healthy instance",
                         Hint("failover", "--promote", request_.keep));
         if (diagnosis.healthy()) return Healed{change_.nothing_to_do(), {}};
         Proposal proposal{.supersedes = std::move(superseded_)};
@@ -69,7 +69,7 @@ class Heal {
         const std::vector<std::string> masters = masters_of(facts);
         for (const fleet::Stranger& stranger : facts.instance.strangers)
             if (stranger.node.name == request_.keep)
-                return fail(ErrorCode::not_found, fmt::format("{} belongs to another system", request_.keep),
+                return fail(ErrorCode::not_found, fmt::format("{} belongs to another instance", request_.keep),
                             stranger.why, Hint("status"));
         if (!request_.keep.empty() && facts.find(request_.keep) == nullptr)
             return fail(unknown_node(request_.keep, facts.names()));

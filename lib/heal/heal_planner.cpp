@@ -71,7 +71,7 @@ class HealPlanner {
     void enable_tls_replication() {
         for (const std::string& name : followers_without_tls(facts_, diagnosis_))
             add_enable_setting(plan_, "replicate-over-tls-" + name,
-                               fmt::format("Let {} replicate over TLS, as the other nodes do.", name), name,
+                               fmt::format("Enable TLS replication on {}, as on the other nodes.", name), name,
                                replicate_over_tls);
     }
 
@@ -185,7 +185,7 @@ class HealPlanner {
         if (diagnosis_.losers.empty()) return;
         Send send;
         Step& step = add_step_on(diagnosis_.losers, "demote",
-                                 fmt::format("Make {} a replica of {}. Its own writes are discarded.",
+                                 fmt::format("Make {} a replica of {}. Its divergent writes are discarded.",
                                              fmt::join(diagnosis_.losers, ", "), plan_.to));
         for (const std::string& loser : diagnosis_.losers) {
             SwitchNode node = nodes_.at(loser);
@@ -237,7 +237,7 @@ class HealPlanner {
                 send.to.push_back({node.name, close_clients()});
         if (send.to.empty()) return;
         add_step(plan_, "move-clients",
-                 "Disconnect clients from the previous master, so that they reconnect to the right one.", "",
+                 "Disconnect clients from the previous master, so that they reconnect to the current one.", "",
                  std::move(send))
             .essential = false;
     }
@@ -246,7 +246,7 @@ class HealPlanner {
         const std::vector<std::string>& names = diagnosis_.misdirected;
         if (names.empty()) return;
         Send send, back;
-        Step& step = add_step_on(names, "repoint", fmt::format("Make {} follow the master.", fmt::join(names, ", ")));
+        Step& step = add_step_on(names, "repoint", fmt::format("Point {} at the master.", fmt::join(names, ", ")));
         for (const std::string& name : names) {
             const redis::NodeView& view = *facts_.view_of(name);
             const SwitchNode& node = nodes_.at(name);
@@ -285,8 +285,7 @@ class HealPlanner {
         }
         for (const std::string& node : diagnosis_.paused) {
             if (is_loser(node)) continue;
-            add_step(plan_, "unpause-" + node, "Release the paused writes.", node,
-                     send_to(node, {{"CLIENT", "UNPAUSE"}}));
+            add_step(plan_, "unpause-" + node, "Unpause writes.", node, send_to(node, {{"CLIENT", "UNPAUSE"}}));
         }
     }
 

@@ -46,7 +46,7 @@ std::vector<Score> master_histories(const Facts& facts, const Diagnosis& diagnos
         const redis::NodeView& view = *facts.view_of(master);
         Score score{master, true, view.master_offset.value_or(0), "", {}};
         score.reasons.push_back(
-            fmt::format("history {}, offset {}", view.replid.substr(0, 8), view.master_offset.value_or(0)));
+            fmt::format("replication ID {}, offset {}", view.replid.substr(0, 8), view.master_offset.value_or(0)));
         std::vector<std::string> keys;
         for (const auto& [db, count] : redis::keys_by_database(facts.find(master)->info))
             keys.push_back(fmt::format("{} keys in {}", count, db));

@@ -84,9 +84,11 @@ struct ReplicaState {
 void check_master_has_data(const ReplicaState& state, Checks& out) {
     const std::string& master = state.facts.master;
     const int64_t master_keys = redis::count_keys(state.master.info), replica_keys = redis::count_keys(state.node.info);
-    Verdicts data(out, "master-data", master, "not empty if the replica has data",
-                  "the master lost its data, and the replica would copy that: use " + Hint("failover") +
-                      ", or restore the master first");
+    Verdicts data(
+        out, "master-data", master, "not empty if the replica has data",
+        fmt::format(
+            "the master lost its data, and a resync would erase the replica too: use {}, or restore the master first",
+            Hint("failover")));
     data.good_if(master_keys > 0 || replica_keys == 0,
                  fmt::format("{} keys, {} on the replica", master_keys, replica_keys));
 }
@@ -95,7 +97,7 @@ void check_master_has_data(const ReplicaState& state, Checks& out) {
 void check_no_full_resync(const ReplicaState& state, const std::string& node, Checks& out) {
     const bool copies = state.follows_master() && copies_now(state.facts, node);
     Verdicts(out, "full-copy", node, "none running", Hint("wait", "--for", "healthy", "--timeout", "10m"))
-        .good_if(!copies, copies ? fmt::format("it is copying all data from {}", state.facts.master) : "none");
+        .good_if(!copies, copies ? fmt::format("a full resync from {} is running", state.facts.master) : "none");
 }
 
 void check_replica_login(const ReplicaState& state, const std::string& node, Checks& out) {
@@ -118,7 +120,7 @@ void check_replica_link(const Facts& facts, const std::string& node, Checks& out
             continue;
         const std::optional<health::LinkFault> fault = health::diagnose(facts, link);
         if (fault && fault->layer != health::Layer::unknown && fault->layer != health::Layer::login)
-            Verdicts(out, "link", fault->node, "nothing keeps it down", fault->fix).block(fault->why);
+            Verdicts(out, "link", fault->node, "no fault that keeps the link down", fault->fix).block(fault->why);
     }
 }
 
@@ -137,8 +139,9 @@ Result<void> find_only_master(Facts& facts, const std::string& replica) {
                                                 : "",
                      "IS_MASTER"});
     if (masters.size() != 1)
-        return fail({ErrorCode::refused, fmt::format("cannot tell which node of {} is the master", facts.picture.name),
-                     masters.empty() ? "no node that answers is a master"
+        return fail({ErrorCode::refused,
+                     fmt::format("cannot determine which node of {} is the master", facts.picture.name),
+                     masters.empty() ? "no node that responds is a master"
                                      : fmt::format("several nodes are masters: {}", fmt::join(masters, ", ")),
                      to_one_master, "NO_MASTER"});
     facts.master = masters.front();
@@ -171,7 +174,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     check_replica_login(state, options.node, out);
     const DivergentWrites own = state.own_writes();
     Verdicts(out, "own-writes", options.node, fmt::format("none that {} does not have", facts.master),
-             "see whose they are: " + Hint("heal"))
+             "to inspect them: " + Hint("heal"))
         .warn_unless(own.bytes == 0, own.bytes == 0 ? "nothing" : own_writes_text(own));
     const std::string why_full = state.why_full();
     const std::vector<std::string> copies = state.other_copies();
@@ -184,7 +187,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     const int64_t sub_replicas = node.view->connected_replicas.value_or(0);
     if (sub_replicas > 0)
         Verdicts(out, "replicas-of-its-own", options.node, "none", "to attach them to the master: " + Hint("heal"))
-            .warn(fmt::format("{}: they will copy all data too", sub_replicas));
+            .warn(fmt::format("{}: they will need a full resync too", sub_replicas));
     return out;
 }
 
@@ -222,7 +225,7 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
     const std::string why_full = state.why_full();
     plan.notes.push_back(why_full.empty()
                              ? "the backlog of the master has the missing bytes, so a partial resync is enough"
-                             : fmt::format("a full copy is needed ({}); until it ends, {} has no data or old data",
+                             : fmt::format("a full resync is needed ({}); until it ends, {} has no data or old data",
                                            why_full, options.node));
 
     const NodeView& view = *state.node.view;
@@ -237,10 +240,11 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
         commands = {{"MULTI"}, {"REPLICAOF", "NO", "ONE"}, follow, {"EXEC"}};
     else if (!moves)
         commands = {{"MULTI"}, replicaof(redis::parking_host, redis::parking_port), follow, {"EXEC"}};
-    Step& attach = add_step(
-        plan, "attach",
-        fmt::format("Make {} a replica of {}{}.", options.node, facts.master, options.full ? ", with a full copy" : ""),
-        options.node, send_to(options.node, std::move(commands)));
+    Step& attach =
+        add_step(plan, "attach",
+                 options.full ? fmt::format("Make {} a replica of {}, with a full resync.", options.node, facts.master)
+                              : fmt::format("Make {} a replica of {}.", options.node, facts.master),
+                 options.node, send_to(options.node, std::move(commands)));
     attach.before = {SameProcess{options.node, view.run_id}, RoleIs{options.node, saves ? "master" : "replica"},
                      SameProcess{facts.master, state.master.view->run_id}, RoleIs{facts.master, "master"}};
     attach.after = {FollowsAddress{options.node, master.host, master.port}};
@@ -258,7 +262,7 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
     const auto has_counted = [&](const char* field) { return redis::count_of(state.node.info, field) > 0; };
     if (options.full && (has_counted("unexpected_error_replies") || has_counted("evicted_keys")))
         add_step(plan, "reset-statistics",
-                 "Reset its statistics, whose errors and evictions are about the replaced data.", options.node,
+                 "Reset its statistics, because their errors and evictions refer to the replaced data.", options.node,
                  send_to(options.node, {{"CONFIG", "RESETSTAT"}}))
             .essential = false;
     if (moves && topology::traits_of(plan.system).config_stays && replica.has_config_file)

@@ -62,8 +62,8 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
 
     for (const NodePicture& node : picture.nodes)
         if (!node.view) silent.push_back(node.name);
-    Verdicts(checks, "nodes-answer", {}, "all, because a node that does not answer may be a master too", Hint("ping"))
-        .good_if(silent.empty(), silent.empty() ? "all" : fmt::format("silent: {}", fmt::join(silent, ", ")));
+    Verdicts(checks, "nodes-answer", {}, "all, because a node that does not respond may be a master too", Hint("ping"))
+        .good_if(silent.empty(), silent.empty() ? "all" : fmt::format("not responding: {}", fmt::join(silent, ", ")));
     checks.back().overridable = true;
 
     if (masters.size() == 1) {

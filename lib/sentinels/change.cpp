@@ -27,7 +27,7 @@ constexpr Millis failover_timeout{20'000}, poll_interval{500};
 std::string list_choices(const auto& items, auto name_of) {
     std::vector<std::string> names(items.size());
     std::ranges::transform(items, names.begin(), name_of);
-    return fmt::format("there are: {}", fmt::join(names, ", "));
+    return fmt::format("available: {}", fmt::join(names, ", "));
 }
 
 // The parts that reset, sync and set share.
@@ -63,7 +63,7 @@ class SentinelChange {
         for (const auto& sentinel : facts.picture.sentinels)
             if (sentinel.error)
                 result_.report.warnings.push_back(
-                    Error{sentinel.error->code, fmt::format("{} is skipped: it does not answer", sentinel.name),
+                    Error{sentinel.error->code, fmt::format("{} is skipped: it does not respond", sentinel.name),
                           sentinel.error->message, sentinel.error->hint, std::string(sentinel.error->name())});
         change_.examined(instance(), facts.picture);
         for (const std::string& name : options_.sentinels)

@@ -37,10 +37,10 @@ bool is_unreachable(const redis::SentinelMaster& master) {
 void check_stable(const GroupFacts& facts, std::vector<Check>& out) {
     const NodePicture* master = facts.master();
     const bool answers = master && master->view && master->view->role == Role::master;
-    Verdicts(out, "master", facts.council.master, "a master that answers", Hint("sentinel check"))
-        .good_if(answers, answers                        ? "answers"
+    Verdicts(out, "master", facts.council.master, "a master that responds", Hint("sentinel check"))
+        .good_if(answers, answers                        ? "responds"
                           : facts.council.master.empty() ? "it is unclear which node is the master"
-                                                         : "it does not answer as a master");
+                                                         : "it does not respond as a master");
     std::vector<std::string> tilted, failing_over;
     for (const SentinelPicture& sentinel : facts.picture.sentinels) {
         if (sentinel.view && sentinel.view->tilt == true) tilted.push_back(sentinel.name);
@@ -119,10 +119,11 @@ Step& add_settings_step(Plan& plan, const SentinelPicture& sentinel, const Senti
 }
 
 Step& add_discovery_step(Plan& plan, const SentinelKnows& knows, Millis timeout) {
-    Step& step = add_step(plan, "find-" + knows.node,
-                          fmt::format("Wait until {} has found the {} replicas and {} other Sentinels that are up.",
-                                      knows.node, knows.replicas.size(), knows.sentinels.size()),
-                          knows.node, Wait{timeout.count()});
+    Step& step =
+        add_step(plan, "find-" + knows.node,
+                 fmt::format("Wait until {} has discovered the {} replicas and {} other Sentinels that are up.",
+                             knows.node, knows.replicas.size(), knows.sentinels.size()),
+                 knows.node, Wait{timeout.count()});
     step.after = {knows};
     step.timeout_ms = timeout.count();
     return step;

@@ -70,7 +70,8 @@ std::vector<std::string> lost_by_reset(const GroupFacts& facts, size_t i) {
         if (is_stale(entry) || entry.node == facts.council.master || found_again(entry, facts)) continue;
         lost.push_back(
             entry.standing == Standing::silent
-                ? name + " does not answer now; if it comes back later, the Sentinels do not make it follow the master"
+                ? fmt::format(
+                      "{} does not respond now; if it comes back, the Sentinels will not point it at the master", name)
                 : fmt::format("{} is up, but {} does not list it", name, facts.council.master));
     }
     for (const Recalled& entry : member.sentinels) {
@@ -79,7 +80,7 @@ std::vector<std::string> lost_by_reset(const GroupFacts& facts, size_t i) {
         const auto other = facts.index_of(entry.node);
         const bool sends_hello = other ? facts.council.members[*other].on_master
                                        : entry.told.hello_ms.value_or(hello_fresh_ms + 1) <= hello_fresh_ms;
-        if (!sends_hello) lost.push_back(name + " does not announce itself on this master");
+        if (!sends_hello) lost.push_back(fmt::format("{} sends no hello messages on this master", name));
     }
     return lost;
 }
@@ -121,8 +122,8 @@ std::map<std::string, std::string> silent_replicas(const GroupFacts& facts) {
         for (const Recalled& entry : facts.council.members[i].replicas)
             if (entry.standing == Standing::silent)
                 silent.try_emplace(entry.node.empty() ? entry.address : entry.node,
-                                   fmt::format("no answer for {}; it counts as gone after {}. Until then the Sentinels "
-                                               "make it a replica when it comes back",
+                                   fmt::format("no response for {}; it counts as gone after {}. Until then the "
+                                               "Sentinels reconfigure it as a replica if it comes back",
                                                rough_time(entry.told.silent_ms.value_or(0)),
                                                rough_time(topology::gone_after_ms(*master))));
     }
@@ -148,10 +149,10 @@ Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOpti
         const CouncilMember& member = facts.council.members[i];
         const bool connected = member.on_master && !is_unreachable(*sentinel.master);
         Verdicts(checks, "watches-master", sentinel.name,
-                 "it is connected to the master, through which it finds the others again", Hint("sentinel sync"))
+                 "it is connected to the master, through which it rediscovers the other nodes", Hint("sentinel sync"))
             .good_if(connected, connected          ? "connected"
                                 : member.on_master ? "not connected"
-                                                   : "watches " + member.watches);
+                                                   : "monitors " + member.watches);
         const std::vector<std::string> lost = lost_by_reset(facts, i);
         Verdicts(checks, "live-nodes", sentinel.name, "no running node is removed", Hint("sentinel", "replicas"))
             .good_if(lost.empty(), lost.empty() ? "none" : some_of(lost));
@@ -174,7 +175,7 @@ Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
         for (const Recalled* entry : stale_entries(facts.council.members[i])) {
             forgot.addresses.push_back(entry->address);
             gone.push_back(entry->standing == Standing::crossed ? fmt::format("{} ({})", entry->address, entry->node)
-                           : entry->told.silent_ms              ? fmt::format("{} (no answer for {})", entry->address,
+                           : entry->told.silent_ms              ? fmt::format("{} (no response for {})", entry->address,
                                                                               rough_time(*entry->told.silent_ms))
                                                                 : entry->address);
         }
@@ -182,9 +183,9 @@ Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
             if (entry.standing == Standing::silent) silent.insert(entry.node);
         for (const Recalled& entry : facts.council.members[i].replicas)
             gone_replica |= entry.standing == Standing::ghost;
-        Step& reset =
-            add_step(plan, "reset-" + sentinel.name, fmt::format("{} forgets {}.", sentinel.name, some_of(gone)),
-                     sentinel.name, Send{{{sentinel.name, {{"SENTINEL", "RESET", escaped(name)}}}}});
+        Step& reset = add_step(plan, "reset-" + sentinel.name,
+                               fmt::format("Reset {} to remove {}.", sentinel.name, some_of(gone)), sentinel.name,
+                               Send{{{sentinel.name, {{"SENTINEL", "RESET", escaped(name)}}}}});
         reset.before = stable_conditions(facts);
         reset.before.insert(reset.before.end(), settled.begin(), settled.end());
         reset.after = reset.already = {forgot};
@@ -199,8 +200,9 @@ Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
     }
     for (const std::string& name : silent)
         plan.notes.push_back(
-            fmt::format("{} does not answer now and is removed too; it is added again when it comes back", name));
-    if (gone_replica) plan.notes.emplace_back("if a removed replica comes back as a master, no Sentinel corrects it");
+            fmt::format("{} does not respond now and is removed too; it is added again when it comes back", name));
+    if (gone_replica)
+        plan.notes.emplace_back("if a removed replica comes back as a master, no Sentinel will demote it");
     if (facts.picture.traits().has_operator())
         plan.notes.emplace_back(
             "the operator resets all Sentinels at once if their counts differ from the RedisFailover");

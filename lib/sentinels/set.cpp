@@ -32,14 +32,14 @@ std::string as_value_name(std::string_view name) {
 std::string revert_note(const topology::Picture& picture, std::string_view name) {
     if (picture.traits().has_operator())
         return fmt::format(
-            "the operator sets {} back within 30 s where spec.sentinel.customConfig of the RedisFailover "
-            "names it: change it there too",
+            "the operator reverts {} within 30 s if spec.sentinel.customConfig of the RedisFailover sets it: change it "
+            "there too",
             name);
     if (const std::string_view values = picture.traits().sentinel_values; !values.empty())
-        return fmt::format("a Sentinel's pod that restarts reads the chart's values again: set {}.{} there too", values,
+        return fmt::format("a restarted Sentinel pod reloads the chart's values: set {}.{} there too", values,
                            as_value_name(name));
     if (!picture.ns.empty())
-        return "a Sentinel's pod that restarts may read its first configuration again: change it there too";
+        return "a restarted Sentinel pod may reload its initial configuration: change it there too";
     return {};
 }
 
@@ -58,9 +58,10 @@ Result<SentinelSetting> read_sentinel_setting(const std::string& name, const std
         number = duration.count();
     }
     if (!number || *number < 1)
-        return fail(ErrorCode::usage, fmt::format("invalid value '{}' for {}", printable(value), name),
-                    is_time(name) ? "it takes milliseconds, or a duration such as 5s" : "it takes a number from 1 on",
-                    Hint("sentinel set", name, is_time(name) ? "5s" : "1"));
+        return fail(
+            ErrorCode::usage, fmt::format("invalid value '{}' for {}", printable(value), name),
+            is_time(name) ? "expected milliseconds, or a duration such as 5s" : "expected a number of at least 1",
+            Hint("sentinel set", name, is_time(name) ? "5s" : "1"));
     return SentinelSetting{name, std::to_string(*number)};
 }
 
@@ -79,13 +80,14 @@ std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& se
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++)
         if (!facts.council.members[i].on_master) others.push_back(facts.picture.sentinels[i].name);
     const auto count = std::ssize(facts.picture.sentinels);
-    Verdicts(checks, "sentinels", "", "every Sentinel answers and watches the master: all take the setting, or none",
+    Verdicts(checks, "sentinels", "",
+             "every Sentinel responds and monitors the master, because the setting is applied to all or none",
              Hint("sentinel check"))
         .good_if(others.empty(), others.empty()
-                                     ? fmt::format("all {} watch it", count)
-                                     : "these do not watch it, or do not answer: " + topology::some_of(others));
+                                     ? fmt::format("all {} monitor it", count)
+                                     : "these do not monitor it, or do not respond: " + topology::some_of(others));
     if (setting.name == "quorum")
-        Verdicts(checks, "quorum", "", "no more than there are Sentinels: else no failover begins",
+        Verdicts(checks, "quorum", "", "at most the number of Sentinels, or no failover can start",
                  Hint("sentinel set", "quorum", count / 2 + 1))
             .good_if(parse_int(setting.value).value_or(0) <= count,
                      fmt::format("{} of {} Sentinels", setting.value, count));

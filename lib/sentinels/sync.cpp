@@ -73,9 +73,9 @@ std::map<std::string, size_t> out_of_date(const GroupFacts& facts) {
         if (!sentinel.view || !sentinel.master || facts.council.master.empty()) continue;
         const auto node = std::ranges::find(nodes, sentinel.master_node, &topology::NodePicture::name);
         if (node == nodes.end() || !node->view) {
-            if (is_unreachable(*sentinel.master)) outdated["an address where nobody answers"]++;
+            if (is_unreachable(*sentinel.master)) outdated["an unreachable address"]++;
         } else if (node->view->role == redis::Role::replica && node->master_node == facts.council.master) {
-            outdated[node->name + ", which follows it"]++;
+            outdated[node->name + ", which is its replica"]++;
         }
     }
     return outdated;
@@ -85,11 +85,12 @@ void check_majority(const GroupFacts& facts, const Agreement& agreement, std::ve
     const auto answering = static_cast<size_t>(std::ranges::count_if(
         facts.picture.sentinels, [](const SentinelPicture& sentinel) { return sentinel.view.has_value(); }));
     const std::string master = facts.council.master.empty() ? "the master" : facts.council.master;
-    std::string value = fmt::format("{} of {} Sentinels that answer watch {}", agreement.agreeing, answering, master);
+    std::string value =
+        fmt::format("{} of {} Sentinels that respond monitor {}", agreement.agreeing, answering, master);
     size_t in_favor = agreement.agreeing;
     for (const auto& [what, count] : out_of_date(facts)) {
         in_favor += count;
-        value += fmt::format("; {} watch {}", count, what);
+        value += fmt::format("; {} monitor {}", count, what);
     }
     Verdicts(out, "majority", "", "more than half of them", Hint("sentinel")).good_if(2 * in_favor > answering, value);
     out.back().overridable = !agreement.name.empty();
@@ -179,7 +180,7 @@ Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement&
     const auto& members = facts.council.members;
     const auto agreeing = std::ranges::find_if(members, &topology::CouncilMember::on_master);
     const auto like = static_cast<size_t>(agreeing - members.begin());
-    Verdicts(checks, "settings", "", "the same value on more than half of the Sentinels that watch the master",
+    Verdicts(checks, "settings", "", "the same value on more than half of the Sentinels that monitor the master",
              agreeing == members.end() ? Hint("sentinel")
                                        : Hint("sentinel sync", "--like", facts.picture.sentinels[like].name))
         .good_if(agreement.undecided.empty(), agreement.undecided.empty()
@@ -221,8 +222,8 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
             if (old.name == agreement.name) same_name = &old;
         }
         Step& watch = add_step(plan, "monitor-" + name,
-                               fmt::format("Make {} watch {} at {}:{}. Currently it watches {}.", name, agreement.name,
-                                           agreement.host, agreement.port, before),
+                               fmt::format("Make {} monitor {} at {}:{}. It currently monitors {}.", name,
+                                           agreement.name, agreement.host, agreement.port, before),
                                name, monitor);
         watch.before = {same_name ? SentinelWatches{name, agreement.name, same_name->host, same_name->port.value_or(0)}
                                   : SentinelWatches{name, agreement.name, "", 0}};
@@ -237,13 +238,13 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
                                          old.port.value_or(0),
                                          settings_of(old),
                                          facts.council.master});
-        watch.achieved = fmt::format("{} watches {} at {}:{} (previously {})", name, agreement.name, agreement.host,
+        watch.achieved = fmt::format("{} monitors {} at {}:{} (previously {})", name, agreement.name, agreement.host,
                                      agreement.port, before);
 
         const SentinelKnows knows = live_nodes(facts, fix.sentinel, agreement.name);
         Step& found = add_discovery_step(plan, knows, options.timeout);
         if (knows.replicas.empty() && knows.sentinels.empty())
-            found.why = fmt::format("Wait until {} is connected to enough others for a failover.", name);
+            found.why = fmt::format("Wait until {} is connected to enough Sentinels for a failover.", name);
         // A timeout is no reason to undo the step: the wrong master would be no better.
         found.essential = false;
         // If it watched a replica of this instance, as after all Sentinels restarted, no other group sends it hellos.
@@ -253,8 +254,8 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
         const bool is_foreign = watched == nodes.end() || !watched->view || watched->view->role == redis::Role::master;
         if (same_name && is_foreign && !is_unreachable(*same_name))
             plan.notes.push_back(
-                fmt::format("the Sentinels of {}:{} may still list {}. As long as both masters are called {}, it finds "
-                            "them again: reset both sides at once, or rename one master",
+                fmt::format("the Sentinels of {}:{} may still list {}. As long as both masters are called {}, it "
+                            "rediscovers them: reset both sides at once, or rename one master",
                             same_name->host, same_name->port.value_or(0), name, agreement.name));
         plan.notes.push_back(
             fmt::format("{} will log in to Redis as the default user (like the replicas if that user is off), because "

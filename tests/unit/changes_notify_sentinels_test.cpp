@@ -124,6 +124,6 @@ TEST_CASE("A Sentinel that names a third node is not overruled") {
     const auto result = notify_sentinels(group, to_port(6380, 8));
     REQUIRE_FALSE(result);
     CHECK(result.error().code == ErrorCode::conflict);
-    CHECK(result.error().message == "s3 names a different master");
+    CHECK(result.error().message == "s3 reports a different master");
     CHECK(group.members["s3"].epoch == 12);
 }

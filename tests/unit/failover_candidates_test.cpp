@@ -46,9 +46,8 @@ TEST_CASE("Equal replicas stand in natural order, each with its points and why")
     const auto scores = candidates(world.facts, {}, Mode::planned);
     REQUIRE(scores.size() == 10);
     CHECK(table(scores).front() ==
-          "redis-1 210: priority 100 (+0), 10B behind (+100), the master heard from it within 1 s (+20), same version "
-          "(+50), "
-          "on the master's Kubernetes node (+0), n1 is Ready (+40)");
+          "redis-1 210: priority 100 (+0), 10B behind (+100), last ACK within 1 s (+20), same version (+50), on the "
+          "master's Kubernetes node (+0), n1 is Ready (+40)");
     CHECK(scores[1].node == "redis-2");
     CHECK(scores.back().node == "redis-10");
     CHECK(chosen(world.facts, {}) == "redis-1");
@@ -66,7 +65,7 @@ TEST_CASE("What counts for a replica, and what counts most") {
              w.node("redis-2").later->offset -= 900;
          }},
         {"fewer bytes behind", [](auto& w) { w.node("redis-1").later->offset -= 100'000; }},
-        {"the master heard from it within 1 s", [](auto& w) { w.view("redis-0").replicas[0].lag_seconds = 3; }},
+        {"last ACK within 1 s", [](auto& w) { w.view("redis-0").replicas[0].lag_seconds = 3; }},
         {"the master's version", [](auto& w) { w.view("redis-1").version = "7.2.0"; }},
         {"another machine than the master's",
          [](auto& w) {
@@ -99,20 +98,19 @@ TEST_CASE("Who cannot be it says why") {
         {[](auto& w) { w.silence("redis-1"); }, "no connection in time"},
         {[](auto& w) { w.view("redis-1").loading = true; }, "it is loading its dataset"},
         {[](auto& w) { w.view("redis-1").sync_in_progress = true; },
-         "a full copy is running: it has only part of the data"},
+         "a full resync is running: it has only part of the data"},
         {[](auto& w) { w.view("redis-1").priority = 0; },
          "it has replica-priority 0, so it must not become the master"},
         {[](auto& w) { w.view("redis-1").link_up = false; }, "its link to the master is down"},
         {[](auto& w) { w.view("redis-1").replid = history_b; }, "its replication history differs from the master's"},
         {[](auto& w) { w.view("redis-1").version = "6.2.0"; }, "its version 6.2.0 is older than the master's"},
         {[](auto& w) { w.view("redis-0").replicas[0].state = "send_bulk"; }, "the master lists it as send_bulk"},
-        {[](auto& w) { w.view("redis-0").replicas.clear(); },
-         "no address in the master's replica list is certainly its own"},
+        {[](auto& w) { w.view("redis-0").replicas.clear(); }, "it cannot be identified in the master's replica list"},
         {[](auto& w) {
              w.world.follow("redis-1", "redis-2");
              w.renew();
          },
-         "it follows redis-2, not the master"},
+         "it replicates from redis-2, not from the master"},
     };
     for (const Case& one : cases) {
         FactsWorld world;
@@ -209,8 +207,8 @@ TEST_CASE("An emergency takes nobody who holds a part of the data, or none") {
     world.view("redis-2").link_down_seconds.reset();
     world.view("redis-3").loading = true;
     CHECK(chosen(world.facts, {}, Mode::emergency) ==
-          "REFUSED: no node of default/redis can become the master (redis-1: a full copy is running: it has only part "
-          "of the data; redis-2: it has no data from the master; redis-3: it is loading its dataset) ");
+          "REFUSED: no node of default/redis can become the master (redis-1: a full resync is running: it has only "
+          "part of the data; redis-2: it has no data from the master; redis-3: it is loading its dataset) ");
 }
 
 TEST_CASE("Priority 0 is respected in an emergency too, until it is overridden") {

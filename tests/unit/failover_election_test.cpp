@@ -93,7 +93,7 @@ TEST_CASE("Why a Sentinel does not promote a replica") {
          [&](SentinelWord& word) { down(word), word.replicas[0].info_age_ms = 6'000; }},
         {"its link to the master has been down for 602 s (limit 601 s)",
          [&](SentinelWord& word) { down(word), word.replicas[0].link_down_ms = 602'000; }},
-        {"it does not know this replica", [](SentinelWord& word) { word.replicas.erase(word.replicas.begin()); }},
+        {"it has not discovered this replica", [](SentinelWord& word) { word.replicas.erase(word.replicas.begin()); }},
         {"it never answered an INFO",
          [](SentinelWord& word) { word.replicas[0].id.clear(), word.replicas[0].offset.reset(); }}};
     for (const Case& one : cases) {
@@ -124,11 +124,11 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
         };
     };
     const Case cases[] = {
-        {"the Sentinels will notice it only in 55 s", [](DeadMaster&) {}},
-        {"wait 13000: enough Sentinels consider the master down, or will soon",
+        {"the Sentinels will not notice for another 55 s", [](DeadMaster&) {}},
+        {"wait 13000: enough Sentinels mark the master as down, or will soon",
          [](DeadMaster& world) { world.each([](SentinelWord& word) { word.master.ping_age_ms = 59'000; }); }},
-        {"wait 11000: enough Sentinels consider the master down, or will soon", down_for(1'000)},
-        {"the Sentinels have considered it down for 30 s without starting a failover (after a failed one they wait "
+        {"wait 11000: enough Sentinels mark the master as down, or will soon", down_for(1'000)},
+        {"the Sentinels have marked it as down for 30 s without starting a failover (after a failed one they wait "
          "twice the failover-timeout)",
          down_for(30'000)},
         {"wait 185000: 10.0.1.2:26379 is running a failover of mymaster",
@@ -138,19 +138,19 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
              down_for(1'000)(world);
              world.each([](SentinelWord& word) { word.quorum = fail(ErrorCode::server, "NOQUORUM"); });
          }},
-        {"no Sentinel knows a replica that it would promote",
+        {"no Sentinel has an eligible replica",
          [&](DeadMaster& world) {
              down_for(1'000)(world);
              world.each([](SentinelWord& word) {
                  for (auto& replica : word.replicas) replica.priority = 0;
              });
          }},
-        {"too few Sentinels consider the master down",
+        {"too few Sentinels mark the master as down",
          [](DeadMaster& world) {
              for (size_t i : {0, 1}) world.facts.sentinels[i].word = fail(ErrorCode::timeout, "no answer");
          }},
         // A process that lives and has lost its role: they hear it, and doubt its role in time.
-        {"the Sentinels will notice it only in 60 s",
+        {"the Sentinels will not notice for another 60 s",
          [](DeadMaster& world) {
              world.facts.lost_role = true;
              world.node(dead).view = world.view(second);

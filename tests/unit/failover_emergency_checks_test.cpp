@@ -52,11 +52,11 @@ using Lines = std::vector<std::string>;
 TEST_CASE("A dead master: every witness is heard, and nothing refuses") {
     DeadMaster world;
     CHECK(world.facts.master == "redis-0");
-    CHECK(heard(world.facts) == Lines{"redisctl yes: redis-0 does not answer: no connection in time",
+    CHECK(heard(world.facts) == Lines{"redisctl yes: redis-0 does not respond: no connection in time",
                                       "redis-1 yes: its link to the master has been down for 5 s",
                                       "redis-2 yes: its link to the master has been down for 5 s",
                                       "pod/redis-0 unknown: its last reported state is Running and Ready",
-                                      "k8s-node/n1 unknown: it is Ready: its kubelet reports"});
+                                      "k8s-node/n1 unknown: it is Ready: its kubelet is posting status"});
     CHECK(refusals(world.facts).empty());
 }
 
@@ -64,9 +64,9 @@ TEST_CASE("We are merely cut off: a replica that hears the master refuses for it
     DeadMaster world;
     world.view("redis-2").link_up = true;
     world.view("redis-2").last_io_seconds = 2;
-    CHECK(heard(world.facts)[2] == "redis-2 no: its link is up, and it heard from the master 2 s ago");
+    CHECK(heard(world.facts)[2] == "redis-2 no: its link is up, and it last received data from the master 2 s ago");
     CHECK(refusals(world.facts) ==
-          Lines{"witness-alive redis-2: its link is up, and it heard from the master 2 s ago"});
+          Lines{"witness-alive redis-2: its link is up, and it last received data from the master 2 s ago"});
 }
 
 TEST_CASE("Our word alone is not enough") {
@@ -75,22 +75,26 @@ TEST_CASE("Our word alone is not enough") {
         world.view(name).link_up = true;
         world.view(name).last_io_seconds = 3;
     }
-    CHECK(heard(world.facts)[1] == "redis-1 unknown: its link is up, but it has not heard from the master for 3 s");
+    CHECK(heard(world.facts)[1] ==
+          "redis-1 unknown: its link is up, but it has received nothing from the master for 3 s");
     CHECK(refusals(world.facts) ==
-          Lines{"witness-alive redis-1: its link is up, and it heard from the master 3 s ago", "witness-dead none"});
+          Lines{"witness-alive redis-1: its link is up, and it last received data from the master 3 s ago",
+                "witness-dead none"});
     for (const char* name : {"redis-1", "redis-2"}) world.view(name).last_io_seconds = 12;  // a ping is overdue
     CHECK(refusals(world.facts) == Lines{"witness-dead none"});
     world.view("redis-1").link_up.reset();
-    CHECK(heard(world.facts)[1] == "redis-1 unknown: it does not report when it last heard from the master");
+    CHECK(heard(world.facts)[1] == "redis-1 unknown: it does not report when it last received data from the master");
 }
 
 TEST_CASE("A master that answers is switched in peace") {
     FactsWorld world;
-    CHECK(refusals(world.facts) ==
-          Lines{"master-answers it answers as a master",
-                "witness-alive redisctl: redis-0 answers as a master; redis-1: its link is up, and it heard from "
-                "the master 1 s ago; redis-2: its link is up, and it heard from the master 1 s ago",
-                "witness-dead none"});
+    CHECK(
+        refusals(world.facts) ==
+        Lines{
+            "master-answers it responds as a master",
+            "witness-alive redisctl: redis-0 responds as a master; redis-1: its link is up, and it last received data "
+            "from the master 1 s ago; redis-2: its link is up, and it last received data from the master 1 s ago",
+            "witness-dead none"});
 }
 
 TEST_CASE("What a master's answer is worth") {
@@ -100,18 +104,18 @@ TEST_CASE("What a master's answer is worth") {
     };
     const std::vector<Case> cases = {
         {{ErrorCode::unreachable, "the connection was refused", {}, {}, {}},
-         "yes: redis-0 does not answer: the connection was refused"},
-        {{ErrorCode::timeout, "no answer", {}, {}, "NO_ANSWER"}, "yes: redis-0 does not answer: no answer"},
+         "yes: redis-0 does not respond: the connection was refused"},
+        {{ErrorCode::timeout, "no answer", {}, {}, "NO_ANSWER"}, "yes: redis-0 does not respond: no answer"},
         {{ErrorCode::unauthenticated, "the node rejected the password", {}, {}, "WRONGPASS"},
          "no: redis-0 speaks: the node rejected the password"},
         {{ErrorCode::forbidden, "the node does not permit INFO", {}, {}, "NOPERM"},
          "no: redis-0 speaks: the node does not permit INFO"},
         {{ErrorCode::forbidden, "we may not create pods/portforward", {}, {}, {}},
-         "unknown: redis-0 could not be asked: we may not create pods/portforward"},
+         "unknown: redis-0 could not be queried: we may not create pods/portforward"},
         {{ErrorCode::server, "the node is busy with a script", {}, {}, "BUSY"},
-         "unknown: redis-0 answers but does not serve clients: the node is busy with a script"},
+         "unknown: redis-0 responds but does not serve clients: the node is busy with a script"},
         {{ErrorCode::server, "the node is loading", {}, {}, "LOADING"},
-         "unknown: redis-0 answers but does not serve clients: the node is loading"},
+         "unknown: redis-0 responds but does not serve clients: the node is loading"},
     };
     for (const Case& one : cases) {
         DeadMaster world;
@@ -133,7 +137,8 @@ TEST_CASE("Kubernetes can say that a pod is gone, never that it lives") {
     auto lines = heard(world.facts);
     CHECK(lines[3] == "pod/redis-0 yes: pod default/redis-0 is Pending");
     CHECK(lines[4] ==
-          "k8s-node/n1 unknown: it is not Ready: its kubelet does not report, so its processes may still run");
+          "k8s-node/n1 unknown: it is not Ready: its kubelet stopped posting status, so its processes may still be "
+          "running");
     world.facts.kubernetes->k8s_nodes.at("n1") = fail(ErrorCode::forbidden, "we may not get nodes");
     CHECK(heard(world.facts)[4] == "k8s-node/n1 unknown: we may not get nodes");
 }
@@ -168,16 +173,16 @@ TEST_CASE("Sentinels are witnesses, and their systems are left to them") {
     CHECK(says("master,s_down,o_down") == "redis-sentinel-0 yes: it reports master,s_down,o_down");
     CHECK(says("master,disconnected") == "redis-sentinel-0 unknown: it reports master,disconnected");
     sentinel.master->ping_age_ms = 5'000;  // it is in tilt
-    CHECK(says("master") == "redis-sentinel-0 unknown: it reports master, but has had no answer for 5 s");
+    CHECK(says("master") == "redis-sentinel-0 unknown: it reports master, but has had no response for 5 s");
     sentinel.master->ping_age_ms = 1'100;
     CHECK(says("master") == "redis-sentinel-0 no: it reports no problem: master");
     CHECK(refusals(world.facts) ==
           Lines{"witness-alive redis-sentinel-0: it reports no problem: master", "sentinels redis-sentinel-0"});
     sentinel.master_node = "redis-2";
-    CHECK(says("master") == "redis-sentinel-0 unknown: it names redis-2 as the master");
+    CHECK(says("master") == "redis-sentinel-0 unknown: it reports redis-2 as the master");
     sentinel.master.reset();
     world.facts.picture.sentinels = {sentinel};
-    CHECK(heard(world.facts)[3] == "redis-sentinel-0 unknown: it watches no master of this instance");
+    CHECK(heard(world.facts)[3] == "redis-sentinel-0 unknown: it monitors no master of this instance");
 }
 
 TEST_CASE("What else stands in the way of an emergency") {
@@ -261,6 +266,6 @@ TEST_CASE("Who promotes unasked takes no replica that had lost its master long b
     };
     CHECK(down_for(60) == "ok: down for 60 s");
     CHECK(down_for(61) == "block: down for 61 s");
-    CHECK(down_for(std::nullopt) == "unknown: unknown: it was not linked since its start");
-    CHECK(down_for(-1) == "unknown: unknown: it was not linked since its start");
+    CHECK(down_for(std::nullopt) == "unknown: unknown: it has not connected to the master since it started");
+    CHECK(down_for(-1) == "unknown: unknown: it has not connected to the master since it started");
 }

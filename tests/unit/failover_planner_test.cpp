@@ -176,9 +176,9 @@ TEST_CASE("An emergency: the Services leave the dead master first, nobody waits 
     CHECK(left_to_do(plan) ==
           Lines{"when the replicas are back, run: redisctl config set min-replicas-to-write 2 --node redis-1"});
     CHECK(plan.notes ==
-          Lines{"the old master redis-0 may only be hanging or cut off: connected clients could still write to it, and "
-                "those writes would be lost; to prevent that, use --delete-old-pod",
-                "min-replicas-to-write of redis-1 is lowered from 2 to 1: set it back when the replicas are back"});
+          Lines{"the old master redis-0 may only be frozen or partitioned: connected clients could still write to it, "
+                "and those writes would be lost; to prevent that, use --delete-old-pod",
+                "min-replicas-to-write of redis-1 is lowered from 2 to 1: revert it when the replicas are back"});
 }
 
 TEST_CASE("An emergency whose old pod is deleted first: promoted when its kubelet says that it is gone") {
@@ -206,8 +206,8 @@ TEST_CASE("An emergency whose old pod is deleted first: promoted when its kubele
     input.old.pod.clear();
     CHECK(ids(plan_emergency(input, options)) == "promote! repoint replicas-linked write");
     CHECK(plan_emergency(input, options).notes ==
-          Lines{"the old master redis-0 may only be hanging or cut off: connected clients could still write to it, and "
-                "those writes would be lost"});
+          Lines{"the old master redis-0 may only be frozen or partitioned: connected clients could still write to it, "
+                "and those writes would be lost"});
 }
 
 TEST_CASE("Away from home every moved Service says so, at home none does") {

@@ -164,10 +164,10 @@ TEST_CASE("The master: its state, its disk, its answers") {
         {"master-read-only", [](auto& w) { w.node("redis-0").settings->values["replica-read-only"] = "no"; },
          "block: writable"},
         {"latency", [](auto& w) { w.node("redis-0").latency->p95 = Micros(50'200); },
-         "block: 50.1ms above the network's 0.1ms, p95 of 20 PINGs"},
+         "block: 50.1ms above the network latency of 0.1ms, p95 of 20 PINGs"},
         {"latency", [](auto& w) { w.node("redis-0").latency->p95 = Micros(50'100); },
-         "ok: 50.0ms above the network's 0.1ms, p95 of 20 PINGs"},
-        {"latency", [](auto& w) { w.node("redis-0").latency.reset(); }, "unknown: unknown: no PING was answered"},
+         "ok: 50.0ms above the network latency of 0.1ms, p95 of 20 PINGs"},
+        {"latency", [](auto& w) { w.node("redis-0").latency.reset(); }, "unknown: unknown: no reply to PING"},
         {"modules",
          [](auto& w) {
              *w.node("redis-0").modules = {"search", "ReJSON"};
@@ -176,7 +176,7 @@ TEST_CASE("The master: its state, its disk, its answers") {
         {"modules", [](auto& w) { w.node("redis-0").modules = fail(denied("MODULE LIST")); },
          "unknown: unknown: NOPERM: the node does not allow this user to run MODULE LIST"},
         {"engine", [](auto& w) { *w.node("redis-0").modules = {"search"}; },
-         "ok: fenced: redis-0 has modules that may write by themselves: search"},
+         "ok: fenced: redis-0 has modules that may write in the background: search"},
         {"engine", [](auto& w) { w.view("redis-1").version = "6.0.16"; },
          "ok: fenced: redis-1 has version 6.0.16, but FAILOVER needs 6.2"},
         {"engine", [](auto& w) { w.node("redis-0").abilities["failover"] = Ability::denied; },
@@ -188,9 +188,11 @@ TEST_CASE("The way to a node does not count as its latency") {
     FactsWorld world;
     for (const char* name : {"redis-0", "redis-1", "redis-2"})
         world.node(name).latency = Latency{20, Micros(80'000), Micros(90'000)};
-    CHECK(verdict(checks_of(world.facts), "latency") == "ok: 10.0ms above the network's 80.0ms, p95 of 20 PINGs");
+    CHECK(verdict(checks_of(world.facts), "latency") ==
+          "ok: 10.0ms above the network latency of 80.0ms, p95 of 20 PINGs");
     world.node("redis-0").latency = Latency{20, Micros(140'000), Micros(150'000)};
-    CHECK(verdict(checks_of(world.facts), "latency") == "block: 70.0ms above the network's 80.0ms, p95 of 20 PINGs");
+    CHECK(verdict(checks_of(world.facts), "latency") ==
+          "block: 70.0ms above the network latency of 80.0ms, p95 of 20 PINGs");
 }
 
 TEST_CASE("An engine that was asked for and cannot be used blocks") {
@@ -200,7 +202,7 @@ TEST_CASE("An engine that was asked for and cannot be used blocks") {
     options.engine = "failover-command";
     auto checks = checks_of(world.facts, options);
     CHECK(verdict(checks, "modules") == "block: search");
-    CHECK(verdict(checks, "engine") == "block: fenced: redis-0 has modules that may write by themselves: search");
+    CHECK(verdict(checks, "engine") == "block: fenced: redis-0 has modules that may write in the background: search");
     options.overrides = {"modules"};
     checks = checks_of(world.facts, options);
     CHECK(verdict(checks, "modules") == "warn: search");
@@ -220,7 +222,7 @@ TEST_CASE("--from guards against a switch that was meant for another master") {
 TEST_CASE("The target: a replica of exactly this master, with all that it has") {
     run({
         {"target-follows", [](auto& w) { w.view("redis-1").replid = history_b; },
-         "block: its history is bbbbbbbb, but the master's is aaaaaaaa"},
+         "block: its replication ID is bbbbbbbb, but the master's is aaaaaaaa"},
         {"target-follows", [](auto& w) { w.view("redis-1").replid.clear(); },
          "unknown: unknown: a server does not report its replication id"},
         {"target-follows",
@@ -228,7 +230,7 @@ TEST_CASE("The target: a replica of exactly this master, with all that it has") 
              w.world.follow("redis-1", "redis-2");
              w.renew();
          },
-         "block: it follows redis-2, which is a replica itself"},
+         "block: it replicates from redis-2, which is a replica itself"},
         {"target-follows", [](auto& w) { w.silence("redis-1"); },
          "unknown: unknown: CONNECT_TIMEOUT: no connection in time"},
         {"target-link",
@@ -243,7 +245,7 @@ TEST_CASE("The target: a replica of exactly this master, with all that it has") 
         {"target-loading", [](auto& w) { w.view("redis-1").loading = true; }, "block: loading"},
         {"target-announced", [](auto&) {}, "ok: 10.0.1.1:6379"},
         {"target-announced", [](auto& w) { w.view("redis-0").replicas.erase(w.view("redis-0").replicas.begin()); },
-         "block: no address in the master's replica list is certainly this node's"},
+         "block: this node cannot be identified in the master's replica list"},
         {"target-online",
          [](auto& w) {
              w.view("redis-0").replicas[0].state = "wait_bgsave";
@@ -251,7 +253,7 @@ TEST_CASE("The target: a replica of exactly this master, with all that it has") 
          },
          "block: wait_bgsave"},
         {"target-online", [](auto& w) { w.view("redis-0").replicas[0].lag_seconds = 3; },
-         "block: online, heard from 3 s ago"},
+         "block: online, last ACK 3 s ago"},
         {"target-online", [](auto& w) { w.silence("redis-0"); },
          "unknown: unknown: CONNECT_TIMEOUT: no connection in time"},
         {"target-read-only", [](auto& w) { w.view("redis-1").read_only = false; }, "block: writable"},
@@ -399,7 +401,7 @@ TEST_CASE("Kubernetes: pods, roll-outs, machines, rights") {
         {"pod", [](auto& w) { w.facts.instance.pods.clear(); }, "unknown: unknown: it has no pod", "redis-0"},
         {"terminating", [](auto& w) { w.facts.kubernetes->terminating = {"redis-3"}; }, "block: redis-3"},
         {"rollout", [](auto& w) { w.facts.kubernetes->workloads->front().generation = 2; },
-         "block: redis: its last change is not processed yet"},
+         "block: redis: its controller has not observed the latest change yet"},
         {"rollout",
          [](auto& w) {
              auto& set = w.facts.kubernetes->workloads->front();
@@ -450,8 +452,8 @@ TEST_CASE("Kubernetes: pods, roll-outs, machines, rights") {
              w.facts.kubernetes->reviews[0].reason = "timeout";
          },
          "unknown: unknown: patch services (timeout)"},
-        {"credentials", [](auto& w) { w.facts.kubernetes->credential_seconds = 299; }, "block: good for 299s"},
-        {"credentials", [](auto& w) { w.facts.kubernetes->credential_seconds = 300; }, "ok: good for 300s"},
+        {"credentials", [](auto& w) { w.facts.kubernetes->credential_seconds = 299; }, "block: valid for 299s"},
+        {"credentials", [](auto& w) { w.facts.kubernetes->credential_seconds = 300; }, "ok: valid for 300s"},
     });
 }
 

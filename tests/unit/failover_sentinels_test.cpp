@@ -71,14 +71,14 @@ TEST_CASE("Sentinels that agree make the switch, and nothing else may") {
         CHECK(check.verdict == Verdict::ok);
     }
     CHECK(verdict(world.checks(), "sentinels") == "ok: sentinel");
-    CHECK(verdict(world.checks(), "sentinel-agreement") == "ok: 3 name 10.0.0.1:6379");
+    CHECK(verdict(world.checks(), "sentinel-agreement") == "ok: 3 report 10.0.0.1:6379");
     SwitchOptions options;
     options.engine = "failover-command";
     CHECK(verdict(world.checks(options), "sentinels") == "block: failover-command");
     options.engine = "sentinel";
     CHECK(verdict(world.checks(options), "sentinels") == "ok: sentinel");
     world.facts.sentinels.clear();
-    CHECK(verdict(world.checks(options), "sentinels") == "block: no reachable Sentinel watches it");
+    CHECK(verdict(world.checks(options), "sentinels") == "block: no reachable Sentinel monitors it");
 }
 
 TEST_CASE("What the Sentinels could not carry through is not begun") {
@@ -93,23 +93,23 @@ TEST_CASE("What the Sentinels could not carry through is not begun") {
          "block: 10.0.1.2:26379 names 10.0.0.3:6379"},
         {"sentinel-agreement", [](auto& w) { w.word(2).master.config_epoch = 8; }, "block: their epochs are 7, 8"},
         {"sentinel-agreement", [](auto& w) { w.word(2).master.name = "other"; },
-         "block: they use the names mymaster and other"},
+         "block: they use the master names mymaster and other"},
         {"sentinel-agreement", [&](auto& w) { w.facts.sentinels[0].word = fail(dead); },
          "block: 10.0.1.1:26379: no connection"},
         {"sentinel-quorum", [](auto& w) { w.word(0).quorum = fail(ErrorCode::server, "NOQUORUM 1 usable Sentinels"); },
          "block: 10.0.1.1:26379: NOQUORUM 1 usable Sentinels"},
         {"sentinel-calm", [](auto& w) { w.word(0).master.flags = "master,s_down"; },
-         "block: 10.0.1.1:26379 says s_down"},
+         "block: 10.0.1.1:26379 reports s_down"},
         {"sentinel-calm", [](auto& w) { w.word(1).master.flags = "master,failover_in_progress"; },
-         "block: 10.0.1.2:26379 says failover_in_progress"},
+         "block: 10.0.1.2:26379 reports failover_in_progress"},
         {"sentinel-calm", [](auto& w) { w.word(2).tilt = true; }, "block: 10.0.1.3:26379 is in TILT mode"},
         {"sentinel-ghosts", [](auto& w) { w.word(1).master.known_sentinels = 4; }, "warn: 5 known, 3 answer"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas.erase(w.word(0).replicas.begin()); },
-         "block: 10.0.1.1:26379 does not know it"},
+         "block: 10.0.1.1:26379 has not discovered it"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas[0].flags = "slave,s_down,disconnected"; },
          "block: 10.0.1.1:26379 reports it as s_down; 10.0.1.1:26379 reports it as disconnected"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas[0].info_age_ms = 45'000; },
-         "block: 10.0.1.1:26379 has no news of it for 45 s"},
+         "block: 10.0.1.1:26379 has had no INFO reply from it for 45 s"},
     };
     for (const Case& one : cases) {
         Watched world;
@@ -134,10 +134,10 @@ TEST_CASE("The Sentinel is left one to promote, behind a fence, what was borrowe
     CHECK(lines_of(step(plan, "give-back-priorities").action) ==
           Lines{"10.0.0.3:6379> CONFIG SET replica-priority 10"});
     CHECK(sentence_of(step(plan, "preferred").after.front()) ==
-          "Sentinel 10.0.1.1:26379 knows that 10.0.0.3:6379 has replica-priority 0");
+          "Sentinel 10.0.1.1:26379 lists that 10.0.0.3:6379 has replica-priority 0");
     CHECK(lines_of(step(plan, "sentinel-failover").action) == Lines{"10.0.1.1:26379> SENTINEL FAILOVER mymaster"});
     const Step& all = step(plan, "preferred-by-all");
-    CHECK(sentence_of(all.after.back()) == "Sentinel 10.0.1.3:26379 knows that 10.0.0.3:6379 has replica-priority 0");
+    CHECK(sentence_of(all.after.back()) == "Sentinel 10.0.1.3:26379 lists that 10.0.0.3:6379 has replica-priority 0");
     CHECK_FALSE(all.essential);
     // As long as they do not agree one of them may promote again, and then it must be the same node.
     CHECK(sentence_of(step(plan, "give-back-priorities").before.front()) ==
@@ -198,9 +198,9 @@ TEST_CASE("Ahead of the Sentinels only where each of them can be told, and nobod
          [](auto& w) {
              w.word(1).memory->sentinels.push_back({"10.0.1.9", 26379, std::string(40, 'd'), "", {}, {}});
          },
-         "warn: 10.0.1.2:26379 knows 10.0.1.9:26379, which was not asked"},
+         "warn: 10.0.1.2:26379 lists 10.0.1.9:26379, which was not queried"},
         {"sentinel-peers", [](auto& w) { w.word(2).memory->sentinels.pop_back(); },
-         "warn: 10.0.1.3:26379 does not know 10.0.1.2:26379"},
+         "warn: 10.0.1.3:26379 has not discovered 10.0.1.2:26379"},
         {"sentinel-peers",
          [](auto& w) {
              w.facts.sentinels.resize(1);
@@ -211,10 +211,10 @@ TEST_CASE("Ahead of the Sentinels only where each of them can be told, and nobod
         {"sentinel-peers", [](auto& w) { w.facts.sentinels[1].hello_refusal = "NOPERM"; },
          "block: 10.0.1.2:26379: NOPERM"},
         {"sentinel-peers", [](auto& w) { w.word(0).memory = fail(ErrorCode::forbidden, "NOPERM"); },
-         "warn: 10.0.1.1:26379: NOPERM; 10.0.1.2:26379 knows 10.0.1.1:26379, which was not asked; 10.0.1.3:26379 "
-         "knows 10.0.1.1:26379, which was not asked"},
+         "warn: 10.0.1.1:26379: NOPERM; 10.0.1.2:26379 lists 10.0.1.1:26379, which was not queried; 10.0.1.3:26379 "
+         "lists 10.0.1.1:26379, which was not queried"},
         {"engine", [](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = Ability::missing; },
-         "block: fenced: 10.0.0.1:6379 does not know FAILOVER: it is renamed or disabled"},
+         "block: fenced: 10.0.0.1:6379 does not support FAILOVER: it is renamed or disabled"},
     };
     for (const Case& one : cases) {
         Watched spoilt;
@@ -227,7 +227,7 @@ TEST_CASE("Ahead of the Sentinels only where each of them can be told, and nobod
     CHECK(verdict(old_sentinel.checks(ahead()), "sentinel-peers").find("10.0.1.1:26379 does not report its id") !=
           std::string::npos);
     world.facts.sentinels.clear();
-    CHECK(verdict(world.checks(ahead()), "sentinels") == "block: no reachable Sentinel watches it");
+    CHECK(verdict(world.checks(ahead()), "sentinels") == "block: no reachable Sentinel monitors it");
 }
 
 TEST_CASE("Ahead of the Sentinels: FAILOVER, and right behind it each is told in the name of another") {
@@ -245,8 +245,8 @@ TEST_CASE("Ahead of the Sentinels: FAILOVER, and right behind it each is told in
                 "10.0.1.2:26379> PUBLISH __sentinel__:hello 10.0.1.1,26379," + a + ",8,mymaster,10.0.0.2,6379,8",
                 "10.0.1.3:26379> PUBLISH __sentinel__:hello 10.0.1.1,26379," + a + ",8,mymaster,10.0.0.2,6379,8"});
     CHECK(plan.notes.back() ==
-          "if redisctl is killed after hand-over, its background process finishes the switch; without that the "
-          "Sentinels would promote another node 25 s later");
+          "if redisctl is killed after hand-over, its watchdog process finishes the switch; otherwise the Sentinels "
+          "would promote another node 25 s later");
     CHECK_FALSE(step(plan, "sentinels-agree").essential);
     const auto again = plan_from_json(to_json(plan));
     REQUIRE(again);
@@ -292,13 +292,13 @@ TEST_CASE("Coordinated only where every Sentinel knows it and may do it") {
          "10.0.1.3:26379 is redis 9.1.2, but COORDINATED needs Valkey 9.0"},
         {[](auto& w) { w.word(0).version = "9.1.0"; },
          "10.0.1.1:26379 is Valkey 9.1.0, which crashes when its connection to the old master ends"},
-        {[&](auto& w) { w.facts.sentinels[2].word = fail(dead); }, "10.0.1.3:26379 does not answer"},
+        {[&](auto& w) { w.facts.sentinels[2].word = fail(dead); }, "10.0.1.3:26379 does not respond"},
         {[](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = Ability::missing; },
-         "10.0.0.1:6379 does not know FAILOVER: it is renamed or disabled"},
+         "10.0.0.1:6379 does not support FAILOVER: it is renamed or disabled"},
         {[](auto& w) { w.node("10.0.0.1:6379").sentinel_abilities["failover"] = Ability::denied; },
          "the Sentinels lack +failover on 10.0.0.1:6379, as user watcher"},
         {[](auto& w) { w.node("10.0.0.1:6379").sentinel_abilities.clear(); },
-         "10.0.0.1:6379 does not report what the Sentinels may do"},
+         "10.0.0.1:6379 does not report the Sentinels' permissions"},
     };
     for (const Case& one : cases) {
         Coordinating spoilt;
@@ -376,14 +376,14 @@ TEST_CASE("Held only for less time than Sentinels wait for an answer, and only w
     CHECK(verdict(world.checks(held("", 3'000)), "hold").starts_with("ok: "));
     CHECK(verdict(world.checks(held("", 4'500)), "hold").starts_with("ok: "));
     CHECK(verdict(world.checks(held("", 4'501)), "hold") ==
-          "block: the pause lasts 4501 ms, and the Sentinels consider the master down after 5000 ms");
+          "block: the pause lasts 4501 ms, and the Sentinels mark the master as down after 5000 ms");
     CHECK(verdict(world.checks(held("", 999)), "hold").starts_with("block: "));
     world.word(2).master.down_after_ms = 1'000;
     CHECK(verdict(world.checks(held("", 3'000)), "hold") ==
-          "block: the pause lasts 3000 ms, and the Sentinels consider the master down after 1000 ms");
+          "block: the pause lasts 3000 ms, and the Sentinels mark the master as down after 1000 ms");
     for (const char* engine : {"fenced", "failover-command", "sentinel-ahead", "sentinel-coordinated"})
         CHECK(verdict(world.checks(held(engine, 1'000)), "hold") ==
               fmt::format("block: --hold works only with engine sentinel, not {}", engine));
     world.facts.sentinels.clear();
-    CHECK(verdict(world.checks(held("", 3'000)), "hold") == "block: no reachable Sentinel watches it");
+    CHECK(verdict(world.checks(held("", 3'000)), "hold") == "block: no reachable Sentinel monitors it");
 }

@@ -203,7 +203,7 @@ TEST_CASE("The master does not answer, then it does again") {
     Guarded it;
     const redis::NodeView before = it.world.view("redis-1");
     it.world.silence("redis-1");
-    CHECK(it.judge() == Lines{"NO_MASTER redis-1: redis-1 does not answer; the guard never promotes a node"});
+    CHECK(it.judge() == Lines{"NO_MASTER redis-1: redis-1 does not respond; the guard never promotes a node"});
     it.world.answers().nodes.at(1) = before;
     CHECK(it.judge() == Lines{});
 }
@@ -313,8 +313,8 @@ TEST_CASE("Whether a node has taken writes since its start is read from its INFO
     CHECK(wrote("0", "950")->wrote);  // a later save has reset the change counter
     CHECK(wrote("0", "900")->keys == 0);
     CHECK(wrote("0", "900", "db0:keys=7,expires=1,avg_ttl=0\r\ndb3:keys=5,expires=0,avg_ttl=0\r\n")->keys == 12);
-    CHECK(wrote("", "900").error().message == "the node does not report how much it has changed since its start");
-    CHECK(read_own_writes({text("")}).error().message == "the node did not answer INFO, TIME and COMMAND");
+    CHECK(wrote("", "900").error().message == "the node does not report how many changes it has made since it started");
+    CHECK(read_own_writes({text("")}).error().message == "the node did not respond to INFO, TIME and COMMAND");
 }
 
 TEST_CASE("Data loaded from an AOF does not count as accepted writes") {

@@ -84,7 +84,7 @@ TEST_CASE("Two masters with the same data: the one that the Services route to st
     SplitWorld world;
     const Diagnosis diagnosis = world.diagnosed(0, 0);
     CHECK(diagnosis.survivor == "redis-0");
-    CHECK(diagnosis.why == "named by redis-2, service redis, service redis-master");
+    CHECK(diagnosis.why == "reported as the master by redis-2, service redis, service redis-master");
     CHECK(diagnosis.losers == Lines{"redis-1"});
     CHECK_FALSE(diagnosis.loses());
     const Plan plan = world.planned(diagnosis);
@@ -176,7 +176,7 @@ TEST_CASE("The master's pod was recreated: a replica with data is promoted, and 
     CHECK(diagnosis.loses());
     REQUIRE(diagnosis.lost_writes.size() == 1);
     CHECK(diagnosis.lost_writes.front().node == "the previous process of redis-1");
-    CHECK(diagnosis.lost_writes.front().reason == "10.0.0.77:6379 is gone, and so are the writes that it had not sent");
+    CHECK(diagnosis.lost_writes.front().reason == "10.0.0.77:6379 is gone, and its unreplicated writes are lost");
 }
 
 TEST_CASE("An unknown address may be an external master, unless a pod is known to have had it") {
@@ -211,7 +211,8 @@ TEST_CASE("The value before a fence comes from the newest journal that records i
     REQUIRE(diagnosis.leftovers.size() == 1);
     CHECK(diagnosis.leftovers.front().back == "2");
     CHECK_FALSE(diagnosis.leftovers.front().assumed);
-    CHECK(diagnosis.problems == Lines{"redis-0 has min-replicas-to-write 1000: a killed run left its writes blocked"});
+    CHECK(diagnosis.problems ==
+          Lines{"redis-0 has min-replicas-to-write 1000: an interrupted run left its writes blocked"});
     input.journals.clear();
     CHECK(diagnose(world.facts, input).leftovers.front().assumed);
 }

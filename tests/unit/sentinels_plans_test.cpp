@@ -111,7 +111,7 @@ TEST_CASE("a reset forgets what is gone, one Sentinel after the other") {
     const Plan plan = plan_reset(facts, options);
     CHECK(steps(plan) == Lines{"reset-s0", "find-s0", "reset-s2", "find-s2"});
     CHECK(lines_of(plan.steps[0].action) == Lines{"s0> SENTINEL RESET 'my\\[1\\]\\*'"});
-    CHECK(plan.steps[0].achieved == "s0 forgot 10.0.1.7:26379 (no answer for 2 h)");
+    CHECK(plan.steps[0].achieved == "s0 forgot 10.0.1.7:26379 (no response for 2 h)");
     CHECK(plan.steps[2].achieved == "s2 forgot 10.0.0.5:6379 (other/o/o-0)");
     CHECK(plan.steps[0].commits);
     CHECK(!plan.steps[2].commits);
@@ -311,23 +311,24 @@ TEST_CASE("a Sentinel's answer is compared with a plan's conditions") {
     CHECK(what_differs(knows, answer) == "");
     CHECK(what_differs(SentinelIdle{"s0", "mymaster"}, answer) == "");
     CHECK(what_differs(SentinelForgot{"s0", "mymaster", {"10.0.0.7:6379"}}, answer) == "");
-    CHECK(what_differs(SentinelForgot{"s0", "mymaster", {"10.0.1.1:26379"}}, answer) == "s0 remembers 10.0.1.1:26379");
+    CHECK(what_differs(SentinelForgot{"s0", "mymaster", {"10.0.1.1:26379"}}, answer) ==
+          "s0 still lists 10.0.1.1:26379");
     CHECK(what_differs(SentinelWatches{"s0", "mymaster", "10.0.0.9", 6379}, answer) == "");
-    CHECK(what_differs(SentinelWatches{"s0", "mymaster", "", 0}, answer) == "s0 watches mymaster at 10.0.0.9:6379");
+    CHECK(what_differs(SentinelWatches{"s0", "mymaster", "", 0}, answer) == "s0 monitors mymaster at 10.0.0.9:6379");
     CHECK(what_differs(SentinelSettings{"s0", "mymaster", {{"quorum", "3"}}}, answer) == "s0 has quorum 2");
 
     answer.memory.quorum_ok = false;
     answer.memory.quorum_words = "NOQUORUM 1 usable Sentinels.";
     CHECK(what_differs(knows, answer) == "SENTINEL CKQUORUM on s0: NOQUORUM 1 usable Sentinels.");
     answer.memory.sentinels[0].flags = "sentinel,s_down";
-    CHECK(what_differs(knows, answer) == "s0 has no connection to the Sentinel 10.0.1.99:26379 yet");
+    CHECK(what_differs(knows, answer) == "s0 has no connection to Sentinel 10.0.1.99:26379 yet");
     answer.memory.replicas.clear();
-    CHECK(what_differs(knows, answer) == "s0 has no connection to the replica 10.0.0.1:6379 yet");
+    CHECK(what_differs(knows, answer) == "s0 has no connection to replica 10.0.0.1:6379 yet");
     answer.master->flags = "master,failover_in_progress";
     CHECK(what_differs(SentinelIdle{"s0", "mymaster"}, answer) == "s0 is running a failover of mymaster");
     answer.view.tilt = true;
     CHECK(what_differs(SentinelIdle{"s0", "mymaster"}, answer) == "s0 is in TILT mode");
     answer.master.reset();
-    CHECK(what_differs(knows, answer) == "s0 does not watch mymaster");
+    CHECK(what_differs(knows, answer) == "s0 does not monitor mymaster");
     CHECK(what_differs(SentinelWatches{"s0", "mymaster", "", 0}, answer) == "");
 }

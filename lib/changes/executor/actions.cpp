@@ -140,7 +140,7 @@ class Performer {
         // have returned to the old master.
         if (readings_.window_opened) {
             if (const Answer role = client_.ask_one({promote.node, {{"ROLE"}}}, promotion_precheck_timeout); !role)
-                return fail(ErrorCode::timeout, fmt::format("{} does not answer, and was not promoted", promote.node),
+                return fail(ErrorCode::timeout, fmt::format("{} does not respond, and was not promoted", promote.node),
                             role.error().message, Hint("status"));
         }
         readings_.last_blocked = SteadyClock::now();
@@ -182,7 +182,7 @@ class Performer {
         }
         return fail(ErrorCode::timeout,
                     fmt::format("{} did not catch up within {} ms", catch_up.replica, catch_up.timeout_ms),
-                    gap ? fmt::format("{} bytes are missing", *gap) : "one of the two nodes does not answer",
+                    gap ? fmt::format("{} bytes are missing", *gap) : "one of the two nodes does not respond",
                     Hint("replica-lag"));
     }
 
@@ -205,11 +205,12 @@ class Performer {
             if (syncing) silent_until = Deadline::after(Millis(copy.silent_ms));
             if (silent_until.passed() && !replica) return fail(replica.error());
             if (silent_until.passed())
-                return fail(ErrorCode::unreachable, fmt::format("nobody sends {} the data any more", copy.node), {},
+                return fail(ErrorCode::unreachable, fmt::format("the transfer to {} has stopped", copy.node), {},
                             Hint("status"));
             // A resync can take hours, so the first Ctrl-C stops it and the change is undone.
             if (interrupt::count() > 0)
-                return fail(ErrorCode::interrupted, fmt::format("stopped before {} had all data", copy.node));
+                return fail(ErrorCode::interrupted,
+                            fmt::format("stopped before {} had finished its full resync", copy.node));
             TRY(client_.pause(action_poll_interval));
         }
     }

@@ -112,7 +112,7 @@ class ConditionEvaluator {
             return is_address_of(plan_, c.node, line.host, line.port) ||
                    ((line.port == node.tcp_port || line.port == 0) && !of_another(line));
         });
-        return Holds::yes_if(listed, fmt::format("{} does not reach {}, or is not let in", c.node, c.master));
+        return Holds::yes_if(listed, fmt::format("{} cannot connect or log in to {}", c.node, c.master));
     }
     Result<Holds> operator()(const SettingIs& c) const {
         TRY_ASSIGN(const std::string found, setting(c.node, c.name));
@@ -135,7 +135,7 @@ class ConditionEvaluator {
         TRY_ASSIGN(const NodeView master, views_.at(c.master));
         TRY_ASSIGN(const NodeView replica, views_.at(c.replica));
         if (!master.master_offset || !replica.applied_offset)
-            return Holds::no(fmt::format("{} is not a replica any more", c.replica));
+            return Holds::no(fmt::format("{} is no longer a replica", c.replica));
         const int64_t gap = *master.master_offset - *replica.applied_offset;
         return Holds::yes_if(gap <= c.bytes, fmt::format("{} is {} bytes behind", c.replica, gap));
     }
@@ -149,7 +149,7 @@ class ConditionEvaluator {
     Result<Holds> operator()(const EndpointsAre& c) const {
         TRY_ASSIGN(const std::set<std::string> pods, client_.endpoints(c.service).map(ready_pods));
         return Holds::yes_if(pods == std::set{c.pod},
-                             fmt::format("Service {} leads to {}", c.service,
+                             fmt::format("Service {} routes to {}", c.service,
                                          pods.empty() ? "nothing" : fmt::format("{}", fmt::join(pods, ", "))));
     }
     Result<Holds> operator()(const LabelIs& c) const {
@@ -176,13 +176,14 @@ class ConditionEvaluator {
                 objections.push_back(fmt::format("{}: {}", c.sentinels[i], master.error().message));
                 continue;
             }
+            const std::string address = fmt::format("{}:{}", master->host, master->port.value_or(0));
             const bool settled = !redis::has_flag(master->flags, "failover_in_progress");
             if (settled && is_address_of(plan_, c.node, master->host, master->port.value_or(0)))
                 agree++;
             else
-                objections.push_back(fmt::format("{} {} {}:{}", c.sentinels[i],
-                                                 settled ? "names" : "is still running a failover of", master->host,
-                                                 master->port.value_or(0)));
+                objections.push_back(
+                    settled ? fmt::format("{} reports {} as the master", c.sentinels[i], address)
+                            : fmt::format("{} is still running a failover of {}", c.sentinels[i], address));
         }
         if (agree >= c.needed) return Holds::yes();
         return Holds{agree + silent >= c.needed ? Truth::unknown : Truth::no,
@@ -190,11 +191,12 @@ class ConditionEvaluator {
     }
     Result<Holds> operator()(const SentinelSees& c) const {
         const auto compare = [&](std::optional<int64_t> priority) {
-            return Holds::yes_if(priority == c.priority, fmt::format("Sentinel {} knows another priority of {}: {}",
-                                                                     c.sentinel, c.node, priority.value_or(-1)));
+            return Holds::yes_if(priority == c.priority,
+                                 fmt::format("Sentinel {} lists {} with a different priority: {}", c.sentinel, c.node,
+                                             priority.value_or(-1)));
         };
         const auto of_entry = [&](const redis::Remembered& replica) { return compare(replica.priority); };
-        TRY_ASSIGN(const Holds listed, check_sentinel_entries({c.sentinel}, c.master, c.node, of_entry));
+        TRY_ASSIGN(Holds listed, check_sentinel_entries({c.sentinel}, c.master, c.node, of_entry));
         if (listed.truth == Truth::yes) return listed;
         const std::optional<int64_t> unlisted = unlisted_priority(c);
         return unlisted ? compare(unlisted) : listed;
@@ -202,7 +204,7 @@ class ConditionEvaluator {
     Result<Holds> operator()(const SentinelsSeeReplica& c) const {
         return check_sentinel_entries(c.sentinels, c.master, c.node, [&](const redis::Remembered& replica) {
             return Holds::yes_if(replica.reported_role != "master",
-                                 fmt::format("a Sentinel still considers {} a second master", c.node));
+                                 fmt::format("a Sentinel still lists {} with the role master", c.node));
         });
     }
 
@@ -259,7 +261,7 @@ class ConditionEvaluator {
                 return is_address_of(plan_, node, one.host, one.port.value_or(0));
             });
             if (found == replicas.end())
-                return Holds::no(fmt::format("Sentinel {} does not know {}", sentinels[i], node));
+                return Holds::no(fmt::format("Sentinel {} has not discovered {}", sentinels[i], node));
             Holds holds = examine(*found);
             if (holds.truth != Truth::yes) return holds;
         }

@@ -63,7 +63,7 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
         }
         divergent.reason = divergence.replid.empty()
                                ? divergence.why
-                               : fmt::format("{} keeps no backlog, so its offset cannot be compared", node);
+                               : fmt::format("{} has no backlog, so its offset cannot be compared", node);
         return result;
     }
     if (*divergence.only_first == 0) {
@@ -119,7 +119,7 @@ DivergentWrites divergent_writes_by_offsets(const std::string& node, const std::
     if (divergent.bytes == 0)
         divergent.writes = 0;
     else if (divergent.bytes)
-        divergent.reason = "a replica without a link does not show its history";
+        divergent.reason = "a disconnected replica cannot send its backlog";
     else
         divergent.reason = divergence.why.empty() ? "its offset is unknown" : divergence.why;
     return divergent;

@@ -200,10 +200,10 @@ class PlanExecution {
             const std::vector<std::string> nodes = client_.nodes_with_abandoned_changes();
             if (nodes.empty()) return {};
             if (end.passed() || !client_.pause(Millis(100)))
-                return fail(
-                    Error{ErrorCode::timeout,
-                          fmt::format("a command that was given up may still run on {}", fmt::join(nodes, ", ")),
-                          "its connection could not be closed there", Hint("abort"), std::string(uncertain)});
+                return fail(Error{ErrorCode::timeout,
+                                  fmt::format("a command that timed out may still run on {}", fmt::join(nodes, ", ")),
+                                  "its connection could not be closed on the server", Hint("abort"),
+                                  std::string(uncertain)});
         }
     }
 

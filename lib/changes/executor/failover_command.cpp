@@ -62,7 +62,8 @@ class HandOverSupervisor {
             if (!aborted && aborted.error().reason == gave_up) return {};
             if (!aborted) return aborted;
         }
-        return fail(ErrorCode::conflict, fmt::format("{} was promoted nevertheless", over_.to), {}, Hint("resume"));
+        return fail(ErrorCode::conflict, fmt::format("{} was promoted despite the abort", over_.to), {},
+                    Hint("resume"));
     }
 
   private:
@@ -145,22 +146,24 @@ class HandOverSupervisor {
         const Millis limit = Millis(over_.timeout_ms) + hand_over_grace;
         if (!old) {
             if (since(started_) < limit) return {};
-            return fail(uncertain_error(
-                fmt::format("{} has not answered since FAILOVER began", over_.from),
-                fmt::format("{}; {} {}", old.error().message, over_.to,
-                            target_role_ == Role::replica ? "is still a replica" : "does not answer either")));
+            return fail(
+                uncertain_error(fmt::format("{} has not responded since FAILOVER began", over_.from),
+                                target_role_ == Role::replica
+                                    ? fmt::format("{}; {} is still a replica", old.error().message, over_.to)
+                                    : fmt::format("{}; {} does not respond either", old.error().message, over_.to)));
         }
         const bool ended = old->role == Role::master && (old->failover_state == "no-failover");
         if (old->failover_state == "waiting-for-sync") waiting_replid_ = old->replid;
         if (ended && target_role_ == Role::replica)
-            return fail(
-                Error{ErrorCode::server, fmt::format("{} aborted FAILOVER", over_.from),
-                      !unanswered_.empty()
-                          ? fmt::format("the command may not have arrived: {}", unanswered_)
-                          : fmt::format("{} had not received all data within {} ms, or refused the old master",
-                                        over_.to, over_.timeout_ms),
-                      fmt::format("check {}, then try again, or with a longer --handover-timeout", Hint("replica-lag")),
-                      gave_up});
+            return fail(Error{
+                ErrorCode::server, fmt::format("{} aborted FAILOVER", over_.from),
+                !unanswered_.empty()
+                    ? fmt::format("the command may not have arrived: {}", unanswered_)
+                    : fmt::format("{} had not received all data within {} ms, or rejected the old master's handshake",
+                                  over_.to, over_.timeout_ms),
+                fmt::format("check {}, then try again, with a longer --handover-timeout if needed",
+                            Hint("replica-lag")),
+                gave_up});
         // The server's TIMEOUT does not apply if another run or another user started the FAILOVER.
         const bool under_way = !old->failover_state.empty() && old->failover_state != "no-failover";
         const Millis own_limit = Millis(over_.timeout_ms) + server_timeout_margin;
@@ -169,7 +172,7 @@ class HandOverSupervisor {
                                                                : own_limit);
         if (!under_way && old->role == Role::replica && target_role_ == Role::replica && since(started_) > limit)
             return fail(uncertain_error(
-                fmt::format("{} follows another master", over_.from),
+                fmt::format("{} replicates from another master", over_.from),
                 fmt::format("it is a replica of {}, and {} was not promoted", old->master_host, over_.to)));
         if (stuck && target_role_ == Role::replica) return abort_safely();
         if (!target_silent_since_ || target_role_ != Role::unknown) return {};
@@ -180,13 +183,13 @@ class HandOverSupervisor {
         if (ended && (old->replid == waiting_replid_ || since(started_) > limit))
             // The old master is still master, whatever the state of the target.
             return fail(Error{ErrorCode::server, fmt::format("{} aborted FAILOVER", over_.from),
-                              fmt::format("{} does not answer", over_.to), Hint("status"), gave_up});
+                              fmt::format("{} does not respond", over_.to), Hint("status"), gave_up});
         return stuck ? abort_safely() : Result<void>{};
     }
 
     Error promotion_unknown() const {
         return uncertain_error(fmt::format("it is unknown whether {} was promoted", over_.to),
-                               fmt::format("it does not answer; {} accepts no writes until it does", over_.from));
+                               fmt::format("it does not respond; {} accepts no writes until it does", over_.from));
     }
 
     // The server has no time limit for its handshake. Writes stay paused until the target confirms that it is still a
@@ -202,7 +205,7 @@ class HandOverSupervisor {
             client_.ask_one({over_.from, {{"MULTI"}, {"FAILOVER", "ABORT"}, pause_writes(abort_write_pause), {"EXEC"}}},
                             hand_over_request_timeout);
         if (!aborted)
-            return fail(uncertain_error(fmt::format("{} did not answer to FAILOVER ABORT", over_.from),
+            return fail(uncertain_error(fmt::format("{} did not respond to FAILOVER ABORT", over_.from),
                                         aborted.error().message));
         if (target_role_ == Role::replica) (void)close_promoters(client_, over_.to);
         poll(true);

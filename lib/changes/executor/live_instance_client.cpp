@@ -22,14 +22,14 @@ constexpr int round_trips_to_reconnect = 6;
 }  // namespace
 
 tl::unexpected<Error> LiveInstanceClient::no_kubernetes() {
-    return fail(ErrorCode::internal, "Kubernetes is not used here");
+    return fail(ErrorCode::internal, "this target does not use Kubernetes");
 }
 
 Result<const fleet::Node*> LiveInstanceClient::find(const std::string& name) const {
     for (const std::vector<fleet::Node>* nodes : {&instance_.nodes, &instance_.sentinels})
         for (const fleet::Node& node : *nodes)
             if (node.name == name) return &node;
-    return fail(ErrorCode::not_found, fmt::format("node {} does not exist any more", name));
+    return fail(ErrorCode::not_found, fmt::format("node {} no longer exists", name));
 }
 
 Answer LiveInstanceClient::ask_through(const net::HostPort& address, const Ask& ask, Deadline deadline) {

@@ -34,7 +34,9 @@ class SentinelNotifier {
             TRY(client_.pause(hello_retry_interval));
         }
         return fail(ErrorCode::timeout,
-                    fmt::format("{} Sentinels do not name {}", notification_.all ? "some" : "most", notification_.node),
+                    notification_.all
+                        ? fmt::format("some Sentinels do not report {} as the master", notification_.node)
+                        : fmt::format("most Sentinels do not report {} as the master", notification_.node),
                     fmt::format("{}", fmt::join(objections_, ", ")), Hint("status"));
     }
 
@@ -81,13 +83,13 @@ class SentinelNotifier {
             agreeing_.insert(word.sentinel);
             return {};
         }
-        objections_.push_back(fmt::format("{} names {}", word.sentinel, address));
+        objections_.push_back(fmt::format("{} reports {} as the master", word.sentinel, address));
         if (epoch < notification_.epoch || word.host.empty()) return {};
         // A later failover to a third node is not overruled.
         if (named->host != word.from_host || port != word.from_port)
-            return fail(ErrorCode::conflict, fmt::format("{} names a different master", word.sentinel),
-                        fmt::format("it names {} with epoch {}, but was told that {} is the master", address, epoch,
-                                    notification_.node),
+            return fail(ErrorCode::conflict, fmt::format("{} reports a different master", word.sentinel),
+                        fmt::format("it reports {} with epoch {}, but was notified that {} is the master", address,
+                                    epoch, notification_.node),
                         Hint("status"));
         if (!refusing_.contains(word.sentinel)) notification_.epoch = epoch + 1;
         return {};

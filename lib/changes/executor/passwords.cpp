@@ -3,6 +3,7 @@
 #include "base/interrupt.h"
 #include "base/text.h"
 #include "redis/acl.h"
+#include "redis/info_fields.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -64,14 +65,15 @@ Result<Holds> holds(InstanceClient& client, const PasswordKept& condition) {
     const Result<Secret> password = client.password(condition.password);
     if (!password && password.error().code != ErrorCode::not_found) return fail(password.error());
     return Holds::yes_if(password.has_value() == condition.kept,
-                         password ? "the new password is still kept" : password.error().message);
+                         password ? "the new password is still stored" : password.error().message);
 }
 
 Result<Holds> holds(InstanceClient& client, const SamePassword& condition) {
     TRY_ASSIGN(const Secret one, client.password(condition.one));
     TRY_ASSIGN(const Secret other, client.password(condition.other));
     const PasswordAt& at = condition.one;
-    return Holds::yes_if(one == other, fmt::format("{} has another password", at.node.empty() ? at.secret : at.node));
+    return Holds::yes_if(one == other,
+                         fmt::format("{} has a different password", at.node.empty() ? at.secret : at.node));
 }
 
 Result<Holds> holds(InstanceClient& client, const LogsIn& condition, Deadline deadline) {
@@ -98,7 +100,7 @@ Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch) {
         if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted");
         TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask_one(ask, Millis(3'000)));
         if (replies[0].is_error() || redis::config_get_value(replies[1]) == "0")
-            return fail(ErrorCode::refused, fmt::format("failed logins cannot be seen on {}", watch.node),
+            return fail(ErrorCode::refused, fmt::format("cannot read failed logins on {}", watch.node),
                         replies[0].is_error() ? replies[0].text : "acllog-max-len is 0", Hint::again("--trial", "0s"));
         // Both are rounded down, so an entry from before the start never counts.
         const auto elapsed = std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - started);
@@ -107,7 +109,7 @@ Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch) {
                 return fail(
                     Error{ErrorCode::conflict,
                           fmt::format("{} cannot log in to {} without the old password", denial.client, watch.node),
-                          "a client that connects briefly still uses it, such as HAProxy's health check or a cron job",
+                          "a short-lived client still uses it, such as HAProxy's health check or a cron job",
                           "give that client the new password, and try again", "LOGINS_FAIL"});
     }
     return {};

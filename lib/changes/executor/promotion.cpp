@@ -111,10 +111,14 @@ Result<bool> was_promoted(InstanceClient& client, const Plan& plan, const std::f
         const bool final = promoted.error().code == ErrorCode::conflict;
         if (!final && !relaxed) relaxed = check.relax_fence(before_writes);
         if (!final && !end.passed() && interrupt::count() == 0 && client.pause(promotion_probe_interval)) continue;
-        return fail(Error{ErrorCode::timeout, fmt::format("it is unknown whether {} was promoted", plan.to),
-                          fmt::format("{}; until that is known, {} accepts {}", promoted.error().message, plan.from,
-                                      relaxed ? "writes only while all its replicas follow" : "no writes"),
-                          Hint("resume"), std::string(uncertain)});
+        const std::string& why = promoted.error().message;
+        return fail(Error{
+            ErrorCode::timeout, fmt::format("it is unknown whether {} was promoted", plan.to),
+            relaxed
+                ? fmt::format("{}; until that is known, {} accepts writes only while all its replicas are connected",
+                              why, plan.from)
+                : fmt::format("{}; until that is known, {} accepts no writes", why, plan.from),
+            Hint("resume"), std::string(uncertain)});
     }
 }
 

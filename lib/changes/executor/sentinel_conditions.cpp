@@ -56,13 +56,13 @@ std::string what_differs(const SentinelIdle& condition, const SentinelAnswer& st
 }
 
 std::string what_differs(const SentinelKnows& condition, const SentinelAnswer& state) {
-    if (!state.master) return fmt::format("{} does not watch {}", condition.node, condition.master);
+    if (!state.master) return fmt::format("{} does not monitor {}", condition.node, condition.master);
     if (has_flag(state.master->flags, "s_down") || has_flag(state.master->flags, "disconnected"))
         return fmt::format("{} has no connection to the master", condition.node);
     if (const std::string one = missing(condition.replicas, state.memory.replicas); !one.empty())
-        return fmt::format("{} has no connection to the replica {} yet", condition.node, one);
+        return fmt::format("{} has no connection to replica {} yet", condition.node, one);
     if (const std::string one = missing(condition.sentinels, state.memory.sentinels); !one.empty())
-        return fmt::format("{} has no connection to the Sentinel {} yet", condition.node, one);
+        return fmt::format("{} has no connection to Sentinel {} yet", condition.node, one);
     if (condition.quorum && state.memory.quorum_ok != true)
         return fmt::format("SENTINEL CKQUORUM on {}: {}", condition.node, state.memory.quorum_words);
     return {};
@@ -72,7 +72,7 @@ std::string what_differs(const SentinelForgot& condition, const SentinelAnswer& 
     for (const auto* list : {&state.memory.replicas, &state.memory.sentinels})
         for (const Remembered& one : *list)
             if (std::ranges::count(condition.addresses, address_of(one)) > 0)
-                return fmt::format("{} remembers {}", condition.node, address_of(one));
+                return fmt::format("{} still lists {}", condition.node, address_of(one));
     return {};
 }
 
@@ -81,13 +81,13 @@ std::string what_differs(const SentinelWatches& condition, const SentinelAnswer&
                                              : state.master && state.master->host == condition.host &&
                                                    state.master->port == condition.port;
     if (same) return {};
-    return state.master ? fmt::format("{} watches {} at {}:{}", condition.node, condition.master, state.master->host,
+    return state.master ? fmt::format("{} monitors {} at {}:{}", condition.node, condition.master, state.master->host,
                                       state.master->port.value_or(0))
-                        : fmt::format("{} does not watch {}", condition.node, condition.master);
+                        : fmt::format("{} does not monitor {}", condition.node, condition.master);
 }
 
 std::string what_differs(const SentinelSettings& condition, const SentinelAnswer& state) {
-    if (!state.master) return fmt::format("{} does not watch {}", condition.node, condition.master);
+    if (!state.master) return fmt::format("{} does not monitor {}", condition.node, condition.master);
     const auto settings = settings_of(*state.master);
     for (const auto& [name, value] : condition.settings) {
         const auto found = settings.find(name);

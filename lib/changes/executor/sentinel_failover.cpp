@@ -99,8 +99,8 @@ class SentinelFailoverSupervisor {
         replace_pause_by_fence();
         started_late_ = fenced_;
         if (pause_is_half_over() && (!fenced_ || pause_is_over()))
-            return fail(ErrorCode::timeout, fmt::format("the pause of writes on {} is nearly over", failover_.from),
-                        fmt::format("at least {} ms of it are required", failover_.held_ms), Hint("status"));
+            return fail(ErrorCode::timeout, fmt::format("the write pause on {} is about to expire", failover_.from),
+                        fmt::format("at least {} ms must remain", failover_.held_ms), Hint("status"));
         // The outage limit has passed. Accept a promotion that has happened meanwhile, but do not start one.
         if (outage_deadline().passed()) {
             poll();
@@ -170,11 +170,12 @@ class SentinelFailoverSupervisor {
         const auto held = SteadyClock::now() - *readings_.window_opened;
         const bool hangs = handing_over_ && held > Millis(failover_.held_ms);
         if (!hangs && !aborted_) return {};
-        return fail(ErrorCode::server,
-                    aborted_ ? fmt::format("{} aborted FAILOVER", failover_.from)
-                             : fmt::format("FAILOVER to {} hangs", failover_.to),
-                    fmt::format("{} did not take over within {} ms", failover_.to, failover_.held_ms),
-                    fmt::format("check {}, then try again, or with a longer --handover-timeout", Hint("replica-lag")));
+        return fail(
+            ErrorCode::server,
+            aborted_ ? fmt::format("{} aborted FAILOVER", failover_.from)
+                     : fmt::format("FAILOVER to {} is stuck", failover_.to),
+            fmt::format("{} did not take over within {} ms", failover_.to, failover_.held_ms),
+            fmt::format("check {}, then try again, with a longer --handover-timeout if needed", Hint("replica-lag")));
     }
 
     bool paused_longer_than(int64_t ms) const {
@@ -254,7 +255,7 @@ class SentinelFailoverSupervisor {
         if (silent_ && (failover_.from.empty() || current_master_ != first_master_))
             return fail(uncertain_error(fmt::format("it is unknown whether {} was promoted", failover_.to),
                                         fmt::format("Sentinel {} has ended its failover", failover_.sentinel)));
-        return fail(ErrorCode::server, fmt::format("Sentinel {} gave up the failover", failover_.sentinel),
+        return fail(ErrorCode::server, fmt::format("Sentinel {} aborted the failover", failover_.sentinel),
                     fmt::format("{} was not promoted", failover_.to), Hint("status"));
     }
 

@@ -260,7 +260,7 @@ class HostLock final : public Lock, private net::Task {
             renewed_ = std::max(renewed_, connection.sent_at());
             const std::optional<std::string> key = key_on_master(replies[0], replies[1]);
             if (key && connection.has_key && !key->empty() && *key != replaced_ && !is_ours(*key))
-                lost_ = lock_lost(request_.instance, fmt::format("{} holds it", printable(*key)));
+                lost_ = lock_lost(request_.instance, fmt::format("it is held by {}", printable(*key)));
             // A switch takes the key to the new master; FLUSHALL deletes it.
             connection.has_key = key && (connection.has_key || is_ours(*key));
             if (connection.has_key && !lost_ && now - key_set_ >= lock_renewal_period / 2) {

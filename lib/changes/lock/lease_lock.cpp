@@ -174,8 +174,9 @@ void LeaseLock::take_answer(Result<kube::Lease> answer) {
         renewed_ = sent_;
         renew_at_ = Deadline(sent_ + lock_renewal_period);
     } else if (answer->holder != holder_) {
-        lost_ = lock_lost(instance_, answer->holder.empty() ? std::string("another program released it")
-                                                            : fmt::format("{} holds it", printable(answer->holder)));
+        lost_ =
+            lock_lost(instance_, answer->holder.empty() ? std::string("another program released it")
+                                                        : fmt::format("it is held by {}", printable(answer->holder)));
     } else {
         const std::string note = note_of(lease_);
         lease_.meta = std::move(answer->meta);

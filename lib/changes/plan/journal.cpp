@@ -40,7 +40,7 @@ Result<void> lock_file(const Fd& file, const std::string& operation) {
     struct flock lock = whole_file();
     if (::fcntl(file.get(), F_OFD_SETLK, &lock) == 0) return {};
     return fail(Error{ErrorCode::refused, fmt::format("operation {} is still running", operation),
-                      errno == EAGAIN || errno == EACCES ? "the process that began or resumed it is still running"
+                      errno == EAGAIN || errno == EACCES ? "the process that started or resumed it is still running"
                                                          : std::strerror(errno),
                       Hint("history"), reasons::locked});
 }
@@ -75,7 +75,7 @@ bool names_saved_data(const Json& record) {
 
 Error state_write_error(const std::string& what, int number) {
     return {ErrorCode::refused, fmt::format("{} cannot be written", what), std::strerror(number),
-            "free disk space, or use another folder: XDG_STATE_HOME=/var/tmp redisctl …", "JOURNAL"};
+            "free disk space, or use another directory: XDG_STATE_HOME=/var/tmp redisctl …", "JOURNAL"};
 }
 
 bool write_whole(const Fd& file, std::string_view text) {
@@ -183,7 +183,7 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
     recorded.path = path;
     recorded.operation = std::filesystem::path(path).stem();
     recorded.unreadable = Error{ErrorCode::protocol, fmt::format("the journal {} cannot be read", path),
-                                "it has no plan", Hint("abort", recorded.operation, "--forget"), "UNREADABLE"};
+                                "it contains no plan", Hint("abort", recorded.operation, "--forget"), "UNREADABLE"};
     for (const Json& record : records) {
         const std::string kind = text_at(record, "record");
         if (record.contains("undoneBy")) recorded.undone_by = text_at(record, "undoneBy");

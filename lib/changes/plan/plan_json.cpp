@@ -163,7 +163,7 @@ Result<Plan> plan_from_json(const Json& json) {
         return plan;
     } catch (const std::exception& error) {
         return fail(ErrorCode::protocol, "the plan cannot be read", error.what(),
-                    "another version of redisctl wrote it: resume it with that version");
+                    "it was written by another version of redisctl: resume it with that version");
     }
 }
 

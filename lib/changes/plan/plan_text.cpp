@@ -56,7 +56,8 @@ std::vector<std::string> lines_of_hand_over(const HandOver& over) {
     if (!over.probe_key.empty()) lines.push_back(probe_line(over.to, over.probe_key));
     for (std::string& line : lines_of(over.after_promotion)) lines.push_back(std::move(line));
     if (over.proxy_ms > 0)
-        lines.push_back(fmt::format("wait at most {} ms until the proxy has left {}", over.proxy_ms, over.from));
+        lines.push_back(
+            fmt::format("wait at most {} ms until the proxy has disconnected from {}", over.proxy_ms, over.from));
     if (over.pause_ms > 0)
         for (const Words& words : release_clients()) lines.push_back(command_line(over.from, words));
     return lines;
@@ -169,7 +170,7 @@ std::vector<std::string> lines_of(const Action& action) {
                 return lines;
             },
             [](const CatchUp& catch_up) {
-                return Lines{fmt::format("wait at most {} ms until {} has applied all that {} wrote",
+                return Lines{fmt::format("wait at most {} ms until {} has applied all writes of {}",
                                          catch_up.timeout_ms, catch_up.replica, catch_up.master)};
             },
             [](const PatchSelector& patch) {
@@ -178,8 +179,8 @@ std::vector<std::string> lines_of(const Action& action) {
                     patch.service, json_of(patch.from), json_of(patch.to))};
             },
             [](const AwaitEndpoints& wait) {
-                return Lines{fmt::format("wait until Service {} leads to {} alone, then {} ms", wait.service, wait.pod,
-                                         wait.settle_ms)};
+                return Lines{fmt::format("wait until Service {} routes only to {}, then another {} ms", wait.service,
+                                         wait.pod, wait.settle_ms)};
             },
             [](const PatchLabel& patch) {
                 return Lines{patch.to.empty() ? fmt::format("kubectl label pod {} {}-", patch.pod, patch.key)
@@ -203,7 +204,7 @@ std::vector<std::string> lines_of(const Action& action) {
                 return lines;
             },
             [](const SentinelsAgree& agree) {
-                return Lines{fmt::format("wait until most Sentinels name {}", agree.node)};
+                return Lines{fmt::format("wait until a majority of Sentinels report {} as the master", agree.node)};
             },
             [](const NotifySentinels& notification) {
                 Lines lines;
@@ -231,10 +232,9 @@ std::vector<std::string> lines_of(const Action& action) {
                                                login.node, login.of)};
             },
             [](const KeepPassword& keep) {
-                return Lines{fmt::format("{} is {}", password_location(keep.at),
-                                         keep.from.empty()  ? "a new one: 32 random bytes"
-                                         : keep.from == "-" ? "that of stdin"
-                                                            : "that of " + keep.from)};
+                const std::string at = password_location(keep.at);
+                if (keep.from.empty()) return Lines{fmt::format("{} is generated from 32 random bytes", at)};
+                return Lines{fmt::format("{} is read from {}", at, keep.from == "-" ? "stdin" : keep.from)};
             },
             [](const SendPassword& send) {
                 Lines lines = lines_of(Send{send.to});
@@ -265,7 +265,7 @@ std::vector<std::string> lines_of(const Action& action) {
                                          lead.ns, merge_patch_of(lead).json)};
             },
             [](const AwaitFullSync& copy) {
-                return Lines{fmt::format("wait until {} has copied everything", copy.node)};
+                return Lines{fmt::format("wait until {} has finished its full resync", copy.node)};
             },
         },
         action);
@@ -292,14 +292,16 @@ std::string sentence_of(const Condition& condition) {
                 return fmt::format("{} was not restarted (run id {})", c.node, c.run_id.substr(0, 8));
             },
             [](const Follows& c) {
-                return fmt::format("{} follows {}{}", c.node, c.master, c.linked ? ", link up" : "");
+                return c.linked ? fmt::format("{} replicates from {}, link up", c.node, c.master)
+                                : fmt::format("{} replicates from {}", c.node, c.master);
             },
-            [](const FollowsAddress& c) { return fmt::format("{} follows {}:{}", c.node, c.host, c.port); },
+            [](const FollowsAddress& c) { return fmt::format("{} replicates from {}:{}", c.node, c.host, c.port); },
             [](const ListedBy& c) { return fmt::format("{} lists {} as a replica", c.master, c.node); },
             [](const SettingIs& c) { return fmt::format("{} has {} {}", c.node, c.name, c.value); },
             [](const WritesRefused& c) { return fmt::format("{} refuses writes", c.node); },
             [](const HandsOver& c) {
-                return fmt::format("{} {}", c.node, c.under_way ? "runs FAILOVER" : "does not run FAILOVER");
+                return c.under_way ? fmt::format("{} is running FAILOVER", c.node)
+                                   : fmt::format("{} is not running FAILOVER", c.node);
             },
             [](const OffsetGapAtMost& c) {
                 return fmt::format("{} is at most {} bytes behind {}", c.replica, c.bytes, c.master);
@@ -315,14 +317,14 @@ std::string sentence_of(const Condition& condition) {
                                        : fmt::format("Service {} has the annotation {}={}", c.service, c.key, c.value);
             },
             [](const SentinelsName& c) {
-                return fmt::format("{} of the Sentinels {} name {} as the master", c.needed,
+                return fmt::format("{} of the Sentinels {} report {} as the master", c.needed,
                                    fmt::join(c.sentinels, ", "), c.node);
             },
             [](const SentinelSees& c) {
-                return fmt::format("Sentinel {} knows that {} has replica-priority {}", c.sentinel, c.node, c.priority);
+                return fmt::format("Sentinel {} lists {} with replica-priority {}", c.sentinel, c.node, c.priority);
             },
             [](const SentinelsSeeReplica& c) {
-                return fmt::format("the Sentinels {} know {} as a replica", fmt::join(c.sentinels, ", "), c.node);
+                return fmt::format("the Sentinels {} list {} as a replica", fmt::join(c.sentinels, ", "), c.node);
             },
             [](const PodGone& c) { return fmt::format("pod {} is gone (uid {})", c.pod, c.uid); },
             [](const SentinelInFailover& c) { return fmt::format("{} is running a failover of {}", c.node, c.master); },
@@ -339,12 +341,12 @@ std::string sentence_of(const Condition& condition) {
                 return fmt::format("{} does not list {}", c.node, fmt::join(c.addresses, ", "));
             },
             [](const SentinelWatches& c) {
-                return c.host.empty() ? fmt::format("{} does not watch {}", c.node, c.master)
-                                      : fmt::format("{} watches {} at {}:{}", c.node, c.master, c.host, c.port);
+                return c.host.empty() ? fmt::format("{} does not monitor {}", c.node, c.master)
+                                      : fmt::format("{} monitors {} at {}:{}", c.node, c.master, c.host, c.port);
             },
             [](const SentinelSettings& c) { return fmt::format("{} has {}", c.node, describe_settings(c.settings)); },
             [](const PasswordKept& c) {
-                return fmt::format("{} {}", password_location(c.password), c.kept ? "is there" : "is gone");
+                return fmt::format("{}: {}", password_location(c.password), c.kept ? "present" : "absent");
             },
             [](const SamePassword& c) {
                 return fmt::format("{} is {}", password_location(c.one), password_location(c.other));

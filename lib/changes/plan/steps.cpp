@@ -135,7 +135,7 @@ std::string drift_text(const std::string& pod, const std::string& home, const st
 
 void add_drift(Plan& plan, const std::string& service, const std::string& text) {
     Step& step = add_step(plan, "annotate-" + service,
-                          text.empty() ? "Remove the note that the master is not on the chart's default pod."
+                          text.empty() ? "Remove the annotation that the master is not on the chart's default pod."
                                        : "Annotate the Service: the master is not on the chart's default pod.",
                           "", Annotate{service, {{drift_annotation, text}}});
     step.already = step.after = {AnnotationIs{service, drift_annotation, text}};

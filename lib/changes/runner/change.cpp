@@ -122,7 +122,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         is_over = ended.is_over;
         if (held.watchdog && ended.needs_watchdog) {
             held.watchdog->take_over();
-            context_.messages().note("the background process of this change continues it: " + Hint("history"));
+            context_.messages().note("the watchdog continues this change in the background: " + Hint("history"));
         }
     } else {
         const std::vector<Error> warnings = std::move(result_.report.warnings);
@@ -226,14 +226,14 @@ void Change::check_findings(const Plan& plan, const Proposal& proposal) {
         const bool names_node = finding.message.find(finding.node) != std::string::npos;
         report.errors.push_back({ErrorCode::conflict,
                                  names_node ? finding.message : finding.node + ": " + finding.message,
-                                 "this critical finding is new since the change",
+                                 "this critical finding appeared after the change",
                                  finding.hint.empty() ? Hint("status").text() : finding.hint, finding.code});
         result_.new_findings.push_back(report.errors.back());
     }
 }
 
 Error refused_by(const Context& context, std::string_view what, const std::vector<Check>& checks) {
-    Error error{ErrorCode::refused, fmt::format("{} is refused by: ", what), "", "", "CHECK_FAILED"};
+    Error error{ErrorCode::refused, fmt::format("{} is refused by preflight checks: ", what), "", "", "CHECK_FAILED"};
     std::set<std::string> named;
     bool overridable = true;
     std::vector<std::string> overrides;
@@ -260,7 +260,7 @@ Result<Ended> ended_by_another(const Recorded& recorded, Continue how) {
     OperationResult result = result_for(recorded.operation, recorded.plan);
     result.journal = recorded.path;
     result.report.outcome = wanted;
-    result.achieved = {fmt::format("operation {} was already ended by another redisctl", recorded.operation)};
+    result.achieved = {fmt::format("operation {} was already ended by another redisctl process", recorded.operation)};
     return result;
 }
 
@@ -276,15 +276,15 @@ Result<void> none_unfinished(const Environment& environment, const Plan& plan, c
                               fmt::format("operation {} is running, at {}", recorded.operation, at), Hint("history"),
                               reasons::locked});
         if (recorded.unreadable)
-            return fail(Error{
-                ErrorCode::refused,
-                other.instance.empty()
-                    ? fmt::format("operation {} is not finished, and its journal does not say of which instance it is",
-                                  recorded.operation)
-                    : fmt::format("operation {} of {} is not finished, and its journal is damaged", recorded.operation,
-                                  other.instance),
-                fmt::format("{}: {}", recorded.path, recorded.unreadable->cause), recorded.unreadable->hint,
-                "UNFINISHED"});
+            return fail(
+                Error{ErrorCode::refused,
+                      other.instance.empty()
+                          ? fmt::format("operation {} is not finished, and its journal does not identify its instance",
+                                        recorded.operation)
+                          : fmt::format("operation {} of {} is not finished, and its journal is damaged",
+                                        recorded.operation, other.instance),
+                      fmt::format("{}: {}", recorded.path, recorded.unreadable->cause), recorded.unreadable->hint,
+                      "UNFINISHED"});
         if (!recorded.continue_command.empty()) continue;
         return fail(Error{ErrorCode::refused,
                           fmt::format("operation {} of {} is not finished", recorded.operation, plan.instance),

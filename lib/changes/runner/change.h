@@ -105,7 +105,7 @@ class Change {
     OperationResult result_;
 };
 
-// "WHAT is refused by: …" with each refusing check named once. The cause lists every node; the hint is the first one.
+// The message names each refusing check once. The cause lists every node; the hint is the first one.
 Error refused_by(const Context& context, std::string_view what, const std::vector<Check>& checks);
 
 // The result of a resume or abort whose operation was already ended by its watchdog or by another user.

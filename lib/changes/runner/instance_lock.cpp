@@ -83,7 +83,7 @@ Result<std::unique_ptr<Lock>> lock_instance(Context& context, const fleet::Insta
     if (lease)
         set->locks.push_back(std::move(*lease));
     else
-        context.messages().note(fmt::format("{} is not locked, so others can change it at the same time: {}",
+        context.messages().note(fmt::format("{} is not locked, so concurrent changes are possible: {}",
                                             plan.full_name(), printable(lease.error().message)));
     return set;
 }

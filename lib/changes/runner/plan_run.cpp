@@ -117,8 +117,8 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
     result.lost_bytes = result.proof->lost_bytes();
     if (!result.lost_bytes)
         result.lost_reason = !plan.loss_reason.empty() ? plan.loss_reason
-                                                       : "the last offset of the old master is unknown, because it "
-                                                         "does not follow the new one by a partial resync";
+                                                       : "the last offset of the old master is unknown, because it did "
+                                                         "not reconnect to the new one with a partial resync";
     for (const DivergentWrites& one : report.readings.saved)
         if (one.writes != 0) result.lost_reason = describe_saved_writes(one);
     if (planned_switch && !state.confirmed && report.outcome != Outcome::refused && result.lost_bytes == 0) {
@@ -131,7 +131,7 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
         result.report.warnings.push_back(
             Error{ErrorCode::refused, fmt::format("{} may be a second master when it comes back", plan.from),
                   plan.sentinels.empty()
-                      ? "its own configuration decides its role, and two masters must not both accept writes"
+                      ? "its own configuration determines its role, and two masters must not both accept writes"
                       : "the Sentinels demote it after about 10 s, and writes that it accepts until then are lost",
                   plan.sentinels.empty() ? heal_with_all_nodes(plan) : Hint("status"), reasons::old_master_away});
 }
@@ -149,10 +149,10 @@ std::vector<std::string> achieved_by(const Plan& plan, const Report& report) {
 void report_other_choice(const Plan& plan, OperationResult& result) {
     if (plan.wanted.empty() || plan.wanted == plan.to || result.report.outcome != Outcome::done) return;
     result.report.outcome = Outcome::incomplete;
-    result.report.errors.push_back(Error{ErrorCode::conflict,
-                                         fmt::format("the Sentinel promoted {}, not {}", plan.to, plan.wanted),
-                                         "something changed replica-priority, which kept the Sentinel from choosing it",
-                                         Hint("switchover", "--promote", plan.wanted), "OTHER_MASTER"});
+    result.report.errors.push_back(
+        Error{ErrorCode::conflict, fmt::format("the Sentinel promoted {}, not {}", plan.to, plan.wanted),
+              "replica-priority was changed during the switch, so the Sentinel chose another replica",
+              Hint("switchover", "--promote", plan.wanted), "OTHER_MASTER"});
 }
 
 std::vector<std::string> names_in(const fleet::Instance& instance) {

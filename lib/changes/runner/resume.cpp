@@ -47,9 +47,9 @@ const char* command_for(Continue how) {
 // A change made of tasks is continued by its own command. abort cannot undo it, but it may have saved the old data.
 Error needs_own_command(const Recorded& recorded, Continue how) {
     Error error{ErrorCode::refused,
-                fmt::format("redisctl {} does not work for {}, a {} of {}", command_for(how), recorded.operation,
-                            recorded.plan.command, recorded.plan.instance),
-                "the command itself continues it", recorded.continue_command, "OWN_COMMAND"};
+                fmt::format("redisctl {} does not support operation {}, a {} of {}", command_for(how),
+                            recorded.operation, recorded.plan.command, recorded.plan.instance),
+                "run the original command again to continue it", recorded.continue_command, "OWN_COMMAND"};
     if (how == Continue::forward) return error;
     if (recorded.undone_by.empty()) return std::move(error).with_cause("the previous data was not saved");
     error.cause = "the previous data was saved, and another command restores it";
@@ -110,7 +110,7 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
     TRY_ASSIGN(std::optional<LockNote> noted, read_lock_note(holder.note));
     if (!noted)
         return fail(ErrorCode::not_found, fmt::format("no unfinished operation of {} found", instance.full_name()),
-                    "neither this machine nor the Lease has one", Hint("status"));
+                    "none is recorded on this machine or in the Lease", Hint("status"));
     Recorded recorded;
     recorded.operation = std::move(noted->operation);
     if (!wanted.empty() && wanted != recorded.operation)
@@ -119,7 +119,8 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
     recorded.plan = std::move(noted->plan);
     if (recorded.plan.steps.empty())
         return fail(ErrorCode::refused, fmt::format("a {} cannot be resumed", recorded.plan.command),
-                    "run it again: it replaces what it had written, and continues", Hint(recorded.plan.command) + " …");
+                    "run it again: it overwrites what the interrupted run wrote, and continues",
+                    Hint(recorded.plan.command) + " …");
     for (const Step& step : recorded.plan.steps)
         if (is_changing(step.action)) recorded.intended.insert(step.id);
     if (context.globals().change.dry_run) return recorded;
@@ -183,7 +184,7 @@ bool fenced_by_us(InstanceClient& client, const Recorded& recorded) {
 std::string unfinished_elsewhere(const Context& context) {
     std::vector<Recorded> all = read_open_journals(context.environment());
     std::erase_if(all, [](const Recorded& one) { return !one.continue_command.empty(); });
-    return all.empty() ? "" : "unfinished in other systems: " + list_operations(all);
+    return all.empty() ? "" : "unfinished in other instances: " + list_operations(all);
 }
 
 // The restore with this ID that the target's master has a record of, whichever machine ran it.
@@ -214,7 +215,7 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
                           Hint("status"), reasons::locked});
     if (!has_journal) recorded.plan.instance = seen->pictures.front().name;
     if (observer.is_dry_run()) {
-        const std::vector<Task> steps{{"forget", fmt::format("Close operation {}, and undo nothing.", operation)}};
+        const std::vector<Task> steps{{"forget", fmt::format("Close operation {} without undoing it.", operation)}};
         Plan plan;
         plan.command = "abort";
         plan.instance = recorded.plan.instance;
@@ -234,7 +235,7 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
     result.command = "abort";
     result.lost_bytes = 0;
     result.report.outcome = Outcome::done;
-    result.achieved = {"nothing was undone. Other changes are possible again; to remove what this one has left: " +
+    result.achieved = {"nothing was undone. Other changes are possible again; to clean up after this one: " +
                        Hint("heal")};
     return result;
 }
@@ -261,7 +262,7 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     }
     if (!same_system(system_of(recorded->plan), system_of(one.facts.instance, one.facts.picture)))
         return fail(Error{ErrorCode::refused,
-                          fmt::format("operation {} belongs to another system", recorded->operation),
+                          fmt::format("operation {} belongs to another instance", recorded->operation),
                           fmt::format("it is a {} of {}, and {} has none of its servers", recorded->plan.command,
                                       recorded->plan.instance, one.facts.picture.full_name()),
                           Hint(command_for(how), recorded->operation), "OTHER_SYSTEM"});
@@ -275,10 +276,10 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     const bool two_masters = plan.from != plan.to && answers_as_master(one.facts.picture, plan.from) &&
                              answers_as_master(one.facts.picture, plan.to);
     if (two_masters && !fenced_by_us(client, *recorded))
-        return change.refuse(
-            Error{ErrorCode::refused, fmt::format("{} and {} are both masters", plan.from, plan.to),
-                  "one of them was restarted, or promoted by something else; redisctl heal decides which one stays",
-                  Hint("heal"), reasons::two_masters});
+        return change.refuse(Error{ErrorCode::refused, fmt::format("{} and {} are both masters", plan.from, plan.to),
+                                   "one of them was restarted, or promoted by something else; redisctl heal decides "
+                                   "which one stays the master",
+                                   Hint("heal"), reasons::two_masters});
     // The pause may have expired after the old master's offset was read. With two masters, fenced_by_us() has ruled
     // that out.
     if (held_by(plan) && !two_masters) recorded->final_offset.reset();
