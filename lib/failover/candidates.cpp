@@ -5,7 +5,6 @@
 #include "failover/pre_checks_parts.h"
 #include "health/comparison.h"
 #include "topology/data_difference.h"
-#include "topology/lag.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,7 +12,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -45,9 +43,9 @@ class Scores {
         // Where nobody else can tell, the user does.
         if (const NodeView* named = facts.view_of(options.promote); history_.replid.empty() && named != nullptr)
             history_.replid = mode == Mode::emergency ? named->replid : std::string();
-        for (size_t i = 0; i < facts.nodes.size(); i++)
-            if (const Result<NodeView>& view = facts.nodes[i].view; view && on_history(*view))
-                furthest_ = std::max(furthest_, view->applied_offset.value_or(-1));
+        for (const NodeFacts& node : facts.nodes)
+            if (node.view && on_history(*node.view))
+                furthest_ = std::max(furthest_, node.view->applied_offset.value_or(-1));
     }
 
     Score of(size_t i) const {
@@ -69,7 +67,8 @@ class Scores {
 
     // Best first. `read` breaks an emergency's tie: what was read will be applied without the master's help; then whom
     // a Service can lead to.
-    bool before(size_t a, const Score& x, size_t b, const Score& y) const {
+    bool before(const Score& x, const Score& y) const {
+        const size_t a = *facts_.index_of(x.node), b = *facts_.index_of(y.node);
         if (x.eligible != y.eligible) return x.eligible;
         if (x.points != y.points) return x.points > y.points;
         if (x.eligible && mode_ == Mode::emergency) {
@@ -89,10 +88,7 @@ class Scores {
 
     // Among equals as a Sentinel chooses, so that nobody has to be kept from it first.
     static bool before_for_sentinels(const NodeView& a, const NodeView& b) {
-        const auto rank = [](const NodeView& view) {
-            return std::pair(priority_rank(view), std::string_view(view.run_id));
-        };
-        return rank(a) < rank(b);
+        return std::pair(priority_rank(a), a.run_id) < std::pair(priority_rank(b), b.run_id);
     }
 
     const NodeView& view(size_t i) const { return *facts_.nodes[i].view; }
@@ -130,15 +126,16 @@ class Scores {
             return list;
         }
         if (view.loading == true) list.emplace_back("it is loading its dataset");
-        if (view.sync_in_progress == true) list.emplace_back("a full copy is running: it has only part of the data");
+        if (view.sync_in_progress == true) list.emplace_back("a full resync is running: it has only part of the data");
         if (view.priority == 0 &&
             !(mode_ == Mode::emergency && listed(options_.overrides, check_names::target_priority)))
             list.emplace_back("it has replica-priority 0, so it must not become the master");
         if (const std::string& followed = facts_.picture.nodes[i].master_node;
             !followed.empty() && followed != facts_.master)
-            list.push_back(fmt::format("it follows {}, not the master", followed));
+            list.push_back(fmt::format("it replicates from {}, not from the master", followed));
         if (const fleet::Stranger* stranger = facts_.instance.stranger_over(place.name))
-            list.push_back(fmt::format("it has the data of {}, which belongs to another system", stranger->node.name));
+            list.push_back(
+                fmt::format("it has the data of {}, which belongs to another instance", stranger->node.name));
         // First, as it is the cause where a replica has not copied its master's data yet.
         if (mode_ == Mode::planned && view.link_up != true) list.emplace_back("its link to the master is down");
         if (!on_history(view))
@@ -155,7 +152,7 @@ class Scores {
         const NodeView& view = *facts_.nodes[i].view;
         const auto* line = line_of(facts_, facts_.instance.nodes[i].name);
         if (line == nullptr)
-            list.emplace_back("no address in the master's replica list is certainly its own");
+            list.emplace_back("it cannot be identified in the master's replica list");
         else if (line->state != "online")
             list.push_back(fmt::format("the master lists it as {}", line->state));
         const NodeView* master = facts_.view_of(facts_.master);
@@ -178,8 +175,7 @@ class Scores {
             give(score, 0, "offset gap unknown");
         const auto* line = line_of(facts_, score.node);
         const bool heard = line != nullptr && line->lag_seconds.value_or(60) <= 1;
-        give(score, heard ? 20 : 0,
-             heard ? "the master heard from it within 1 s" : "the master has not heard from it for more than 1 s");
+        give(score, heard ? 20 : 0, heard ? "last ACK within 1 s" : "no ACK for more than 1 s");
         const NodeView* master = facts_.view_of(facts_.master);
         const bool same_version = master != nullptr && master->version == view.version;
         give(score, same_version ? 50 : 0, same_version ? "same version" : fmt::format("version {}", view.version));
@@ -224,7 +220,8 @@ class Scores {
                                             : fmt::format("{} behind the replica with the most data", bytes(behind)));
         if (lacks_keys_of_others(i)) {
             score.points -= furthest_ + 1;
-            score.reasons.front() = "it has fewer keys than another replica, which their offsets do not explain";
+            score.reasons.front() =
+                "it has fewer keys than another replica, and their offsets do not explain the difference";
         } else if (view.data && view.data->failed_commands > 0) {
             score.points--;  // decides only between equal offsets
             score.reasons.push_back(topology::replication_errors(*view.data));
@@ -246,10 +243,8 @@ class Scores {
 Result<void> know(const Facts& facts, const std::string& name, std::string_view flag) {
     const std::vector<std::string> names = facts.names();
     if (listed(names, name)) return {};
-    std::set<std::string> machines;
     for (const fleet::Node& node : facts.instance.nodes)
-        if (!node.k8s_node.empty()) machines.insert("k8s-node/" + node.k8s_node);
-    if (flag == "--avoid" && machines.count(name) > 0) return {};
+        if (flag == "--avoid" && !node.k8s_node.empty() && name == "k8s-node/" + node.k8s_node) return {};
     const auto near = nearest(name, names);
     // --avoid can be repeated, so the typed line with one more would keep the wrong name.
     const std::string hint = !near               ? ""
@@ -292,8 +287,7 @@ Result<std::string> pick(const Facts& facts, const SwitchOptions& options, const
     std::vector<std::string> reasons;
     for (const Score& score : scores) reasons.push_back(fmt::format("{}: {}", score.node, score.why));
     return fail(ErrorCode::refused, fmt::format("no node of {} can become the master", facts.instance.full_name()),
-                reasons.empty() ? "it has no replica" : fmt::format("{}", fmt::join(reasons, "; ")),
-                way_past_priority(facts, options, scores, mode));
+                join_or(reasons, "it has no replica", "; "), way_past_priority(facts, options, scores, mode));
 }
 
 }  // namespace
@@ -315,12 +309,11 @@ History history_of(const Facts& facts) {
         const std::string& followed = facts.picture.nodes[i].master_node;
         if (followed.empty() || followed == facts.master) found.emplace(view->replid, &*view);
     }
-    if (found.empty()) return {{}, "no replica has the history of the master"};
+    if (found.empty()) return {{}, "no replica has the master's replication history"};
     std::vector<std::string> newest;
     for (const auto& [replid, view] : found) {
-        const bool older = std::any_of(found.begin(), found.end(), [&, &id = replid](const auto& other) {
-            return other.first != id && other.second->replid2 == id;
-        });
+        const bool older = std::ranges::any_of(
+            found, [&, &id = replid](const auto& other) { return other.first != id && other.second->replid2 == id; });
         if (!older) newest.push_back(replid);
     }
     if (newest.size() == 1) return {newest.front(), {}};
@@ -330,14 +323,11 @@ History history_of(const Facts& facts) {
 
 std::vector<Score> candidates(const Facts& facts, const SwitchOptions& options, Mode mode) {
     const Scores scores(facts, options, mode);
-    std::vector<std::pair<size_t, Score>> list;
+    std::vector<Score> list;
     for (size_t i = 0; i < facts.nodes.size(); i++)
-        if (facts.instance.nodes[i].name != facts.master) list.emplace_back(i, scores.of(i));
-    std::sort(list.begin(), list.end(),
-              [&](const auto& a, const auto& b) { return scores.before(a.first, a.second, b.first, b.second); });
-    std::vector<Score> result;
-    for (auto& [i, score] : list) result.push_back(std::move(score));
-    return result;
+        if (facts.instance.nodes[i].name != facts.master) list.push_back(scores.of(i));
+    std::ranges::sort(list, [&](const Score& x, const Score& y) { return scores.before(x, y); });
+    return list;
 }
 
 Choice choose(const Facts& facts, const SwitchOptions& options, Mode mode) {

@@ -18,9 +18,9 @@ std::string words_about(const Outlook& outlook, const std::string& node) {
         const auto passed = one.passed_over.find(node);
         const std::string word = !one.obstacle.empty()             ? one.obstacle
                                  : passed != one.passed_over.end() ? passed->second
-                                 : one.choice == node              ? "its choice"
+                                 : one.choice == node              ? "it would promote this replica"
                                                                    : fmt::format("it prefers {}", one.choice);
-        auto same = std::find_if(by_word.begin(), by_word.end(), [&](const auto& each) { return each.first == word; });
+        auto same = std::ranges::find_if(by_word, [&](const auto& each) { return each.first == word; });
         if (same == by_word.end()) same = by_word.insert(by_word.end(), {word, {}});
         same->second.push_back(one.sentinel);
     }
@@ -33,8 +33,8 @@ std::string words_about(const Outlook& outlook, const std::string& node) {
 void check_each_replica(const Facts& facts, const Outlook& outlook, Checks& out) {
     for (const fleet::Node& node : facts.instance.nodes) {
         if (node.name == facts.master) continue;
-        const bool could = std::any_of(outlook.elections.begin(), outlook.elections.end(),
-                                       [&](const Election& one) { return one.could_promote(node.name); });
+        const bool could =
+            std::ranges::any_of(outlook.elections, [&](const Election& one) { return one.could_promote(node.name); });
         Verdicts(out, check_names::sentinel_candidate, node.name, "a Sentinel could promote it")
             .warn_unless(could, words_about(outlook, node.name));
     }
@@ -48,10 +48,8 @@ void check_calm(const Outlook& outlook, const SwitchOptions& options, Checks& ou
     if (!outlook.awaited || (options.waited && !outlook.awaited->begun)) return calm.good_if(true, outlook.idle);
     const std::string value =
         fmt::format("{}: up to {} s", outlook.awaited->what, outlook.awaited->at_most.count() / 1000);
-    if (options.only_plan)
-        calm.hint("the change waits for it first").warn(value);
-    else
-        calm.block(value);
+    if (!options.only_plan) return calm.block(value);
+    calm.hint("the change waits for it first").warn(value);
 }
 
 }  // namespace
@@ -60,13 +58,13 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
                                   Checks& out) {
     if (!watched_by_sentinels(facts)) {
         if (facts.sentinels.empty())
-            return check_no_sentinels(facts, out, "name a reachable Sentinel: --sentinel HOST:PORT");
+            return check_no_sentinels(facts, out, "specify a reachable Sentinel: --sentinel HOST:PORT");
         std::vector<std::string> silent;
         for (const SentinelFacts& sentinel : facts.sentinels)
             silent.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word.error())));
-        return Verdicts(out, "sentinels-silent", {}, "at least one Sentinel answers",
-                        "start one of them; or promote by hand with --override sentinels-silent. They may choose "
-                        "another master when they are back: then run again: " +
+        return Verdicts(out, "sentinels-silent", {}, "at least one Sentinel responds",
+                        "start one of them; or promote without them with --override sentinels-silent. If they choose "
+                        "another master when they are back, run again: " +
                             Hint("failover"))
             .block(fmt::format("{}", fmt::join(silent, "; ")));
     }
@@ -75,7 +73,7 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
     check_each_replica(facts, seen, out);
     const std::string promoter = promoter_of(seen, target);
     Verdicts sentinels(out, check_names::sentinels, target, "a Sentinel promotes it",
-                       "it is promoted without them, and every Sentinel that answers is told");
+                       "it is promoted without them, and every Sentinel that responds is notified");
     sentinels.warn_unless(!promoter.empty(), promoter.empty() ? "no Sentinel can" : fmt::format("{} can", promoter));
 }
 

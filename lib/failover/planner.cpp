@@ -27,13 +27,13 @@ class Planner : SwitchSteps {
         expect_outage("writes wait",
                       nearby_ms == 0 ? "a few milliseconds" : fmt::format("up to about {} ms", nearby_ms),
                       watched ? 5 : 3,
-                      watched ? ", then all clients reconnect to the new master, also those that ask Sentinels"
+                      watched ? ", then all clients reconnect to the new master, including those that use Sentinels"
                               : ", then clients reconnect to the new master");
         if (watched)
-            plan_.notes.push_back(fmt::format(
-                "if redisctl is killed after hand-over, its background process finishes the switch; without "
-                "that the Sentinels would promote another node {} s later",
-                (cast_.watch->down_after_ms + two_info_periods_ms) / 1'000));
+            plan_.notes.push_back(
+                fmt::format("if redisctl is killed after hand-over, its watchdog process finishes the switch; "
+                            "otherwise the Sentinels would promote another node {} s later",
+                            (cast_.watch->down_after_ms + two_info_periods_ms) / 1'000));
         ready_to_follow();
         probe_before();
         try_hello();
@@ -51,17 +51,16 @@ class Planner : SwitchSteps {
         plan_.engine = engines::fenced;
         expect_outage("writes are refused", "a few milliseconds", 15,
                       " (NOREPLICAS, then READONLY), then clients reconnect to the new master");
-        const std::string& old = cast_.old.name;
-        const std::string& target = cast_.target.name;
+        const Condition detached = FollowsAddress{cast_.old.name, redis::parking_host, redis::parking_port};
         ready_to_follow();
         probe_before();
         route_services();
         await_endpoints(options_.settle.count());
-        last_look().already = {FollowsAddress{old, redis::parking_host, redis::parking_port}};
+        last_look().already = {detached};
         fence(fenced_engine_pauses());
         detach_old_master();
-        promote().before = {FollowsAddress{old, redis::parking_host, redis::parking_port},
-                            SameProcess{target, cast_.target.run_id}, RoleIs{target, "replica"}};
+        Step& promotion = add_promotion(plan_, cast_.target, second_probe());
+        promotion.before.insert(promotion.before.begin(), detached);
         demote();
         redirect_clients();
         finish();
@@ -73,8 +72,7 @@ class Planner : SwitchSteps {
         begin_emergency();
         route_services();
         delete_old_pod();
-        Step& step = promote();
-        step.before = {SameProcess{cast_.target.name, cast_.target.run_id}, RoleIs{cast_.target.name, "replica"}};
+        add_promotion(plan_, cast_.target, second_probe());
         move_labels();
         lower_minimum();
         repoint_others();
@@ -102,8 +100,8 @@ class Planner : SwitchSteps {
             current.addresses.push_back(fmt::format("{}:{}", word.from_host, word.from_port));
         }
         add_step(plan_, "sentinels-listen",
-                 "Check that each Sentinel accepts messages from redisctl, with facts that it already knows.", "",
-                 std::move(current))
+                 "Check that each Sentinel accepts messages from redisctl, by sending it a hello that changes nothing.",
+                 "", std::move(current))
             .already = {RoleIs{cast_.target.name, "master"}};
     }
 

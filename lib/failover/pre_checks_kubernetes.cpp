@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <set>
 
 namespace redisctl::failover {
@@ -46,7 +45,7 @@ void check_budgets(const Facts& facts, Checks& out) {
                                   one.desired_healthy, one.disruptions_allowed));
         used_up = used_up || one.current_healthy < one.desired_healthy;
     }
-    budget.warn_unless(!used_up, all.empty() ? "none" : fmt::format("{}", fmt::join(all, "; ")));
+    budget.warn_unless(!used_up, join_or(all, "none", "; "));
 }
 
 void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) {
@@ -64,8 +63,7 @@ void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) 
     if (node.unschedulable) bad.push_back("cordoned");
     for (const kube::Taint& taint : node.taints)
         if (taint.effect == "NoExecute") bad.push_back(fmt::format("taint {}:NoExecute", taint.key));
-    machine.good_if(bad.empty(),
-                    fmt::format("{}: {}", name, bad.empty() ? "Ready" : fmt::format("{}", fmt::join(bad, ", "))));
+    machine.good_if(bad.empty(), fmt::format("{}: {}", name, join_or(bad, "Ready")));
 }
 
 void check_drift(const Pair& pair, Checks& out) {
@@ -112,10 +110,10 @@ void check_permissions(const std::vector<kube::Review>& reviews, Checks& out) {
 
 void check_credentials(const Facts& facts, Checks& out) {
     const auto left = facts.kubernetes->credential_seconds;
-    Verdicts(out, "credentials", {}, fmt::format("good for {}s", shortest_credential_seconds),
+    Verdicts(out, "credentials", {}, fmt::format("valid for {}s", shortest_credential_seconds),
              "log in to the cluster again")
         .good_if(!left || *left >= shortest_credential_seconds,
-                 left ? fmt::format("good for {}s", *left) : "no expiry reported");
+                 left ? fmt::format("valid for {}s", *left) : "no expiry reported");
 }
 
 void check_rollout(const Facts& facts, Checks& out) {
@@ -127,7 +125,7 @@ void check_rollout(const Facts& facts, Checks& out) {
     for (const kube::StatefulSet& set : *workloads) {
         if (set.settled()) continue;
         moving.push_back(set.observed_generation < set.generation
-                             ? fmt::format("{}: its last change is not processed yet", set.meta.name)
+                             ? fmt::format("{}: its controller has not observed the latest change yet", set.meta.name)
                              : fmt::format("{}: {} of {} pods updated, {} ready", set.meta.name, set.updated_replicas,
                                            set.replicas, set.ready_replicas));
     }

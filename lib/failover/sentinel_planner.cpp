@@ -23,8 +23,8 @@ class SentinelPlanner : SwitchSteps {
         const std::string& target = cast_.target.name;
         plan_.engine = engines::sentinel;
         expect_outage(options_.hold ? "writes wait" : "writes are refused", "0.2 to 0.4 s", 12,
-                      options_.hold ? " until the Sentinel has promoted"
-                                    : " (NOREPLICAS, then READONLY) until the Sentinel has promoted");
+                      options_.hold ? " until the Sentinel has promoted the replica"
+                                    : " (NOREPLICAS, then READONLY) until the Sentinel has promoted the replica");
         ready_to_follow();
         probe_before();
         prefer();
@@ -34,9 +34,10 @@ class SentinelPlanner : SwitchSteps {
         const bool stays_master = options_.hold || (cast_.old.can_pause && !writes_pass_fence(cast_.old.version));
         if (options_.hold) {
             hold();
-            plan_.notes.push_back(fmt::format(
-                "writes are paused for at most {} ms; after that {} accepts them only while all its replicas follow",
-                options_.timeout.count(), old));
+            plan_.notes.push_back(
+                fmt::format("writes are paused for at most {} ms; after that {} accepts them only while all its "
+                            "replicas are connected",
+                            options_.timeout.count(), old));
         } else {
             fence(cast_.old.can_pause);
         }
@@ -147,29 +148,24 @@ class SentinelPlanner : SwitchSteps {
         }
         step.undo = {restore(changed)};
         step.already = {RoleIs{cast_.target.name, "master"}};
-        Step& seen =
-            add_step(plan_, "preferred", fmt::format("Wait until Sentinel {} has read the priorities.", watch_.leader),
-                     "", Wait{});
-        for (const Borrowed& one : changed)
-            seen.after.push_back(SentinelSees{watch_.leader, watch_.master, one.node->name, std::stoll(one.now)});
-        seen.already = {RoleIs{cast_.target.name, "master"}};
-        seen.timeout_ms = seen_within_ms;
-        preferred_by_all(changed);
+        await_priorities("preferred", fmt::format("Wait until Sentinel {} has read the priorities.", watch_.leader),
+                         {watch_.leader});
+        // Another Sentinel may start a failover during this one. With old priorities it would promote a second node.
+        if (plan_.mode != Mode::planned || watch_.sentinels.size() < 2) return;
+        std::vector<std::string> others = watch_.sentinels;
+        std::erase(others, watch_.leader);
+        await_priorities("preferred-by-all", "Wait until the other Sentinels have read them too.", others).essential =
+            false;
     }
 
-    // Should another Sentinel begin a failover of its own in the middle of this one, it chooses by what it knows, and
-    // two would be promoted.
-    void preferred_by_all(const std::vector<Borrowed>& changed) {
-        if (plan_.mode != Mode::planned || watch_.sentinels.size() < 2) return;
-        Step& all =
-            add_step(plan_, "preferred-by-all", "Wait until the other Sentinels have read them too.", "", Wait{});
-        for (const std::string& sentinel : watch_.sentinels)
-            for (const Borrowed& one : changed)
-                if (sentinel != watch_.leader)
-                    all.after.push_back(SentinelSees{sentinel, watch_.master, one.node->name, std::stoll(one.now)});
-        all.already = {RoleIs{cast_.target.name, "master"}};
-        all.timeout_ms = seen_within_ms;
-        all.essential = false;
+    Step& await_priorities(std::string id, std::string why, const std::vector<std::string>& sentinels) {
+        Step& step = add_step(plan_, std::move(id), std::move(why), "", Wait{});
+        for (const std::string& sentinel : sentinels)
+            for (const Borrowed& one : borrowed())
+                step.after.push_back(SentinelSees{sentinel, watch_.master, one.node->name, std::stoll(one.now)});
+        step.already = {RoleIs{cast_.target.name, "master"}};
+        step.timeout_ms = seen_within_ms;
+        return step;
     }
 
     void promote_by_sentinel() {
@@ -184,10 +180,9 @@ class SentinelPlanner : SwitchSteps {
         Step& step = add_step(
             plan_, "sentinel-failover",
             coordinated
-                ? fmt::format(
-                      "Let Sentinel {} make {} hold all writes until {} has every byte, and then switch the roles.",
-                      watch_.leader, cast_.old.name, target)
-                : fmt::format("Let Sentinel {} promote {}.", watch_.leader, target),
+                ? fmt::format("Have Sentinel {} pause writes on {} until {} has caught up, and then switch the roles.",
+                              watch_.leader, cast_.old.name, target)
+                : fmt::format("Have Sentinel {} promote {}.", watch_.leader, target),
             watch_.leader, std::move(failover));
         if (planned) step.before = {SameProcess{cast_.old.name, cast_.old.run_id}};
         if (planned && !coordinated && !held) step.before.push_back(WritesRefused{cast_.old.name});
@@ -199,7 +194,6 @@ class SentinelPlanner : SwitchSteps {
             step.undone = {RoleIs{cast_.old.name, "master"}, HandsOver{cast_.old.name, false}};
         }
         step.commits = true;
-        step.timeout_ms = 5'000;
     }
 
     void give_back_priorities() {

@@ -5,13 +5,13 @@
 #include "base/text.h"
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/journal.h"
+#include "changes/plan/steps.h"
 #include "guard/attach.h"
 #include "guard/failover.h"
 #include "guard/guard.h"
 #include "health/one_instance.h"
 #include "session/look.h"
 #include "session/views.h"
-#include "topology/join.h"
 #include "topology/system_traits.h"
 
 #include <fmt/core.h>
@@ -98,16 +98,12 @@ class GuardLoop {
     }
 
     Result<changes::Ended> show_plan(const topology::Picture& picture) {
-        changes::Plan plan;
-        plan.command = result_.command;
-        plan.instance = name_;
-        plan.ns = ns_;
-        plan.system = picture.system;
+        changes::Plan plan = changes::plan_about(picture, result_.command);
         plan.context = context_.kube_context();
         plan.master = picture.master;
         std::vector<changes::Task> steps{
             {"watch", fmt::format("Check the nodes every {} ms.", options_.interval.count())},
-            {"attach", "Make a pod that restarts as a second master follow the master."}};
+            {"attach", "Attach a pod that restarts as a second master to the master as a replica."}};
         if (options_.failover_after)
             steps.push_back({"failover", "If the master stays down, delete its pod and promote a replica."});
         TRY(observer_.planned({plan, steps}));
@@ -116,7 +112,7 @@ class GuardLoop {
 
     std::optional<Error> why_unneeded(const topology::Picture& picture) const {
         if (context_.in_kubernetes() && picture.traits().home != topology::Home::none) return std::nullopt;
-        return Error{ErrorCode::refused, fmt::format("{} needs no guard", picture.full_name()),
+        return Error{ErrorCode::refused, fmt::format("{} does not need a guard", picture.full_name()),
                      fmt::format("its system is {}: no pod becomes the master at every start", picture.system),
                      Hint("status"), "NO_HOME"};
     }
@@ -140,16 +136,16 @@ class GuardLoop {
         takeover.any = true;
         takeover.wait = [this](const std::string& other) {
             context_.messages().note(fmt::format(
-                "another guard ({}) holds the lock; waiting to see whether it still runs", printable(other)));
+                "another guard ({}) holds the lock; waiting to see whether it is still running", printable(other)));
         };
         const auto before = LeaseLock::peek(*context_.client(), ns_, guard_name(), Deadline::after(lease_read_timeout));
         auto lease = LeaseLock::acquire(*context_.client(), ns_, guard_name(), holder(), takeover);
         if (!lease && lease.error().reason == reasons::locked)
-            return fail(Error{ErrorCode::refused, fmt::format("another guard already watches {}", name_),
+            return fail(Error{ErrorCode::refused, fmt::format("another guard is already running for {}", name_),
                               lease.error().cause, "one guard is enough", reasons::locked});
         TRY(lease);
         lease_ = std::move(*lease);
-        if (before && *before) release_lock_of((*before)->holder);
+        if (before && !before->holder.empty()) release_lock_of(before->holder);
         return {};
     }
 
@@ -158,9 +154,9 @@ class GuardLoop {
     void release_lock_of(const std::string& dead) {
         const auto process = [](const std::string& one) { return one.substr(0, one.rfind('/')); };
         const auto lock = LeaseLock::peek(*context_.client(), ns_, name_, Deadline::after(lease_read_timeout));
-        if (dead.empty() || !lock || !*lock || process((*lock)->holder) != process(dead)) return;
+        if (!lock || process(lock->holder) != process(dead)) return;
         changes::Takeover takeover;
-        takeover.has_ended = [&](const std::string& other) { return other == (*lock)->holder; };
+        takeover.has_ended = [&](const std::string& other) { return other == lock->holder; };
         (void)LeaseLock::acquire(*context_.client(), ns_, name_, holder(), takeover);
     }
 
@@ -249,9 +245,11 @@ class GuardLoop {
         const auto took = std::chrono::duration_cast<Micros>(SteadyClock::now() - began);
         notify({"attach", target.node, attached ? StepStatus::done : StepStatus::failed, took,
                 attached ? std::nullopt : std::optional(attached.error())},
-               fmt::format("{} came back as {} and follows {}", target.node,
-                           target.was_master ? "a second master" : "a replica of the chart's default pod",
-                           guard_.master()));
+               target.was_master
+                   ? fmt::format("{} came back as a second master and now replicates from {}", target.node,
+                                 guard_.master())
+                   : fmt::format("{} came back as a replica of the chart's default pod and now replicates from {}",
+                                 target.node, guard_.master()));
     }
 
     // Reports an alarm when it begins and when it ends, not at every poll.

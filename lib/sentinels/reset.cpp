@@ -2,6 +2,7 @@
 
 #include "changes/plan/steps.h"
 #include "failover/pre_checks.h"
+#include "failover/pre_checks_parts.h"
 #include "topology/candidacy.h"
 #include "topology/findings.h"
 
@@ -69,7 +70,8 @@ std::vector<std::string> lost_by_reset(const GroupFacts& facts, size_t i) {
         if (is_stale(entry) || entry.node == facts.council.master || found_again(entry, facts)) continue;
         lost.push_back(
             entry.standing == Standing::silent
-                ? name + " does not answer now; if it comes back later, the Sentinels do not make it follow the master"
+                ? fmt::format(
+                      "{} does not respond now; if it comes back, the Sentinels will not point it at the master", name)
                 : fmt::format("{} is up, but {} does not list it", name, facts.council.master));
     }
     for (const Recalled& entry : member.sentinels) {
@@ -78,7 +80,7 @@ std::vector<std::string> lost_by_reset(const GroupFacts& facts, size_t i) {
         const auto other = facts.index_of(entry.node);
         const bool sends_hello = other ? facts.council.members[*other].on_master
                                        : entry.told.hello_ms.value_or(hello_fresh_ms + 1) <= hello_fresh_ms;
-        if (!sends_hello) lost.push_back(name + " does not announce itself on this master");
+        if (!sends_hello) lost.push_back(fmt::format("{} sends no hello messages on this master", name));
     }
     return lost;
 }
@@ -91,11 +93,12 @@ int64_t highest_quorum(const GroupFacts& facts) {
     return quorum;
 }
 
-std::vector<size_t> selected(const GroupFacts& facts, const ResetOptions& options) {
+// The Sentinels that the user selected and that `matches` accepts.
+std::vector<size_t> selected(const GroupFacts& facts, const ResetOptions& options, const auto& matches) {
     std::vector<size_t> sentinels;
     const auto& names = options.sentinels;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++)
-        if (names.empty() || std::ranges::find(names, facts.picture.sentinels[i].name) != names.end())
+        if ((names.empty() || std::ranges::count(names, facts.picture.sentinels[i].name) > 0) && matches(i))
             sentinels.push_back(i);
     return sentinels;
 }
@@ -103,17 +106,12 @@ std::vector<size_t> selected(const GroupFacts& facts, const ResetOptions& option
 }  // namespace
 
 std::vector<size_t> to_reset(const GroupFacts& facts, const ResetOptions& options) {
-    std::vector<size_t> sentinels;
-    for (const size_t i : selected(facts, options))
-        if (!stale_entries(facts.council.members[i]).empty()) sentinels.push_back(i);
-    return sentinels;
+    return selected(facts, options, [&](size_t i) { return !stale_entries(facts.council.members[i]).empty(); });
 }
 
 std::vector<size_t> unreadable(const GroupFacts& facts, const ResetOptions& options) {
-    std::vector<size_t> sentinels;
-    for (const size_t i : selected(facts, options))
-        if (facts.picture.sentinels[i].master && facts.council.members[i].error) sentinels.push_back(i);
-    return sentinels;
+    return selected(facts, options,
+                    [&](size_t i) { return facts.picture.sentinels[i].master && facts.council.members[i].error; });
 }
 
 std::map<std::string, std::string> silent_replicas(const GroupFacts& facts) {
@@ -124,8 +122,8 @@ std::map<std::string, std::string> silent_replicas(const GroupFacts& facts) {
         for (const Recalled& entry : facts.council.members[i].replicas)
             if (entry.standing == Standing::silent)
                 silent.try_emplace(entry.node.empty() ? entry.address : entry.node,
-                                   fmt::format("no answer for {}; it counts as gone after {}. Until then the Sentinels "
-                                               "make it a replica when it comes back",
+                                   fmt::format("no response for {}; it counts as gone after {}. Until then the "
+                                               "Sentinels reconfigure it as a replica if it comes back",
                                                rough_time(entry.told.silent_ms.value_or(0)),
                                                rough_time(topology::gone_after_ms(*master))));
     }
@@ -138,31 +136,26 @@ Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOpti
     const auto on_master = std::ranges::count_if(
         facts.council.members, [](const CouncilMember& member) { return member.on_master && !member.error; });
     const int64_t quorum = highest_quorum(facts);
-    checks.push_back(sentinel_check(quorum_left, "", on_master - 1 >= quorum,
-                                    fmt::format("{} while one of them is reset", on_master - 1),
-                                    fmt::format("at least the quorum, {}", quorum), "start the missing Sentinels"));
+    Verdicts(checks, quorum_left, "", fmt::format("at least the quorum, {}", quorum), "start the missing Sentinels")
+        .good_if(on_master - 1 >= quorum, fmt::format("{} while one of them is reset", on_master - 1));
     checks.back().overridable = true;
     for (const size_t i : unreadable(facts, options)) {
         const Error& error = *facts.council.members[i].error;
-        checks.push_back(sentinel_check("memory", facts.picture.sentinels[i].name, false,
-                                        fmt::format("unknown: {}", error.message), "its list of nodes can be read",
-                                        error.hint));
-        checks.back().verdict = Verdict::unknown;
+        Verdicts(checks, "memory", facts.picture.sentinels[i].name, "its list of nodes can be read", error.hint)
+            .unknown(error.message);
     }
     for (const size_t i : to_reset(facts, options)) {
         const SentinelPicture& sentinel = facts.picture.sentinels[i];
         const CouncilMember& member = facts.council.members[i];
         const bool connected = member.on_master && !is_unreachable(*sentinel.master);
-        checks.push_back(sentinel_check("watches-master", sentinel.name, connected,
-                                        connected          ? "connected"
-                                        : member.on_master ? "not connected"
-                                                           : "watches " + member.watches,
-                                        "it is connected to the master, through which it finds the others again",
-                                        Hint("sentinel sync")));
+        Verdicts(checks, "watches-master", sentinel.name,
+                 "it is connected to the master, through which it rediscovers the other nodes", Hint("sentinel sync"))
+            .good_if(connected, connected          ? "connected"
+                                : member.on_master ? "not connected"
+                                                   : "monitors " + member.watches);
         const std::vector<std::string> lost = lost_by_reset(facts, i);
-        checks.push_back(sentinel_check("live-nodes", sentinel.name, lost.empty(),
-                                        lost.empty() ? "none" : some_of(lost), "no running node is removed",
-                                        Hint("sentinel", "replicas")));
+        Verdicts(checks, "live-nodes", sentinel.name, "no running node is removed", Hint("sentinel", "replicas"))
+            .good_if(lost.empty(), lost.empty() ? "none" : some_of(lost));
     }
     TRY(apply_overrides(checks, options.overrides, {quorum_left}));
     return checks;
@@ -182,7 +175,7 @@ Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
         for (const Recalled* entry : stale_entries(facts.council.members[i])) {
             forgot.addresses.push_back(entry->address);
             gone.push_back(entry->standing == Standing::crossed ? fmt::format("{} ({})", entry->address, entry->node)
-                           : entry->told.silent_ms              ? fmt::format("{} (no answer for {})", entry->address,
+                           : entry->told.silent_ms              ? fmt::format("{} (no response for {})", entry->address,
                                                                               rough_time(*entry->told.silent_ms))
                                                                 : entry->address);
         }
@@ -190,9 +183,9 @@ Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
             if (entry.standing == Standing::silent) silent.insert(entry.node);
         for (const Recalled& entry : facts.council.members[i].replicas)
             gone_replica |= entry.standing == Standing::ghost;
-        Step& reset =
-            add_step(plan, "reset-" + sentinel.name, fmt::format("{} forgets {}.", sentinel.name, some_of(gone)),
-                     sentinel.name, Send{{{sentinel.name, {{"SENTINEL", "RESET", escaped(name)}}}}});
+        Step& reset = add_step(plan, "reset-" + sentinel.name,
+                               fmt::format("Reset {} to remove {}.", sentinel.name, some_of(gone)), sentinel.name,
+                               Send{{{sentinel.name, {{"SENTINEL", "RESET", escaped(name)}}}}});
         reset.before = stable_conditions(facts);
         reset.before.insert(reset.before.end(), settled.begin(), settled.end());
         reset.after = reset.already = {forgot};
@@ -207,8 +200,9 @@ Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
     }
     for (const std::string& name : silent)
         plan.notes.push_back(
-            fmt::format("{} does not answer now and is removed too; it is added again when it comes back", name));
-    if (gone_replica) plan.notes.emplace_back("if a removed replica comes back as a master, no Sentinel corrects it");
+            fmt::format("{} does not respond now and is removed too; it is added again when it comes back", name));
+    if (gone_replica)
+        plan.notes.emplace_back("if a removed replica comes back as a master, no Sentinel will demote it");
     if (facts.picture.traits().has_operator())
         plan.notes.emplace_back(
             "the operator resets all Sentinels at once if their counts differ from the RedisFailover");

@@ -7,6 +7,7 @@
 #include "changes/executor/passwords.h"
 #include "kube/changes.h"
 #include "kube/reads.h"
+#include "redis/info_fields.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -27,12 +28,11 @@ std::string key_path(const std::string& key) {
 Result<void> patch_secret(kube::Client& client, const kube::SecretObject& secret, std::vector<kube::PatchOp> ops) {
     // Fail if the Secret has changed since it was read.
     ops.insert(ops.begin(), {"test", "/metadata/resourceVersion", kube::json_text(secret.meta.resource_version)});
-    const auto patched = kube::guarded_patch(client, kube::resource::secrets, secret.meta.ns, secret.meta.name, ops,
-                                             Deadline::after(password_request_timeout));
+    auto patched = kube::guarded_patch(client, kube::resource::secrets, secret.meta.ns, secret.meta.name, ops,
+                                       Deadline::after(password_request_timeout));
     if (patched) return {};
-    Error error = patched.error();
-    if (error.reason == kube::unknown_outcome) error.reason = uncertain;
-    return fail(std::move(error));
+    if (patched.error().reason == kube::unknown_outcome) patched.error().reason = uncertain;
+    return fail(std::move(patched).error());
 }
 
 }  // namespace
@@ -47,7 +47,8 @@ Result<Secret> new_password_from(const std::string& from) {
     const std::string where = from == "-" ? "stdin" : from;
     if (text.empty()) return fail(ErrorCode::usage, fmt::format("{} contains no password", where));
     if (text.find_first_of(std::string_view("\n\r\0", 3)) != text.npos)
-        return fail(ErrorCode::usage, fmt::format("{} has more than one line", where), "a password is one line");
+        return fail(ErrorCode::usage, fmt::format("{} has more than one line", where),
+                    "a password must be a single line");
     return Secret(std::move(text));
 }
 
@@ -62,7 +63,7 @@ Result<Secret> LiveInstanceClient::password(const PasswordAt& at) {
         TRY_ASSIGN(const auto replies, ask_one({at.node, {{"CONFIG", "GET", at.setting}}}, password_request_timeout));
         const redis::Value& reply = replies.front();
         if (reply.is_error()) return fail(redis::reply_error(reply, "CONFIG GET"));
-        return Secret(reply.elements.size() == 2 ? reply.elements[1].text : "");
+        return Secret(redis::config_get_value(reply));
     }
     if (!at.node.empty()) {
         TRY_ASSIGN(const std::optional<redis::Login> credentials, login(at.node));
@@ -70,7 +71,7 @@ Result<Secret> LiveInstanceClient::password(const PasswordAt& at) {
     }
     if (!at.file.empty()) {
         if (!std::filesystem::exists(at.file))
-            return fail(ErrorCode::not_found, fmt::format("there is no file {}", at.file));
+            return fail(ErrorCode::not_found, fmt::format("file {} does not exist", at.file));
         return new_password_from(at.file);
     }
     TRY_ASSIGN(const kube::SecretObject secret, read_secret(at.secret));
