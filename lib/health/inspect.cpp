@@ -21,6 +21,8 @@ using redis::Request;
 using redis::Value;
 
 constexpr Millis inspection_round_timeout{3'000}, write_rate_interval{250};
+// A replica that cannot create the file for a full resync blocks for 5 s at each attempt.
+constexpr Millis stalled_replica_timeout{7'000};
 
 std::vector<Request> inspection_requests(const fleet::Node& node) {
     const auto of_server = [&](Request request) {
@@ -87,8 +89,9 @@ class Inspector {
   private:
     Inspection& of(const fleet::Node& node) { return facts_.inspections.at(node.name); }
 
-    Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls) {
-        std::vector<fleet::Outcome> outcomes = context_.fleet().exec(calls, Deadline::after(inspection_round_timeout));
+    Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls,
+                                            Millis timeout = inspection_round_timeout) {
+        std::vector<fleet::Outcome> outcomes = context_.fleet().exec(calls, Deadline::after(timeout));
         for (const fleet::Outcome& outcome : outcomes)
             if (!outcome.replies && outcome.replies.error().code == ErrorCode::interrupted)
                 return fail(outcome.replies.error());
@@ -100,17 +103,23 @@ class Inspector {
         return surveyed != nullptr && !surveyed->view;
     }
 
+    bool may_stall(const fleet::Node& node) const {
+        const std::optional<size_t> i = facts_.index_of(node.name);
+        return i && facts_.picture.nodes[*i].view && facts_.picture.nodes[*i].view->link_up == false;
+    }
+
     Result<void> read_processes() {
         std::vector<fleet::Call> calls;
         const auto add = [&](const std::vector<fleet::Node>& nodes, const auto& states) {
             for (size_t i = 0; i < nodes.size(); i++)
-                if (states[i].view && !fell_silent(nodes[i]))
+                if (states[i].view && (!fell_silent(nodes[i]) || may_stall(nodes[i])))
                     calls.push_back({&nodes[i], inspection_requests(nodes[i])});
         };
         add(facts_.instance.nodes, facts_.picture.nodes);
         add(facts_.instance.sentinels, facts_.picture.sentinels);
+        const bool stalls = std::ranges::any_of(calls, [&](const fleet::Call& call) { return may_stall(*call.node); });
         first_read_ = SteadyClock::now();
-        TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));
+        TRY_ASSIGN(const auto outcomes, ask(calls, stalls ? stalled_replica_timeout : inspection_round_timeout));
         for (size_t i = 0; i < calls.size(); i++)
             if (Result<Inspection> found = outcomes[i].replies.and_then(read_inspection)) {
                 facts_.inspections.emplace(calls[i].node->name, std::move(*found));

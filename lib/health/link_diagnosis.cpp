@@ -63,6 +63,19 @@ constexpr std::array link_settings{
     "tls-ciphersuites",         "tls-protocols",    "tls-client-cert-file", "repl-timeout",     "repl-diskless-load",
     "repl-diskless-sync-delay", "dbfilename"};
 
+// A replica that cannot create its temporary file drops each full resync before the transfer starts (redis
+// src/replication.c syncWithMaster). Its own statistics do not count that, so this is only a lead.
+void add_directory_lead(const InspectedLink& at, LinkFault& fault) {
+    const redis::NodeView& replica = *at.link.from.redis->view;
+    const std::string mode = at.from.setting("repl-diskless-load"), directory = printable(at.from.setting("dir"));
+    const bool uses_disk = mode == "disabled" || (mode == "on-empty-db" && redis::count_keys(at.from.info) > 0);
+    if (!uses_disk || directory.empty() || replica.sync_in_progress == true || replica.loading == true) return;
+    fault.why +=
+        fmt::format("; {} is not receiving one, so its dir {} may not be writable", at.link.from.name(), directory);
+    fault.fix += fmt::format("\nif the log shows \"Opening the temp file\": make {} writable on {}", directory,
+                             at.link.from.name());
+}
+
 LinkFault unknown_fault(const InspectedLink& at) {
     const Link& link = at.link;
     LinkFault fault{Layer::unknown,
@@ -70,8 +83,10 @@ LinkFault unknown_fault(const InspectedLink& at) {
                     {},
                     "settings and statistics do not show the cause",
                     at.hints.read_log(*link.from.node, at.from.setting("logfile"))};
-    if (link.is_replication() && repeats_full_resyncs(at))
+    if (link.is_replication() && repeats_full_resyncs(at)) {
         fault.why += fmt::format("; {} has started {} full resyncs", link.to.name(), *at.to.counter("sync_full"));
+        add_directory_lead(at, fault);
+    }
     if (!link.is_replication() && at.to.certificate) {
         fault.why += "; a Sentinel does not show its tls-replication and tls-ca-cert-file";
         if (redis::has_flag(link.from.sentinel->master->flags, "s_down"))

@@ -102,8 +102,9 @@ std::optional<LinkFault> timing_fault(const InspectedLink& at) {
             Layer::timing, at.link.to.name(), "rdb-key-save-delay",
             fmt::format("rdb-key-save-delay makes a full resync from {} take {} s", at.link.to.name(),
                         micros / 1'000'000),
-            set_on(at.hints, *at.link.to.node, "rdb-key-save-delay", "0") + "\n" +
-                at.hints.command("exec", "--node", at.link.to.name(), "--", "CLIENT", "KILL", "TYPE", "replica")};
+            // No command of Redis ends a save. After any other signal the server counts it as failed (MISCONF).
+            fmt::format("{}\na running save keeps the old delay, so send SIGUSR1 to the child process of {}",
+                        set_on(at.hints, *at.link.to.node, "rdb-key-save-delay", "0"), at.link.to.name())};
     const auto timeout = at.from.number("repl-timeout"), period = at.to.number("repl-ping-replica-period");
     if (!timeout || !period || *timeout > *period) return std::nullopt;
     const bool period_is_long = *period > default_period && *timeout > default_period;

@@ -4,7 +4,8 @@
 #include "health/link_layers.h"
 #include "topology/addresses.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <ctime>
@@ -15,6 +16,25 @@ namespace {
 
 std::string announce_setting(const LinkEnd& end, std::string_view part) {
     return fmt::format("{}announce-{}", end.sentinel != nullptr ? "" : "replica-", part);
+}
+
+// Sentinels that are given their master's address as that of a replica keep making the master a replica of itself.
+// Only a reset removes the entry, and `sentinel reset` refuses while the master is unstable.
+std::string forget_master_as_replica(const InspectedLink& at, const std::string& host, int64_t port) {
+    std::vector<std::string> sentinels;
+    const topology::SentinelPicture* misled = nullptr;
+    for (const topology::SentinelPicture& one : at.facts.picture.sentinels) {
+        if (one.master_node.empty() || one.master_node == at.link.to.name() || one.master->port != port ||
+            topology::plain_host(one.master->host) != topology::plain_host(host))
+            continue;
+        sentinels.push_back(one.name);
+        misled = &one;
+    }
+    if (misled == nullptr || at.link.to.redis == nullptr) return {};
+    return fmt::format(
+        "\nthe Sentinels list the master as its own replica, so send \"SENTINEL RESET {}\" to {}"
+        "\nthen, if {} replicates from itself, send it \"REPLICAOF NO ONE\"",
+        printable(misled->master->name), fmt::join(sentinels, ", "), misled->master_node);
 }
 
 std::string stop_announcing(const InspectedLink& at, const std::string& setting) {
@@ -66,7 +86,8 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     return LinkFault{
         Layer::address, link.to.name(), setting,
         fmt::format("{} has {} {}, and {}", link.to.name(), setting, printable(at.to.setting(setting)), effect),
-        stop_announcing(at, setting)};
+        stop_announcing(at, setting) + forget_master_as_replica(at, other_ip ? ip : link.to.node->address.host,
+                                                                other_port ? port : link.to.node->address.port)};
 }
 
 // Such a server answers redisctl only through a tunnel or on its own machine.

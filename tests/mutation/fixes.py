@@ -1,15 +1,21 @@
-"""Carries out the fix that a hint prints: redisctl commands, and these three forms in words.
+"""Carries out the fix that a hint prints: redisctl commands, and these forms in words.
 
     set "DIRECTIVE VALUE", … in FILE on NODE, and restart it
     remove "DIRECTIVE…" from FILE on NODE, and restart it       removes the lines that start with these words
     make PATH writable on NODE                                  exactly this file or directory
+    send "COMMAND" to NODE, NODE…                               for what `redisctl exec` refuses
+    if NODE replicates from itself, send it "COMMAND"
+    send SIGUSR1 to the child process of NODE                   the fork that saves, if there is one
 
 NODE is HOST:PORT. FILE is the path of the node's config file, or its base name (redis.conf, sentinel.conf) for a node that cannot be asked.
 PASSWORD and `--value-file FILE` stand for the correct password of the login concerned, `--to-password-file FILE` for the one that a mutation has set.
 """
+import contextlib
 import functools
+import os
 import re
 import shlex
+import signal
 import stat
 from pathlib import Path
 
@@ -25,8 +31,11 @@ NODE = r"(?P<node>[\w.]+:\d+)"
 SET = re.compile(rf'\bset "(?P<directive>[^\n]+?)" in (?P<file>\S+) on {NODE}, and restart it')
 REMOVE = re.compile(rf'\bremove "(?P<directive>[^\n]+?)" from (?P<file>\S+) on {NODE}, and restart it')
 MAKE_WRITABLE = re.compile(rf"\bmake (?P<path>\S+) writable on {NODE}")
+SEND = re.compile(r'\bsend "(?P<command>[^"\n]+)" to (?P<nodes>[\w.]+:\d+(?:, [\w.]+:\d+)*)')
+SEND_IF_OWN_REPLICA = re.compile(rf'\bif {NODE} replicates from itself, send it "(?P<command>[^"\n]+)"')
+STOP_CHILD = re.compile(rf"\bsend SIGUSR1 to the child process of {NODE}")
 # hints.COMMAND ends a command at an unquoted | or >, as a shell does. A rule such as +config|rewrite or >PASSWORD has to be quoted.
-PATTERNS = (SET, REMOVE, MAKE_WRITABLE, COMMAND)
+PATTERNS = (SET, REMOVE, MAKE_WRITABLE, SEND, SEND_IF_OWN_REPLICA, STOP_CHILD, COMMAND)
 
 
 def steps_in(hint: str) -> list[re.Match]:
@@ -104,11 +113,28 @@ def make_writable(system: System, step: re.Match) -> None:
     path.chmod(path.stat().st_mode | stat.S_IWUSR)
 
 
+def send(system: System, step: re.Match) -> None:
+    for address in step["nodes"].split(", "):
+        node_named(system, address).command(*step["command"].split())
+
+
+def send_if_own_replica(system: System, step: re.Match) -> None:
+    node = node_named(system, step["node"])
+    if node.info("replication").get("master_port") == str(node.port):
+        node.command(*step["command"].split())
+
+
+def stop_child(system: System, step: re.Match) -> None:
+    for pid in node_named(system, step["node"]).children():
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGUSR1)
+
+
 def carry_out(system: System, step: re.Match) -> None:
     """Raises NotMet if the step cannot be done as printed."""
     if step.re is COMMAND:
         run_command(system, step[2])
-    elif step.re is MAKE_WRITABLE:
-        make_writable(system, step)
-    else:
-        edit_and_restart(system, step)
+        return
+    actions = {SET: edit_and_restart, REMOVE: edit_and_restart, MAKE_WRITABLE: make_writable, SEND: send, SEND_IF_OWN_REPLICA: send_if_own_replica,
+               STOP_CHILD: stop_child}
+    actions[step.re](system, step)

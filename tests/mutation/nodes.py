@@ -90,6 +90,15 @@ class Node:
             self.process.wait()
         self.disconnect()
 
+    def children(self) -> list[int]:
+        """The process ids of its forks."""
+        found = []
+        for status in Path("/proc").glob("[0-9]*/status"):
+            with contextlib.suppress(OSError):
+                if f"\nPPid:\t{self.process.pid}\n" in status.read_text(errors="replace"):
+                    found.append(int(status.parent.name))
+        return found
+
     def close(self) -> None:
         self.kill()
         for reservation in self.reservations:

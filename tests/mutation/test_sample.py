@@ -2,7 +2,6 @@
 import os
 import random
 import unittest
-from pathlib import Path
 
 from cases import add_test
 from table import CONTROLS, MUTATIONS
@@ -11,7 +10,6 @@ from versions import INSTALLED
 AT_ONCE = 3
 SAMPLE_SIZE = 12
 SEED = os.environ.get("REDISCTL_MUTATION_SEED", "1")
-KNOWN_GAPS = {line.partition(":")[0] for line in Path(__file__).with_name("known_gaps.txt").read_text().splitlines()}
 
 
 class Controls(unittest.TestCase):
@@ -29,5 +27,5 @@ def rank(mutation):
 
 for control in CONTROLS:
     add_test(Controls, control, INSTALLED)
-for mutation in sorted((each for each in MUTATIONS if each.since == "7.0" and each.id not in KNOWN_GAPS), key=rank)[:SAMPLE_SIZE]:
+for mutation in sorted((each for each in MUTATIONS if each.since == "7.0"), key=rank)[:SAMPLE_SIZE]:
     add_test(Sample, mutation, INSTALLED)

@@ -96,3 +96,34 @@ TEST_CASE("A certificate that is only for servers fails when a replica presents 
     it.of("redis-0").settings["tls-auth-clients"] = "no";
     CHECK(it.fault().layer == Layer::unknown);
 }
+
+TEST_CASE("Full resyncs that never reach the transfer make the replica's directory a lead") {
+    LinkDown it;
+    it.of("redis-1").settings.insert({{"dir", "/data"}, {"repl-diskless-load", "disabled"}});
+    CHECK(it.fault().fix.find("writable") == std::string::npos);
+    it.of("redis-0").info["sync_full"] = "9";
+    CHECK(it.fault().layer == Layer::unknown);
+    CHECK(it.fault().why.ends_with("its dir /data may not be writable"));
+    CHECK(it.fault().fix.ends_with("make /data writable on redis-1"));
+    it.of("redis-1").settings["repl-diskless-load"] = "swapdb";
+    CHECK(it.fault().fix.find("writable") == std::string::npos);
+}
+
+TEST_CASE("The fix of rdb-key-save-delay also ends the running save") {
+    LinkDown it;
+    it.of("redis-0").settings["rdb-key-save-delay"] = "60000000";
+    it.of("redis-0").info["db0"] = "keys=10,expires=0,avg_ttl=0";
+    CHECK(it.fault().fix.ends_with("send SIGUSR1 to the child process of redis-0"));
+}
+
+TEST_CASE("The Sentinels have to forget a replica that announced the master's address") {
+    FactsWorld it(bitnami_sentinel(3));
+    health::Inspection& replica = it.facts.inspections.at("redis-node-1");
+    replica.announced = health::AnnouncedAddress::other_process;
+    replica.settings["replica-announce-ip"] = "10.9.9.9";
+    const auto fix = [&] { return health::faulty_links(it.facts).at(0).fault.fix; };
+    CHECK(fix().find("SENTINEL RESET") == std::string::npos);
+    replica.settings["replica-announce-ip"] = it.facts.instance.nodes[0].address.host;
+    CHECK(fix().find(R"(send "SENTINEL RESET mymaster" to redis-node-0/sentinel, )") != std::string::npos);
+    CHECK(fix().ends_with(R"(if redis-node-0 replicates from itself, send it "REPLICAOF NO ONE")"));
+}
