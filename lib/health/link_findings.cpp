@@ -41,6 +41,18 @@ bool explain_lockout(const failover::Facts& facts, const std::vector<LinkFault>&
     return finding.code.starts_with("NODE_");
 }
 
+// The log of the process that the finding is about, or else of a Sentinel.
+std::string log_to_read(const failover::Facts& facts, const Finding& finding) {
+    const topology::Findings hints(facts.instance, facts.picture);
+    for (const auto* nodes : {&facts.instance.sentinels, &facts.instance.nodes})
+        for (const fleet::Node& node : *nodes) {
+            if (!finding.node.empty() && node.name != finding.node) continue;
+            const Inspection* inspection = facts.inspection_of(node.name);
+            return hints.read_log(node, inspection != nullptr ? inspection->setting("logfile") : "");
+        }
+    return "read the logs of the nodes";
+}
+
 std::string effect_of(const Link& link) {
     const std::string &from = link.from.name(), to = link.to.node != nullptr ? link.to.name() : link.host;
     if (link.state == LinkState::standby) return fmt::format("after a failover {} could not follow {}", from, to);
@@ -89,7 +101,7 @@ void explain_link_findings(const failover::Facts& facts, const std::vector<Fault
         if (fixes.empty() && !asks_for_diagnosis) continue;
         if (!causes.empty() && (own || asks_for_diagnosis))
             finding.message += fmt::format(": {}", fmt::join(causes, "; "));
-        finding.hint = fmt::format("{}", fmt::join(fixes, "\n"));
+        finding.hint = fixes.empty() ? log_to_read(facts, finding) : fmt::format("{}", fmt::join(fixes, "\n"));
         finding.hint_command.clear();
     }
 }

@@ -1,4 +1,5 @@
 #include "base/sha256.h"
+#include "health/link_findings.h"
 #include "health/links.h"
 #include "tests/unit/healthy_facts.h"
 
@@ -126,4 +127,11 @@ TEST_CASE("The Sentinels have to forget a replica that announced the master's ad
     replica.settings["replica-announce-ip"] = it.facts.instance.nodes[0].address.host;
     CHECK(fix().find(R"(send "SENTINEL RESET mymaster" to redis-node-0/sentinel, )") != std::string::npos);
     CHECK(fix().ends_with(R"(if redis-node-0 replicates from itself, send it "REPLICAOF NO ONE")"));
+}
+
+TEST_CASE("A finding that no fault explains names the log to read") {
+    const LinkDown it;
+    std::vector<Finding> findings{*finding(it.facts.picture, "REPLICA_LINK_DOWN")};
+    health::explain_link_findings(it.facts, {}, findings);
+    CHECK(findings.front().hint.starts_with("kubectl logs -n default redis-1"));
 }
