@@ -154,6 +154,16 @@ std::string_view env_value(const kube::Container& container, std::string_view na
     return {};
 }
 
+const kube::VolumeMount* mount_of(const kube::Container& container, std::string_view inside) {
+    const auto with_slash = [](std::string_view path) { return std::string(path) + (path.ends_with('/') ? "" : "/"); };
+    const kube::VolumeMount* found = nullptr;
+    for (const kube::VolumeMount& mount : container.mounts)
+        if (with_slash(inside).starts_with(with_slash(mount.path)) &&
+            (found == nullptr || mount.path.size() > found->path.size()))
+            found = &mount;
+    return found;
+}
+
 bool counts(const kube::Pod& pod) {
     if (pod.meta.terminating || pod.phase == "Succeeded") return false;
     if (pod.meta.annotations.count("helm.sh/hook") != 0) return false;
@@ -176,6 +186,26 @@ std::vector<Process> processes(const kube::Pod& pod) {
         return a.kind == NodeKind::redis && b.kind != NodeKind::redis;
     });
     return out;
+}
+
+bool loses_rewritten_config(const kube::Pod& pod, std::string_view config_file) {
+    const std::vector<Process> servers = processes(pod);
+    if (servers.empty() || config_file.empty()) return false;
+    const kube::Container& container = *servers.front().container;
+    if (const kube::VolumeMount* mount = mount_of(container, config_file)) {
+        const auto volume = std::ranges::find(pod.volumes, mount->volume, &kube::Volume::name);
+        if (volume != pod.volumes.end() && is_one_of(volume->type, {"configMap", "secret", "projected", "downwardAPI"}))
+            return true;
+    }
+    const Words list = words(container);
+    // A script with a condition may do these things only at the first start, or only on some pods.
+    const auto branches = [](const std::string& text) { return contains(text, "||"); };
+    if (runs(list, {"if", "case", "test", "[", "[["}) || std::ranges::any_of(container.command, branches) ||
+        std::ranges::any_of(container.args, branches))
+        return false;
+    for (size_t i = 2; i < list.size(); i++)
+        if (list[i] == config_file && (list[i - 1] == ">" || list[i - 2] == "cp")) return true;
+    return has(list, "--replicaof") || has(list, "--slaveof");
 }
 
 uint16_t listening_port(const Process& process, bool tls) {

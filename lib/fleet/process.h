@@ -35,6 +35,15 @@ std::string_view option(const std::vector<std::string_view>& words, std::string_
 // The literal value of an environment variable; empty when absent or not literal.
 std::string_view env_value(const kube::Container& container, std::string_view name);
 
+// The innermost mount that contains the path; nullptr: it is in the container's own file system.
+const kube::VolumeMount* mount_of(const kube::Container& container, std::string_view inside);
+
+// Whether the pod shows that a restarted server does not take its role from what CONFIG REWRITE writes to
+// `config_file`: the volume is read-only, or the start command always replaces the file or sets the role. An emptyDir
+// and an init container do not count, because the file survives a restart of the container. Neither does a path outside
+// the mounts, which may be a symbolic link.
+bool loses_rewritten_config(const kube::Pod& pod, std::string_view config_file);
+
 // Where the process listens: arguments, then environment, then container ports, then 6379 or 26379. With `tls` the TLS
 // port.
 uint16_t listening_port(const Process& process, bool tls);

@@ -126,7 +126,7 @@ void about_config_file(topology::Findings& out, const failover::Facts& facts, co
                        const Inspection& found) {
     const std::string path = printable(redis::text_of(found.info, "config_file"));
     const int64_t failed = redis::statistic_of(found.info, "cmdstat_config|rewrite", "failed_calls");
-    if (path.empty() || failed == 0 || !facts.picture.traits().config_stays) return;
+    if (path.empty() || failed == 0 || !facts.picture.config_stays()) return;
     const bool never = failed == redis::statistic_of(found.info, "cmdstat_config|rewrite", "calls");
     out.add(never ? Severity::warning : Severity::info, "CONFIG_NOT_SAVED", node.name,
             fmt::format("CONFIG REWRITE has failed {} on {}: a restart undoes a failover that is not saved in its "

@@ -28,16 +28,6 @@ std::string container_of(const kube::Pod& pod, const fleet::Node& node) {
     return container;
 }
 
-const kube::VolumeMount* mount_of(const kube::Container& container, std::string_view directory) {
-    const auto with_slash = [](std::string_view path) { return std::string(path) + (path.ends_with('/') ? "" : "/"); };
-    const kube::VolumeMount* found = nullptr;
-    for (const kube::VolumeMount& mount : container.mounts)
-        if (with_slash(directory).starts_with(with_slash(mount.path)) &&
-            (found == nullptr || mount.path.size() > found->path.size()))
-            found = &mount;
-    return found;
-}
-
 std::vector<std::string> container_names(const kube::Pod& pod) {
     std::vector<std::string> names;
     for (const kube::Container& one : pod.containers) names.push_back(one.name);

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "fleet/node.h"
+#include "fleet/process.h"
 #include "kube/objects.h"
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace redisctl {
@@ -19,8 +19,7 @@ std::vector<const kube::Pod*> pods_running(const fleet::Instance& instance, cons
 // none.
 std::string container_of(const kube::Pod& pod, const fleet::Node& node);
 
-// The innermost mount that contains this directory; nullptr: it is in the container's own file system.
-const kube::VolumeMount* mount_of(const kube::Container& container, std::string_view directory);
+using fleet::mount_of;
 
 // All of them, those that run first and only once last.
 std::vector<std::string> container_names(const kube::Pod& pod);

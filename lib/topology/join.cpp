@@ -97,6 +97,7 @@ Picture join(const fleet::Instance& instance, const Answers& answers, const std:
                                           : System{system_override, {"--system " + system_override}};
     picture.system = std::move(system.name);
     picture.evidence = std::move(system.evidence);
+    picture.loses_config = loses_config(instance, picture);
     picture.witnesses = hear_witnesses(picture, instance, book, graph);
     if (picture.traits().roles_by != RolesBy::a_cluster && picture.traits().roles_by != RolesBy::chance)
         picture.master = agreed_master(picture, graph);

@@ -71,7 +71,10 @@ struct Picture {
     std::vector<SentinelPicture> sentinels;
     std::vector<ServicePicture> services;
     std::vector<Finding> findings;  // critical first
+    bool loses_config = false;      // observed, see loses_config() in system.h
 
+    // Whether a restarted server reads what CONFIG REWRITE has written.
+    bool config_stays() const { return traits().config_stays && !loses_config; }
     const SystemTraits& traits() const { return traits_of(system); }
     std::string full_name() const { return ns.empty() ? name : ns + "/" + name; }
 };

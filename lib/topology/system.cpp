@@ -1,6 +1,7 @@
 #include "topology/system.h"
 
 #include "fleet/grouping.h"
+#include "fleet/process.h"
 #include "topology/services.h"
 #include "topology/system_traits.h"
 
@@ -241,6 +242,19 @@ System recognise(const fleet::Instance& instance, const Picture& picture, const 
             system.evidence.push_back(*why);
         }
     return system;
+}
+
+bool loses_config(const fleet::Instance& instance, const Picture& picture) {
+    if (!picture.traits().is_unknown_chart) return false;
+    bool observed = false;
+    for (const NodePicture& node : picture.nodes) {
+        if (!node.view || node.view->config_file.empty()) continue;
+        // Only the first server of a pod is named after it.
+        const kube::Pod* pod = kube::pod_named(instance.pods, node.name);
+        if (pod == nullptr || !fleet::loses_rewritten_config(*pod, node.view->config_file)) return false;
+        observed = true;
+    }
+    return observed;
 }
 
 bool decided_elsewhere(std::string_view system) {

@@ -20,6 +20,10 @@ struct System {
 // found here.
 System recognise(const fleet::Instance& instance, const Picture& picture, const Graph& graph);
 
+// For pods of an unknown chart: whether every server that has a configuration file ignores at its next start what
+// CONFIG REWRITE has written there.
+bool loses_config(const fleet::Instance& instance, const Picture& picture);
+
 // Somebody else decides there who follows whom: a Sentinel, an operator, or nobody, because no node was ever meant to
 // follow another. What changes roles there fights with them.
 bool decided_elsewhere(std::string_view system);

@@ -14,9 +14,9 @@ constexpr std::string_view sb_password = "--set-file redis.password=FILE";
 // A new one has a row in docs/systems.md too.
 const std::vector<SystemTraits>& known_systems() {
     static const std::vector<SystemTraits> all = {
-        {.name = "standalone"},
-        {.name = "generic"},
-        {.name = "sentinel", .roles_by = RolesBy::sentinels},
+        {.name = "standalone", .is_unknown_chart = true},
+        {.name = "generic", .is_unknown_chart = true},
+        {.name = "sentinel", .roles_by = RolesBy::sentinels, .is_unknown_chart = true},
         {.name = "fixed-master", .home = Home::first_pod, .config_stays = false, .follows_names = true},
         {.name = "bitnami-standalone", .password_values = bitnami_password, .password_value = "auth.password"},
         // Its start scripts give out the roles by the pod's component, whatever the file says.

@@ -23,7 +23,8 @@ struct SystemTraits {
     std::string_view name;  // as documents have it, and --system
     RolesBy roles_by = RolesBy::nobody;
     Home home = Home::none;
-    bool config_stays = true;            // what CONFIG REWRITE writes is read by the next start of the pod
+    bool is_unknown_chart = false;       // so its pods are examined for what a chart's row would say
+    bool config_stays = true;            // by the chart alone; ask Picture::config_stays()
     bool follows_names = false;          // replicas are told to follow a DNS name
     bool master_outside = false;         // all of its nodes follow one that it does not own, and are to
     std::string_view password_values{};  // how Helm makes the chart ask for a password

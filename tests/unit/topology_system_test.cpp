@@ -171,3 +171,36 @@ TEST_CASE("A Redis Cluster is named and not judged") {
     CHECK(picture.master == "");
     CHECK(picture.health == topology::Health::degraded);
 }
+
+TEST_CASE("Whether a rewritten configuration file is read again is observed where the chart is unknown") {
+    const auto stays = [](fleet::Listed listed, const std::string& volume_type, const std::string& script) {
+        for (kube::Pod& pod : listed.pods) {
+            if (pod.meta.name.find("sentinel") != std::string::npos) continue;
+            pod.volumes = {{.name = "config",
+                            .secret_name = {},
+                            .secret_items = {},
+                            .config_map = {},
+                            .pvc = {},
+                            .type = volume_type}};
+            pod.containers.front().mounts = {{"config", "/conf", ""}};
+            pod.containers.front().command = {"sh", "-c", script};
+            pod.containers.front().args = {};
+        }
+        World world(std::move(listed));
+        for (auto& view : world.answers().nodes) view->config_file = "/conf/redis.conf";
+        return world.look(world.instance().sentinels.empty() ? "generic" : "").config_stays();
+    };
+    const std::string start = "redis-server /conf/redis.conf", copy = "cp /seed.conf /conf/redis.conf; ";
+    CHECK(stays(sb_replica(), "persistentVolumeClaim", start));
+    CHECK(stays(sb_replica(), "emptyDir", start));
+    CHECK_FALSE(stays(sb_replica(), "configMap", start));
+    CHECK_FALSE(stays(sb_replica(), "persistentVolumeClaim", start + " --replicaof db 6379"));
+    CHECK_FALSE(stays(sb_replica(), "persistentVolumeClaim", copy + start));
+    CHECK(stays(sb_replica(), "persistentVolumeClaim", "[ -f /conf/redis.conf ] || " + copy + start));
+    CHECK(stays(bitnami_sentinel(3), "configMap", start));
+
+    CHECK_FALSE(World(sb_replica()).look().config_stays());
+    World hosts({{"10.0.0.1", 6379}, {"10.0.0.2", 6379}});
+    for (auto& view : hosts.answers().nodes) view->config_file = "/etc/redis/redis.conf";
+    CHECK(hosts.look().config_stays());
+}
