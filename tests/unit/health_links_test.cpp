@@ -122,7 +122,11 @@ TEST_CASE("The Sentinels have to forget a replica that announced the master's ad
     health::Inspection& replica = it.facts.inspections.at("redis-node-1");
     replica.announced = health::AnnouncedAddress::other_process;
     replica.settings["replica-announce-ip"] = "10.9.9.9";
-    const auto fix = [&] { return health::faulty_links(it.facts).at(0).fault.fix; };
+    const auto fix = [&] {
+        for (const auto& [link, fault] : health::faulty_links(it.facts))
+            if (fault.setting == "replica-announce-ip") return fault.fix;
+        return std::string();
+    };
     CHECK(fix().find("SENTINEL RESET") == std::string::npos);
     replica.settings["replica-announce-ip"] = it.facts.instance.nodes[0].address.host;
     CHECK(fix().find(R"(send "SENTINEL RESET mymaster" to redis-node-0/sentinel, )") != std::string::npos);

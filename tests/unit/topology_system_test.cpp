@@ -175,13 +175,7 @@ TEST_CASE("A Redis Cluster is named and not judged") {
 TEST_CASE("Whether a rewritten configuration file is read again is observed where the chart is unknown") {
     const auto stays = [](fleet::Listed listed, const std::string& volume_type, const std::string& script) {
         for (kube::Pod& pod : listed.pods) {
-            if (pod.meta.name.find("sentinel") != std::string::npos) continue;
-            pod.volumes = {{.name = "config",
-                            .secret_name = {},
-                            .secret_items = {},
-                            .config_map = {},
-                            .pvc = {},
-                            .type = volume_type}};
+            pod.volumes = {{"config", {}, {}, {}, {}, volume_type}};
             pod.containers.front().mounts = {{"config", "/conf", ""}};
             pod.containers.front().command = {"sh", "-c", script};
             pod.containers.front().args = {};
