@@ -20,18 +20,13 @@ namespace {
 Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
     if (run.error().code == ErrorCode::interrupted) return run.error();
     const std::string address = net::to_string(node.address);
+    const auto timed_out = [](std::string message, std::string cause) {
+        return Error{ErrorCode::timeout, std::move(message), std::move(cause), "raise --timeout", {}};
+    };
     if (!link)
-        return {ErrorCode::timeout,
-                fmt::format("{} was not asked before the deadline", address),
-                "the nodes before it took too long",
-                "raise --timeout",
-                {}};
-    if (!link->connected())
-        return {ErrorCode::timeout,
-                fmt::format("no connection to {} before the deadline", address),
-                {},
-                "raise --timeout",
-                {}};
+        return timed_out(fmt::format("{} was not asked before the deadline", address),
+                         "the nodes before it took too long");
+    if (!link->connected()) return timed_out(fmt::format("no connection to {} before the deadline", address), {});
     return {ErrorCode::timeout, fmt::format("no answer from {} before the deadline", address),
             "connected, but the node does not answer: frozen, or busy with a long command",
             "raise --timeout, or look at the node's load", reasons::no_answer};
@@ -44,6 +39,34 @@ bool ask_follow_up(const Call& call, const Outcome& outcome, Link& link) {
     link.ask(requests, false);
     return true;
 }
+
+bool turned_away(const Outcome& outcome) {
+    if (!outcome.replies) return outcome.replies.error().code == ErrorCode::unauthenticated;
+    return !outcome.replies->empty() && outcome.replies->front().error_word() == "NOAUTH";
+}
+
+// Waits for a Secret, and for nothing else.
+class LoginWait final : public net::Task {
+  public:
+    LoginWait(const Node& node, Keyring& keyring, net::Loop& loop) : node_(node), keyring_(keyring), loop_(loop) {
+        loop_.add(*this);
+    }
+    ~LoginWait() override {
+        keyring_.forget(*this);
+        loop_.remove(*this);
+    }
+    void advance() override {
+        if (!login) login = keyring_.login(node_, *this);
+    }
+    net::Interest interest() const override { return {}; }
+
+    std::optional<Result<std::optional<redis::Login>>> login;
+
+  private:
+    const Node& node_;
+    Keyring& keyring_;
+    net::Loop& loop_;
+};
 
 }  // namespace
 
@@ -125,15 +148,6 @@ void Fleet::put_away(const Call& call, std::unique_ptr<Link> link) {
         idle_[node_key(*call.node)].push_back(std::move(link));
 }
 
-namespace {
-
-bool turned_away(const Outcome& outcome) {
-    if (!outcome.replies) return outcome.replies.error().code == ErrorCode::unauthenticated;
-    return !outcome.replies->empty() && outcome.replies->front().error_word() == "NOAUTH";
-}
-
-}  // namespace
-
 std::vector<Outcome> Fleet::exec(std::span<const Call> calls, Deadline deadline) {
     std::vector<Outcome> outcomes = exec_once(calls, deadline);
     for (;;) {
@@ -153,6 +167,14 @@ std::vector<Outcome> Fleet::exec(std::span<const Call> calls, Deadline deadline)
         std::vector<Outcome> later = exec_once(again, deadline);
         for (size_t i = 0; i < places.size(); i++) outcomes[places[i]] = std::move(later[i]);
     }
+}
+
+Result<std::vector<Outcome>> Fleet::exec_unless_interrupted(std::span<const Call> calls, Deadline deadline) {
+    std::vector<Outcome> outcomes = exec(calls, deadline);
+    for (const Outcome& outcome : outcomes)
+        if (!outcome.replies && outcome.replies.error().code == ErrorCode::interrupted)
+            return fail(outcome.replies.error());
+    return outcomes;
 }
 
 std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline deadline) {
@@ -211,33 +233,6 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
     }
     return result;
 }
-
-namespace {
-
-// Waits for a Secret, and for nothing else.
-class LoginWait final : public net::Task {
-  public:
-    LoginWait(const Node& node, Keyring& keyring, net::Loop& loop) : node_(node), keyring_(keyring), loop_(loop) {
-        loop_.add(*this);
-    }
-    ~LoginWait() override {
-        keyring_.forget(*this);
-        loop_.remove(*this);
-    }
-    void advance() override {
-        if (!login) login = keyring_.login(node_, *this);
-    }
-    net::Interest interest() const override { return {}; }
-
-    std::optional<Result<std::optional<redis::Login>>> login;
-
-  private:
-    const Node& node_;
-    Keyring& keyring_;
-    net::Loop& loop_;
-};
-
-}  // namespace
 
 Result<std::optional<redis::Login>> Fleet::login(const Node& node, Deadline deadline) {
     LoginWait wait(node, keyring_, dialer_.loop());

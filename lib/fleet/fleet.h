@@ -73,6 +73,9 @@ class Fleet {
     // is not running gives its own. After Ctrl-C the unfinished ones are `interrupted`.
     std::vector<Outcome> exec(std::span<const Call> calls, Deadline deadline);
 
+    // As exec(), but Ctrl-C is an error of the whole.
+    Result<std::vector<Outcome>> exec_unless_interrupted(std::span<const Call> calls, Deadline deadline);
+
     // How it logs in at this node; nullopt: without a password. Errors: those of a Secret that cannot be read, timeout,
     // interrupted.
     Result<std::optional<redis::Login>> login(const Node& node, Deadline deadline);

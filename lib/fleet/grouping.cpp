@@ -27,12 +27,6 @@ constexpr std::array own_labels = {"controller-revision-hash",
                                    "isMaster",
                                    "redisfailovers-role"};
 
-const kube::OwnerReference* controller(const kube::Pod& pod) {
-    for (const auto& owner : pod.meta.owners)
-        if (owner.controller) return &owner;
-    return nullptr;
-}
-
 bool same_label(const kube::Meta& a, const kube::Meta& b, std::string_view key) {
     return !kube::label(a, key).empty() && kube::label(a, key) == kube::label(b, key);
 }
@@ -91,13 +85,9 @@ std::set<std::string> named_masters(const Member& member) {
                 add(list[i + 1]);
             if (list[i] == "monitor" && i + 2 < list.size()) add(list[i + 2]);
         }
-        for (const auto& variable : process.container->env) {
-            std::string_view name = variable.name;
-            constexpr std::string_view suffix = "MASTER_HOST";
-            bool outside = name.find("EXTERNAL") != std::string_view::npos;
-            if (!outside && name.size() >= suffix.size() && name.substr(name.size() - suffix.size()) == suffix)
+        for (const auto& variable : process.container->env)
+            if (variable.name.ends_with("MASTER_HOST") && variable.name.find("EXTERNAL") == std::string::npos)
                 add(variable.value);
-        }
     }
     return out;
 }
@@ -234,13 +224,18 @@ void resolve_same_names(std::vector<Group>& groups) {
 
 }  // namespace
 
+const kube::OwnerReference* controller_of(const kube::Pod& pod) {
+    for (const auto& owner : pod.meta.owners)
+        if (owner.controller) return &owner;
+    return nullptr;
+}
+
 std::string workload(const kube::Pod& pod) {
-    const auto* owner = controller(pod);
+    const auto* owner = controller_of(pod);
     if (owner == nullptr || owner->kind == "Node") return pod.meta.name;
     if (owner->kind != "ReplicaSet") return owner->name;
     auto hash = "-" + kube::label(pod.meta, "pod-template-hash");
-    if (hash.size() > 1 && owner->name.size() > hash.size() &&
-        owner->name.compare(owner->name.size() - hash.size(), hash.size(), hash) == 0)
+    if (hash.size() > 1 && owner->name.size() > hash.size() && owner->name.ends_with(hash))
         return owner->name.substr(0, owner->name.size() - hash.size());
     return owner->name;  // a ReplicaSet without a Deployment
 }
@@ -248,18 +243,22 @@ std::string workload(const kube::Pod& pod) {
 std::string family(std::string_view workload) {
     for (std::string_view word : role_words) {
         if (workload == word) return {};
-        if (workload.size() > word.size() + 1 && workload.substr(workload.size() - word.size()) == word &&
-            workload[workload.size() - word.size() - 1] == '-')
+        if (workload.size() > word.size() + 1 && workload.ends_with("-" + std::string(word)))
             return std::string(workload.substr(0, workload.size() - word.size() - 1));
     }
     return std::string(workload);
 }
 
 bool selects(const kube::Labels& selector, const kube::Labels& labels) {
-    return !selector.empty() && std::all_of(selector.begin(), selector.end(), [&](const auto& wanted) {
+    return !selector.empty() && std::ranges::all_of(selector, [&](const auto& wanted) {
         auto it = labels.find(wanted.first);
         return it != labels.end() && it->second == wanted.second;
     });
+}
+
+bool is_chart(const kube::Pod& pod) {
+    const std::string chart = kube::label(pod.meta, "helm.sh/chart");
+    return chart.starts_with("redis-") || chart.starts_with("valkey-");
 }
 
 bool same_release(const kube::Meta& a, const kube::Meta& b) {

@@ -36,6 +36,9 @@ struct Group {
 // names.
 std::vector<Group> group_members(std::vector<Member> members, const std::vector<kube::Service>& services);
 
+// nullptr if no controller owns the pod.
+const kube::OwnerReference* controller_of(const kube::Pod& pod);
+
 // The StatefulSet, DaemonSet or Deployment that made the pod, else the pod's own name.
 std::string workload(const kube::Pod& pod);
 
@@ -45,6 +48,9 @@ std::string family(std::string_view workload);
 
 // Is every key of the selector a label with that value? An empty selector selects nothing.
 bool selects(const kube::Labels& selector, const kube::Labels& labels);
+
+// Whether a Helm chart called redis or valkey made the pod.
+bool is_chart(const kube::Pod& pod);
 
 // Whether two objects carry the label of one Helm release; and also the same application name within it.
 bool same_release(const kube::Meta& a, const kube::Meta& b);

@@ -88,7 +88,7 @@ void sort_nodes(std::vector<Node>& nodes) {
 }
 
 bool selects_any(const kube::Labels& selector, const std::vector<const kube::Pod*>& pods) {
-    return std::any_of(pods.begin(), pods.end(), [&](const auto* pod) { return selects(selector, pod->meta.labels); });
+    return std::ranges::any_of(pods, [&](const auto* pod) { return selects(selector, pod->meta.labels); });
 }
 
 // "redis-0" was made by StatefulSet "redis": its Service stays the system's while the pod is gone.
@@ -96,8 +96,8 @@ bool pinned_to(const kube::Labels& selector, const std::vector<const kube::Pod*>
     auto it = selector.find(kube::pod_name_label);
     if (it == selector.end()) return false;
     auto owner = it->second.substr(0, it->second.rfind('-'));
-    return std::any_of(pods.begin(), pods.end(),
-                       [&](const auto* pod) { return pod->meta.name == it->second || workload(*pod) == owner; });
+    return std::ranges::any_of(
+        pods, [&](const auto* pod) { return pod->meta.name == it->second || workload(*pod) == owner; });
 }
 
 bool would_select(const kube::Labels& selector, const std::vector<const kube::Pod*>& pods) {
@@ -131,8 +131,7 @@ void add_services(std::vector<Instance>& instances, const Listed& listed) {
         const auto& candidates = in_namespace[service.meta.ns];
         for (auto* test : {&selects_any, &would_select}) {
             for (auto* instance : candidates)
-                if (found.size() < candidates.size() && (*test)(service.selector, instance->pods))
-                    found.push_back(instance);
+                if (test(service.selector, instance->pods)) found.push_back(instance);
             if (!found.empty()) break;
         }
         if (found.empty() && !lead_somewhere.contains({service.meta.ns, service.meta.name}))

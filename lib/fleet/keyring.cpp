@@ -25,6 +25,24 @@ std::string_view password_within(std::string_view value) {
     return value.find('\n') == std::string_view::npos ? value : std::string_view();
 }
 
+// Reads the object that `access` names into `lookup`, which must not move meanwhile.
+template <class Lookup, class Parse>
+void start_fetch(Lookup& lookup, kube::Client& client, std::string_view api, const kube::Access& access, Parse parse) {
+    auto consume = [&lookup, parse](std::string_view body) -> Result<std::string> {
+        TRY_ASSIGN(lookup.object, parse(body));
+        return std::string();
+    };
+    lookup.fetch = std::make_unique<kube::Fetch>(
+        client, fmt::format("{}/namespaces/{}/{}/{}", api, access.ns, access.resource, access.name), access,
+        std::move(consume), nullptr);
+}
+
+// If the fetch has not ended, the task is woken when it does.
+bool must_wait(kube::Fetch& fetch, net::Task& waiter) {
+    if (!fetch.done()) fetch.wake_when_done(&waiter);
+    return !fetch.done();
+}
+
 }  // namespace
 
 Keyring::Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, GivenTls tls, kube::Client* others)
@@ -35,34 +53,9 @@ Keyring::Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, Gi
       tls_(std::move(tls)) {}
 
 Keyring::Lookup& Keyring::look_up(const Node& node, const std::string& name) {
-    const std::string& ns = node.ns;
-    const auto [found, is_new] = secrets_.try_emplace({client_of(node), ns, name});
-    Lookup& lookup = found->second;
-    if (is_new) {
-        auto consume = [&lookup](std::string_view body) -> Result<std::string> {
-            TRY_ASSIGN(lookup.object, kube::parse_secret(body));
-            return std::string();
-        };
-        lookup.fetch =
-            std::make_unique<kube::Fetch>(*client_of(node), fmt::format("/api/v1/namespaces/{}/secrets/{}", ns, name),
-                                          kube::Access{"get", "", "secrets", ns, name}, std::move(consume), nullptr);
-    }
-    return lookup;
-}
-
-Keyring::FailoverLookup& Keyring::look_up_failover(const Node& node, const std::string& name) {
-    const std::string& ns = node.ns;
-    const auto [found, is_new] = failovers_.try_emplace({client_of(node), ns, name});
-    FailoverLookup& lookup = found->second;
-    if (is_new) {
-        auto consume = [&lookup](std::string_view body) -> Result<std::string> {
-            TRY_ASSIGN(lookup.object, kube::parse_failover_spec(body));
-            return std::string();
-        };
-        lookup.fetch = std::make_unique<kube::Fetch>(
-            *client_of(node), fmt::format("/apis/databases.spotahome.com/v1/namespaces/{}/redisfailovers/{}", ns, name),
-            kube::Access{"get", "databases.spotahome.com", "redisfailovers", ns, name}, std::move(consume), nullptr);
-    }
+    Lookup& lookup = secrets_[{client_of(node), node.ns, name}];
+    if (!lookup.fetch)
+        start_fetch(lookup, *client_of(node), "/api/v1", {"get", "", "secrets", node.ns, name}, kube::parse_secret);
     return lookup;
 }
 
@@ -73,11 +66,12 @@ std::optional<std::optional<SecretRef>> Keyring::secret_for(const Node& node, ne
     if (named || !client_of(node) || failover == node.labels.end() || node.kind == NodeKind::sentinel ||
         !node.spelled_password.empty())
         return named;
-    FailoverLookup& lookup = look_up_failover(node, failover->second);
-    if (!lookup.fetch->done()) {
-        lookup.fetch->wake_when_done(&waiter);
-        return std::nullopt;
-    }
+    FailoverLookup& lookup = failovers_[{client_of(node), node.ns, failover->second}];
+    if (!lookup.fetch)
+        start_fetch(lookup, *client_of(node), "/apis/databases.spotahome.com/v1",
+                    {"get", "databases.spotahome.com", "redisfailovers", node.ns, failover->second},
+                    kube::parse_failover_spec);
+    if (must_wait(*lookup.fetch, waiter)) return std::nullopt;
     // A CR that cannot be read is no reason to give up: the node says whether it wants a password.
     if (lookup.fetch->result() && !lookup.object.auth_secret.empty())
         named = SecretRef{lookup.object.auth_secret, "password",
@@ -116,10 +110,7 @@ Keyring::PendingLogin Keyring::next_choice(const Node& node, Search& search, con
     std::optional<Error> unread;
     for (const SecretRef& ref : node.other_secrets) {
         kube::Fetch& fetch = *look_up(node, ref.name).fetch;
-        if (!fetch.done()) {
-            fetch.wake_when_done(&waiter);
-            return std::nullopt;
-        }
+        if (must_wait(fetch, waiter)) return std::nullopt;
         if (!unread && !fetch.result() && fetch.result().error().code != ErrorCode::not_found)
             unread = fetch.result().error();
     }
@@ -158,10 +149,7 @@ Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter)
     }
     for (const SecretRef& ref : places) {
         Lookup& lookup = look_up(node, ref.name);
-        if (!lookup.fetch->done()) {
-            lookup.fetch->wake_when_done(&waiter);
-            return std::nullopt;
-        }
+        if (must_wait(*lookup.fetch, waiter)) return std::nullopt;
         const Result<void>& read = lookup.fetch->result();
         const bool absent =
             (!read && read.error().code == ErrorCode::not_found) || (read && !lookup.object.data.contains(ref.key));
@@ -197,10 +185,7 @@ std::optional<Result<std::optional<net::TlsOptions>>> Keyring::tls(const Node& n
     if (!from_pod) return Answer(std::move(options));
 
     Lookup& lookup = look_up(node, node.tls.secret);
-    if (!lookup.fetch->done()) {
-        lookup.fetch->wake_when_done(&waiter);
-        return std::nullopt;
-    }
+    if (must_wait(*lookup.fetch, waiter)) return std::nullopt;
     TRY(lookup.fetch->result());
     const auto value = [&](const std::string& key) {
         const auto found = lookup.object.data.find(key);

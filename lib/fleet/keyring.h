@@ -61,14 +61,13 @@ class Keyring {
     std::string password_source(const Node& node) const;
 
   private:
-    struct Lookup {
-        kube::SecretObject object;
+    template <class Object>
+    struct Fetched {
+        Object object;
         std::unique_ptr<kube::Fetch> fetch;
     };
-    struct FailoverLookup {
-        kube::FailoverSpec object;
-        std::unique_ptr<kube::Fetch> fetch;
-    };
+    using Lookup = Fetched<kube::SecretObject>;
+    using FailoverLookup = Fetched<kube::FailoverSpec>;
     // The search for the password of a node that refused the first choice.
     struct Search {
         size_t refusals = 0;
@@ -87,7 +86,6 @@ class Keyring {
     // A pod to which plain hosts move: the flags are meant for those, and it names its own password and certificates.
     bool beside_hosts(const Node& node) const { return client_ == nullptr && !node.pod.empty(); }
     Lookup& look_up(const Node& node, const std::string& name);
-    FailoverLookup& look_up_failover(const Node& node, const std::string& name);
     // The Secret to read; nullopt while the CR that names it is under way, an empty one when none is named anywhere.
     std::optional<std::optional<SecretRef>> secret_for(const Node& node, net::Task& waiter);
     const GivenLogin& given(const Node& node) const { return node.kind == NodeKind::sentinel ? sentinel_ : redis_; }

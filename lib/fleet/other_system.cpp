@@ -35,8 +35,8 @@ void mark_as_other(Instance& instance, const std::string& place) {
 }
 
 bool is_other(const Instance& instance) {
-    const auto marked = [](const Node& node) { return node.of_other_system; };
-    return std::ranges::any_of(instance.nodes, marked) || std::ranges::any_of(instance.sentinels, marked);
+    return std::ranges::any_of(instance.nodes, &Node::of_other_system) ||
+           std::ranges::any_of(instance.sentinels, &Node::of_other_system);
 }
 
 }  // namespace redisctl::fleet

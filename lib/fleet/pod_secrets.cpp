@@ -18,15 +18,6 @@ constexpr std::array redis_passwords = {"REDIS_PASSWORD",          "VALKEY_PASSW
                                         "REDIS_REQUIREPASS",       "REDIS_AUTH"};
 constexpr std::array sentinel_passwords = {"REDIS_SENTINEL_PASSWORD", "VALKEY_SENTINEL_PASSWORD", "SENTINEL_PASSWORD"};
 
-bool starts_with(std::string_view text, std::string_view prefix) {
-    return text.substr(0, prefix.size()) == prefix;
-}
-
-bool is_chart(const kube::Pod& pod) {
-    auto chart = kube::label(pod.meta, "helm.sh/chart");
-    return starts_with(chart, "redis-") || starts_with(chart, "valkey-");
-}
-
 bool is_bitnami(const kube::Pod& pod, const kube::Container& container) {
     return container.image.find("bitnami") != std::string::npos ||
            (is_chart(pod) && !kube::label(pod.meta, "app.kubernetes.io/component").empty());
@@ -38,17 +29,9 @@ struct SecretKey {
 
 // The Secret and key that stand behind a file in the container; nullopt when the file comes from elsewhere.
 std::optional<SecretKey> behind_file(const kube::Pod& pod, const kube::Container& container, std::string_view file) {
-    const kube::VolumeMount* best = nullptr;
-    std::string_view rest;
-    for (const auto& mount : container.mounts) {
-        std::string_view path = mount.path;
-        while (path.size() > 1 && path.back() == '/') path.remove_suffix(1);
-        bool inside = starts_with(file, path) && (file.size() == path.size() || file[path.size()] == '/');
-        if (!inside || (best != nullptr && path.size() < best->path.size())) continue;
-        best = &mount;
-        rest = file.substr(path.size());
-    }
+    const kube::VolumeMount* best = file.empty() ? nullptr : mount_of(container, file);
     if (best == nullptr) return std::nullopt;
+    std::string_view rest = file.substr(std::min(file.size(), best->path.size()));
     while (!rest.empty() && rest.front() == '/') rest.remove_prefix(1);
     std::string inner = best->sub_path;
     if (!inner.empty() && !rest.empty()) inner += '/';
@@ -139,7 +122,7 @@ std::optional<SecretRef> from_env_from(const kube::Container& container) {
 // <fullname>/redis-password; the fullname is the workload's name, without Bitnami's -master, -replicas, -node.
 std::optional<SecretRef> from_chart(const kube::Pod& pod) {
     if (!is_chart(pod)) return std::nullopt;
-    bool valkey = starts_with(kube::label(pod.meta, "helm.sh/chart"), "valkey-");
+    bool valkey = kube::label(pod.meta, "helm.sh/chart").starts_with("valkey-");
     std::string word = valkey ? "valkey" : "redis";
     std::string fullname;
     if (auto owner = workload(pod); owner != pod.meta.name)
@@ -273,8 +256,8 @@ std::string acl_user_of(const Process& process) {
 TlsHint tls_of(const kube::Pod& pod, const Process& process) {
     auto list = words(*process.container);
     auto evidence = tls_evidence(process, list);
+    if (!evidence) return {};
     TlsHint hint;
-    if (!evidence) return hint;
     hint.enabled = true;
     hint.evidence = *evidence;
 
@@ -285,10 +268,7 @@ TlsHint tls_of(const kube::Pod& pod, const Process& process) {
     auto cert = locate("CERT_FILE", "--tls-cert-file", "--cert");
     auto key = locate("KEY_FILE", "--tls-key-file", "--key");
     // One Secret is named; the client certificate's decides, since a CA alone can be given by flag.
-    if (cert)
-        hint.secret = cert->name;
-    else if (ca)
-        hint.secret = ca->name;
+    if (cert || ca) hint.secret = (cert ? cert : ca)->name;
     if (cert) hint.cert_key = cert->key;
     if (ca && ca->name == hint.secret) hint.ca_key = ca->key;
     if (key && key->name == hint.secret) hint.key_key = key->key;

@@ -20,8 +20,7 @@ Error not_running(const kube::Pod& pod, const std::string& what, const Hint& com
 }
 
 const kube::ContainerStatus* status_of(const kube::Pod& pod, const std::string& container) {
-    auto it = std::find_if(pod.statuses.begin(), pod.statuses.end(),
-                           [&](const auto& status) { return status.name == container; });
+    const auto it = std::ranges::find(pod.statuses, container, &kube::ContainerStatus::name);
     return it == pod.statuses.end() ? nullptr : &*it;
 }
 

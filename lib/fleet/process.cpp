@@ -38,7 +38,7 @@ std::string_view image_name(std::string_view image) {
 }
 
 bool runs(const Words& list, std::initializer_list<std::string_view> programs) {
-    return std::any_of(list.begin(), list.end(), [&](auto word) { return is_one_of(base_name(word), programs); });
+    return std::ranges::any_of(list, [&](auto word) { return is_one_of(base_name(word), programs); });
 }
 
 // The first word that is a program of its own, behind shells and init wrappers.
@@ -79,10 +79,10 @@ std::optional<NodeKind> kind_by_name(const kube::Container& container) {
 
 std::optional<NodeKind> kind_by_port(const kube::Container& container) {
     const auto& ports = container.ports;
-    if (std::any_of(ports.begin(), ports.end(), is_sentinel_port)) return NodeKind::sentinel;
+    if (std::ranges::any_of(ports, is_sentinel_port)) return NodeKind::sentinel;
     // "client" is a redis port only beside a Redis image: many a program has a port of that name.
     bool redis_like = contains(image_name(container.image), "redis") || contains(image_name(container.image), "valkey");
-    if (std::any_of(ports.begin(), ports.end(), [&](const auto& port) {
+    if (std::ranges::any_of(ports, [&](const auto& port) {
             return is_redis_port(port) && (port.name != "client" || redis_like || port.port == 6379);
         }))
         return NodeKind::redis;

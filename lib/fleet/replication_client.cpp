@@ -66,13 +66,11 @@ Deadline ReplicationClient::deadline() const {
 
 void ReplicationClient::advance() {
     if (error_ || line_.in.size() >= most_unread_bytes) return;
-    if (Result<void> moved = move(); !moved) {
-        error_ = std::move(moved).error();
-        line_.close();
-    } else if (!line_.connected() && line_.connect_deadline().passed()) {
-        error_ = line_.not_connected_in_time();
-        line_.close();
-    }
+    Result<void> moved = move();
+    if (moved && !line_.connected() && line_.connect_deadline().passed()) moved = fail(line_.not_connected_in_time());
+    if (moved) return;
+    error_ = std::move(moved).error();
+    line_.close();
 }
 
 Result<void> ReplicationClient::move() {

@@ -12,11 +12,8 @@ namespace redisctl::fleet {
 namespace {
 
 Error refused(const Node& node, std::string cause) {
-    return Error{ErrorCode::refused,
-                 fmt::format("the history of {} cannot be read", node.name),
-                 std::move(cause),
-                 {},
-                 "NOT_IN_BACKLOG"};
+    std::string message = fmt::format("the history of {} cannot be read", node.name);
+    return {ErrorCode::refused, std::move(message), std::move(cause), {}, "NOT_IN_BACKLOG"};
 }
 
 Result<HistoryPart> read_history(ReplicationClient& client, const HistoryRange& range) {

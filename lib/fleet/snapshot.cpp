@@ -17,23 +17,17 @@ namespace {
 constexpr Millis between_acks{1'000};  // as replicas do (replicationCron)
 constexpr size_t mark_size = 40;  // redis src/server.h CONFIG_RUN_ID_SIZE
 constexpr std::string_view mark_word = "$EOF:";
-Error not_understood(const Node& node, std::string_view line) {
-    return {ErrorCode::protocol,
-            fmt::format("{} did not send its data", node.name),
-            "its reply to PSYNC: " + printable(line.substr(0, 100)),
-            {},
-            {}};
-}
 
-redis::Value error_value(std::string_view line) {
-    redis::Value value;
-    value.type = redis::Value::Type::error;
-    value.text = line.substr(1);
-    return value;
+auto not_understood(const Node& node, std::string_view line) {
+    return fail(ErrorCode::protocol, fmt::format("{} did not send its data", node.name),
+                "its reply to PSYNC: " + printable(line.substr(0, 100)));
 }
 
 Error refused_by_server(const Node& node, std::string_view line, std::string_view command) {
-    Error error = redis::reply_error(error_value(line), command);
+    redis::Value reply;
+    reply.type = redis::Value::Type::error;
+    reply.text = line.substr(1);
+    Error error = redis::reply_error(reply, command);
     error.message = fmt::format("{}: {}", node.name, error.message);
     return error;
 }
@@ -52,11 +46,8 @@ Result<void> check(const Node& node, const ReplicationAnswers& answers, bool rdb
         return fail(Error{ErrorCode::conflict, fmt::format("{} is a replica without a link to its master", node.name),
                           "it cannot send its data, which may also be outdated", Hint("status"), "NO_LINK"});
     if (!rdb_only && !answers.not_harmless.empty())
-        return fail(Error{ErrorCode::refused,
-                          fmt::format("cannot ask {} for its data", node.name),
-                          answers.not_harmless,
-                          "use a replica: --node NAME",
-                          {}});
+        return fail(ErrorCode::refused, fmt::format("cannot ask {} for its data", node.name), answers.not_harmless,
+                    "use a replica: --node NAME");
     if (what == SnapshotOf::rdb_and_commands && view.role == redis::Role::master && view.good_replicas)
         return fail(
             Error{ErrorCode::refused, fmt::format("cannot ask {} for its commands", node.name),
@@ -97,7 +88,7 @@ Result<SnapshotStart> Snapshot::begin(SnapshotOf what) {
     if (answer.starts_with('-')) return fail(refused_by_server(node, answer, "PSYNC"));
     const std::vector<std::string_view> words = split(answer, ' ');
     const std::optional<int64_t> offset = words.size() == 3 ? parse_int(words[2]) : std::nullopt;
-    if (words[0] != "+FULLRESYNC" || !offset) return fail(not_understood(node, answer));
+    if (words[0] != "+FULLRESYNC" || !offset) return not_understood(node, answer);
     start.replid = words[1];
     start.offset = *offset;
 
@@ -108,7 +99,7 @@ Result<SnapshotStart> Snapshot::begin(SnapshotOf what) {
         return start;
     }
     const std::optional<int64_t> length = head.starts_with('$') ? parse_int(head.substr(1)) : std::nullopt;
-    if (!length || *length < 0) return fail(not_understood(node, head));
+    if (!length || *length < 0) return not_understood(node, head);
     left_ = start.length = static_cast<uint64_t>(*length);
     return start;
 }

@@ -103,11 +103,8 @@ Result<void> Subscription::hear() {
 Result<void> Subscription::keep_alive() {
     if (!subscribed_) {
         if (!line_.connect_deadline().passed()) return {};
-        return fail(Error{ErrorCode::timeout,
-                          fmt::format("{} did not accept a subscription in time", node_.name),
-                          {},
-                          {},
-                          "TIMEOUT"});
+        std::string message = fmt::format("{} did not accept a subscription in time", node_.name);
+        return fail(Error{ErrorCode::timeout, std::move(message), {}, {}, "TIMEOUT"});
     }
     if (!ask_at_.passed()) return {};
     if (asked_)

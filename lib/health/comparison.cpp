@@ -46,9 +46,8 @@ class Comparison {
     // Under live writes no two readings have the same offset. A difference then counts if a later pair of readings
     // shows it too, by which time the replica has applied all that the master had at the first.
     void compare_data() {
-        const auto replica = std::ranges::find(facts_.picture.nodes, name_, &topology::NodePicture::name);
-        const topology::NodePicture* master =
-            replica == facts_.picture.nodes.end() ? nullptr : topology::linked_master(facts_.picture, *replica);
+        const topology::NodePicture* replica = facts_.picture.node(name_);
+        const topology::NodePicture* master = replica ? topology::linked_master(facts_.picture, *replica) : nullptr;
         if (master == nullptr || master->name != master_name_) return;
         std::optional<topology::KeyDifference> keys = topology::compare_keys(*master->view->data, *replica->view->data);
         if (master_ != nullptr && candidate_ != nullptr)

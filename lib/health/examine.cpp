@@ -61,7 +61,7 @@ std::vector<std::string> open_nodes(Context& context, const Facts& facts) {
 void add_new(std::vector<Finding>& all, std::vector<Finding> more) {
     const std::vector<Finding> known = all;
     for (Finding& one : more)
-        if (std::none_of(known.begin(), known.end(), [&](const Finding& other) {
+        if (std::ranges::none_of(known, [&](const Finding& other) {
                 return other.code == one.code && other.instance == one.instance && other.node == one.node;
             }))
             all.push_back(std::move(one));

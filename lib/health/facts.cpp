@@ -74,6 +74,11 @@ std::optional<std::vector<int64_t>> numbers_of(std::string_view version) {
     return numbers;
 }
 
+bool is_closed(const NodeFacts& node) {
+    return !node.view &&
+           (node.view.error().code == ErrorCode::unauthenticated || node.view.error().code == ErrorCode::forbidden);
+}
+
 }  // namespace
 
 topology::Answers answers_of(const Facts& facts) {
@@ -108,15 +113,6 @@ std::vector<std::string> Facts::names() const {
     for (const fleet::Node& node : instance.nodes) result.push_back(node.name);
     return result;
 }
-
-namespace {
-
-bool is_closed(const NodeFacts& node) {
-    return !node.view &&
-           (node.view.error().code == ErrorCode::unauthenticated || node.view.error().code == ErrorCode::forbidden);
-}
-
-}  // namespace
 
 std::optional<size_t> keeps_us_out(const Facts& facts) {
     const auto closed = std::ranges::find_if(facts.nodes, is_closed);
@@ -197,7 +193,7 @@ const AttachedReplica* line_of(const Facts& facts, std::string_view replica) {
         if (i) has_line[book.first_of(*i)] = true;
     }
     // A replica that came back may stand there twice for a while: with the address that is still alive.
-    const auto online = std::find_if(own.begin(), own.end(), [](const auto* line) { return line->state == "online"; });
+    const auto online = std::ranges::find_if(own, [](const auto* line) { return line->state == "online"; });
     if (!own.empty()) return online == own.end() ? own.front() : *online;
     size_t without = 0;
     for (size_t n = 0; n < facts.nodes.size(); n++) {
@@ -290,19 +286,17 @@ std::string shown(const Error& error) {
     return error.reason.empty() ? error.message : fmt::format("{}: {}", error.reason, error.message);
 }
 
-bool logs_in_as_default(const NodeFacts& node) {
-    const std::string* user = setting(node, "masteruser");
-    return node.settings && (user == nullptr || user->empty() || *user == "default");
-}
-
 Hint command_that_mends_login(const NodeFacts& node, const std::string& name) {
-    return logs_in_as_default(node) ? Hint("password sync")
-                                    : Hint("config set", "masterauth", "--value-file", "FILE", "--node", name);
+    // Another masteruser has a password of its own, which `password sync` does not know.
+    const std::string* user = setting(node, "masteruser");
+    const bool is_default = node.settings && (user == nullptr || user->empty() || *user == "default");
+    return is_default ? Hint("password sync")
+                      : Hint("config set", "masterauth", "--value-file", "FILE", "--node", name);
 }
 
 bool watched_by_sentinels(const Facts& facts) {
-    return std::any_of(facts.sentinels.begin(), facts.sentinels.end(),
-                       [](const SentinelFacts& sentinel) { return sentinel.word.has_value(); });
+    return std::ranges::any_of(facts.sentinels,
+                               [](const SentinelFacts& sentinel) { return sentinel.word.has_value(); });
 }
 
 // One transaction: what is refused of it aborts it all (redis src/sentinel.c sentinelSendSlaveOf).

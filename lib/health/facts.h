@@ -199,8 +199,6 @@ std::string why_no_setting(const NodeFacts& node, std::string_view name);
 // "NOPERM: the node does not permit INFO to this user"
 std::string shown(const Error& error);
 
-// Whether the node logs in to its master with masterauth alone. Another masteruser has a password of its own.
-bool logs_in_as_default(const NodeFacts& node);
 // The command that repairs a login which the node's master refuses.
 Hint command_that_mends_login(const NodeFacts& node, const std::string& name);
 

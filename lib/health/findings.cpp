@@ -117,7 +117,7 @@ class Examination {
 
     // A Sentinel replaces a master that is away for down-after-milliseconds; a supervisor has it back sooner.
     bool slow_to_notice() const {
-        return std::any_of(facts_.picture.sentinels.begin(), facts_.picture.sentinels.end(), [](const auto& sentinel) {
+        return std::ranges::any_of(facts_.picture.sentinels, [](const auto& sentinel) {
             return sentinel.master && sentinel.master->down_after_ms.value_or(0) > quick_restart_ms;
         });
     }

@@ -62,8 +62,8 @@ class Names {
             return std::nullopt;
         const std::string pod_name(parts[0]), service_name(parts[1]);
         const kube::Pod* pod = kube::pod_named(facts_.instance.pods, pod_name);
-        const auto service = std::find_if(facts_.instance.services.begin(), facts_.instance.services.end(),
-                                          [&](const kube::Service& one) { return one.meta.name == service_name; });
+        const auto service =
+            std::ranges::find(facts_.instance.services, service_name, [](auto& one) { return one.meta.name; });
         const bool has_service = service != facts_.instance.services.end();
         // "<service>.<namespace>" looks the same.
         if (pod == nullptr && !has_service) return std::nullopt;

@@ -232,7 +232,7 @@ std::vector<Finding> find_about_candidates(const failover::Facts& facts, const s
     if (master == nullptr) return {};
     const std::set<std::string> refused_users = about_users_refused_by(out, facts, faulty, master->name);
     for (const topology::NodePicture& node : facts.picture.nodes) {
-        if (!node.view || node.view->role != redis::Role::replica) continue;
+        if (!node.is_replica()) continue;
         const bool is_candidate = node.view->priority != 0;
         for (const Difference& difference : compare_with_master(facts, master->name, node.name)) {
             const bool is_data =

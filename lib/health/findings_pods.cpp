@@ -81,9 +81,8 @@ void about_sidecars(topology::Findings& out, const kube::Pod& pod) {
     if (pod.phase != "Running") return;
     const std::vector<fleet::Process> processes = fleet::processes(pod);
     for (const kube::ContainerStatus& status : pod.statuses) {
-        const bool is_server = std::any_of(processes.begin(), processes.end(), [&](const fleet::Process& process) {
-            return process.container->name == status.name;
-        });
+        const bool is_server =
+            std::ranges::count(processes, status.name, [](auto& one) { return one.container->name; }) > 0;
         if (is_server || status.running) continue;
         out.add(Severity::warning, "SIDECAR_NOT_RUNNING", pod.meta.name,
                 fmt::format("container {} of {} does not run{}{}", status.name, pod.meta.name,

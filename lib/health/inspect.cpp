@@ -91,11 +91,7 @@ class Inspector {
 
     Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls,
                                             Millis timeout = inspection_round_timeout) {
-        std::vector<fleet::Outcome> outcomes = context_.fleet().exec(calls, Deadline::after(timeout));
-        for (const fleet::Outcome& outcome : outcomes)
-            if (!outcome.replies && outcome.replies.error().code == ErrorCode::interrupted)
-                return fail(outcome.replies.error());
-        return outcomes;
+        return context_.fleet().exec_unless_interrupted(calls, Deadline::after(timeout));
     }
 
     bool fell_silent(const fleet::Node& node) const {

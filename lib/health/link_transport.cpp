@@ -57,7 +57,7 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     const std::string ip = at.to.setting(ip_setting);
     const int64_t port = at.to.number(port_setting).value_or(0);
     // A master is reached at the address in the other side's configuration.
-    if (link.to.redis != nullptr && link.to.redis->view->role == redis::Role::master) return std::nullopt;
+    if (link.to.redis != nullptr && link.to.redis->is_master()) return std::nullopt;
     if (link.state == LinkState::unknown_to && topology::is_host_name(ip) &&
         at.from.setting("resolve-hostnames") == "no")
         return LinkFault{Layer::address, link.from.name(), "resolve-hostnames",
@@ -152,8 +152,7 @@ std::optional<LinkFault> tls_fault(const InspectedLink& at) {
                              : plain_port == 0 || at.to.setting("tls-replication") == "yes" ? tls_port
                                                                                             : plain_port;
         // Without Sentinels only redisctl demotes the master, and it turns tls-replication on when it does.
-        if (link.from.redis->view->role == redis::Role::master && at.facts.picture.sentinels.empty() && port != 0 &&
-            port == tls_port)
+        if (link.from.redis->is_master() && at.facts.picture.sentinels.empty() && port != 0 && port == tls_port)
             uses_tls = true;
         if (port != 0 && port == (uses_tls ? plain_port : tls_port))
             return LinkFault{

@@ -38,7 +38,7 @@ Link replication_link(const failover::Facts& facts, size_t replica) {
 const topology::NodePicture* only_master(const topology::Picture& picture) {
     const topology::NodePicture* master = nullptr;
     for (const topology::NodePicture& node : picture.nodes) {
-        if (!node.view || node.view->role != redis::Role::master) continue;
+        if (!node.is_master()) continue;
         if (master != nullptr && master->view->run_id != node.view->run_id) return nullptr;
         if (master == nullptr) master = &node;
     }
@@ -51,11 +51,10 @@ std::vector<Link> links_of(const failover::Facts& facts) {
     const topology::NodePicture* master = only_master(facts.picture);
     std::vector<size_t> replicas, candidates;
     for (size_t i = 0; i < facts.picture.nodes.size(); i++) {
-        const auto& view = facts.picture.nodes[i].view;
-        if (!view || view->role != redis::Role::replica) continue;
+        if (!facts.picture.nodes[i].is_replica()) continue;
         links.push_back(replication_link(facts, i));
         replicas.push_back(i);
-        if (view->priority != 0) candidates.push_back(i);
+        if (facts.picture.nodes[i].view->priority != 0) candidates.push_back(i);
     }
     for (const topology::SentinelLink& link : topology::sentinel_links(facts.instance, facts.picture))
         links.push_back({sentinel_end(facts, link.sentinel),

@@ -78,7 +78,7 @@ Result<redis::NodeView> read_view(const Value& all, const Value& role) {
 // Of our own list; what has subcommands is renamed as a whole.
 std::map<std::string, Ability, std::less<>>::const_iterator of_same_command(const NodeFacts& facts, const Needed& one) {
     const std::string_view command = one.key.substr(0, one.key.find('|'));
-    return std::find_if(facts.abilities.begin(), facts.abilities.end(), [&](const auto& ability) {
+    return std::ranges::find_if(facts.abilities, [&](const auto& ability) {
         return std::string_view(ability.first).substr(0, ability.first.find('|')) == command;
     });
 }
@@ -177,6 +177,23 @@ void read_sentinel_rules(const Value& user, NodeFacts& facts) {
     }
 }
 
+Request dry_run(const std::string& user, const Needed& one) {
+    Request question = {"ACL", "DRYRUN", user};
+    question.insert(question.end(), one.example.begin(), one.example.end());
+    return question;
+}
+
+Ability said_by(const Value& reply) {
+    if (reply.type == Value::Type::status && reply.text == "OK") return Ability::yes;
+    // A sentence: "This user has no permissions to …"
+    return reply.is_error() ? Ability::unknown : Ability::denied;
+}
+
+const std::vector<std::string>& sentinel_users(const NodeFacts& facts) {
+    static const std::vector<std::string> none;
+    return facts.company ? facts.company->sentinel_users : none;
+}
+
 }  // namespace
 
 // [name, arity, [flag…], first key, last key, step, [category…], …]
@@ -240,27 +257,6 @@ Result<NodeFacts> read_first(const std::vector<Value>& replies, std::string_view
     facts.settings = read_settings(replies[config]);
     return facts;
 }
-
-namespace {
-
-Request dry_run(const std::string& user, const Needed& one) {
-    Request question = {"ACL", "DRYRUN", user};
-    question.insert(question.end(), one.example.begin(), one.example.end());
-    return question;
-}
-
-Ability said_by(const Value& reply) {
-    if (reply.type == Value::Type::status && reply.text == "OK") return Ability::yes;
-    // A sentence: "This user has no permissions to …"
-    return reply.is_error() ? Ability::unknown : Ability::denied;
-}
-
-const std::vector<std::string>& sentinel_users(const NodeFacts& facts) {
-    static const std::vector<std::string> none;
-    return facts.company ? facts.company->sentinel_users : none;
-}
-
-}  // namespace
 
 std::vector<Request> permission_questions(const NodeFacts& facts) {
     if (!facts.view || facts.user.empty() || facts.abilities.empty()) return {};

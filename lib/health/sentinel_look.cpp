@@ -24,16 +24,6 @@ namespace {
 
 using Memories = std::vector<Result<redis::SentinelMemory>>;
 
-Views views_of(const topology::Picture& picture) {
-    Views views;
-    for (const topology::NodePicture& node : picture.nodes)
-        views.nodes.push_back(node.view ? Result<redis::NodeView>(*node.view) : fail(node.error.value_or(Error{})));
-    for (const topology::SentinelPicture& sentinel : picture.sentinels)
-        views.sentinels.push_back(sentinel.view ? Result<redis::SentinelView>(*sentinel.view)
-                                                : fail(sentinel.error.value_or(Error{})));
-    return views;
-}
-
 // One for each Sentinel of the instance.
 Memories memories_of(const topology::Picture& picture) {
     const Error unrelated{ErrorCode::not_found, "it watches no master of this instance", {}, {}, "WATCHES_NOTHING"};
@@ -83,9 +73,7 @@ std::string foreign_master(const redis::SentinelView& view, const fleet::Node& s
                            const fleet::Instance& instance, const topology::Picture& picture,
                            const topology::Council& council) {
     std::string foreign;
-    const redis::NodeView* ours = nullptr;
-    for (const topology::NodePicture& node : picture.nodes)
-        if (node.name == council.master && node.view) ours = &*node.view;
+    const topology::NodePicture* ours = picture.node(council.master);
     for (const redis::SentinelMaster& master : view.masters) {
         if (!master.port || redis::has_flag(master.flags, "s_down") || redis::has_flag(master.flags, "disconnected"))
             continue;
@@ -93,8 +81,8 @@ std::string foreign_master(const redis::SentinelView& view, const fleet::Node& s
         foreign = net::to_string(address);
         for (size_t i = 0; i < instance.nodes.size(); i++) {
             if (!known_as(instance.nodes[i], address)) continue;
-            const auto& node = picture.nodes[i].view;
-            if (!node || !ours || node->role != redis::Role::master || topology::related_histories(*node, *ours))
+            const topology::NodePicture& node = picture.nodes[i];
+            if (!node.is_master() || !ours || !ours->view || topology::related_histories(*node.view, *ours->view))
                 return {};
         }
     }
@@ -125,7 +113,7 @@ bool add_remembered(Context& context, Look& look, const topology::Council& counc
     }
     if (nodes.empty() && sentinels.empty()) return false;
 
-    Views views = views_of(look.pictures.front());
+    Views views = topology::reported_views(look.pictures.front());
     std::set<std::string> run_ids;
     for (const auto& view : views.nodes)
         if (view) run_ids.insert(view->run_id);
@@ -204,15 +192,12 @@ Views unasked(const fleet::Instance& instance) {
 }
 
 SentinelLook::Others::One books_of(const fleet::Instance& instance, const Views& views) {
-    fleet::Instance seats = instance;
-    seats.nodes = instance.sentinels;
-    Views seat_views;
-    for (const auto& sentinel : views.sentinels) {
-        redis::NodeView view;
-        if (sentinel) view.tcp_port = sentinel->tcp_port;
-        seat_views.nodes.push_back(std::move(view));
-    }
-    SentinelLook::Others::One one{instance.full_name(), instance.ns, {}, {}, {instance, views}, {seats, seat_views}};
+    SentinelLook::Others::One one{instance.full_name(),
+                                  instance.ns,
+                                  {},
+                                  {},
+                                  {instance, views},
+                                  topology::AddressBook::of_sentinels(instance, views)};
     for (const fleet::Node& node : instance.nodes) one.nodes.push_back(node.name);
     for (const fleet::Node& node : instance.sentinels) one.sentinels.push_back(node.name);
     return one;
@@ -268,7 +253,8 @@ Result<SentinelLook> look_at_sentinels(Context& context) {
     TRY_ASSIGN(result.look, look(context));
     auto others = std::make_shared<SentinelLook::Others>();
     for (size_t i = 0; i < result.look.pictures.size(); i++)
-        others->all.push_back(books_of(result.look.found.inventory.instances[i], views_of(result.look.pictures[i])));
+        others->all.push_back(
+            books_of(result.look.found.inventory.instances[i], topology::reported_views(result.look.pictures[i])));
     for (const fleet::Instance& instance : result.look.found.inventory.unselected)
         others->all.push_back(books_of(instance, unasked(instance)));
     result.others = others;

@@ -1,6 +1,7 @@
 #include "health/survey_kubernetes.h"
 
 #include "changes/lock/lease_lock.h"
+#include "fleet/grouping.h"
 #include "kube/reads.h"
 #include "kube/resource.h"
 
@@ -13,18 +14,12 @@ namespace redisctl::failover {
 
 namespace {
 
-const kube::OwnerReference* controller_of(const kube::Pod& pod) {
-    const auto it = std::find_if(pod.meta.owners.begin(), pod.meta.owners.end(),
-                                 [](const kube::OwnerReference& owner) { return owner.controller; });
-    return it == pod.meta.owners.end() ? nullptr : &*it;
-}
-
 using Workload = std::pair<std::string, std::string>;  // kind, name
 
 std::set<Workload> workloads_of(const Facts& facts) {
     std::set<Workload> result;
     for (const kube::Pod* pod : facts.instance.pods)
-        if (const kube::OwnerReference* owner = controller_of(*pod)) result.insert({owner->kind, owner->name});
+        if (const kube::OwnerReference* owner = fleet::controller_of(*pod)) result.insert({owner->kind, owner->name});
     return result;
 }
 
@@ -32,7 +27,7 @@ std::vector<std::string> terminating_among(const std::vector<kube::Pod>& pods, c
     const std::set<Workload> workloads = workloads_of(facts);
     std::vector<std::string> names;
     for (const kube::Pod& pod : pods) {
-        const kube::OwnerReference* owner = controller_of(pod);
+        const kube::OwnerReference* owner = fleet::controller_of(pod);
         if (pod.meta.terminating && pod.meta.ns == facts.instance.ns && owner != nullptr &&
             workloads.count({owner->kind, owner->name}) > 0)
             names.push_back(pod.meta.name);
@@ -41,8 +36,8 @@ std::vector<std::string> terminating_among(const std::vector<kube::Pod>& pods, c
 }
 
 bool covers(const kube::DisruptionBudget& budget, const fleet::Instance& instance) {
-    return std::any_of(instance.pods.begin(), instance.pods.end(),
-                       [&](const kube::Pod* pod) { return budget.selector.selects(pod->meta.labels); });
+    return std::ranges::any_of(instance.pods,
+                               [&](const kube::Pod* pod) { return budget.selector.selects(pod->meta.labels); });
 }
 
 // The error of a wait that ended before the answer was there.
@@ -79,21 +74,17 @@ Result<void> survey_kubernetes(kube::Client& client, const std::vector<kube::Pod
     const Result<void> waited = client.loop().run(
         [&] {
             const auto done = [](const auto& reading) { return reading.done(); };
-            return lease.done() && budgets->done() && std::all_of(sets.begin(), sets.end(), done) &&
-                   std::all_of(machines.begin(), machines.end(), [&](const auto& one) { return done(one.second); });
+            return lease.done() && budgets->done() && std::ranges::all_of(sets, done) &&
+                   std::ranges::all_of(machines, [&](const auto& one) { return done(one.second); });
         },
         deadline);
     if (!waited && waited.error().code == ErrorCode::interrupted) return fail(waited.error());
 
-    std::vector<kube::StatefulSet> workloads;
     for (auto& reading : sets) {
         Result<kube::StatefulSet> set = taken(reading, waited);
-        if (set)
-            workloads.push_back(std::move(*set));
-        else
-            found.workloads = fail(set.error());
+        if (!set) found.workloads = fail(set.error());
+        if (found.workloads) found.workloads->push_back(std::move(*set));
     }
-    if (found.workloads) found.workloads = std::move(workloads);
     for (auto& [name, reading] : machines) found.k8s_nodes.emplace(name, taken(reading, waited));
     if (Result<kube::Lease> held = taken(lease, waited); held)
         found.lock_holder = LeaseLock::may_have_expired(*held) && !LeaseLock::has_note(*held) ? "" : held->holder;

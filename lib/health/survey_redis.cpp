@@ -57,11 +57,7 @@ class Survey {
   private:
     // One outcome a call. Nodes that fell silent wait for nobody but themselves.
     Result<std::vector<fleet::Outcome>> ask(const std::vector<fleet::Call>& calls, Millis limit = round_limit) {
-        std::vector<fleet::Outcome> outcomes = fleet_.exec(calls, Deadline::after(limit).earlier(deadline_));
-        for (const fleet::Outcome& outcome : outcomes)
-            if (!outcome.replies && outcome.replies.error().code == ErrorCode::interrupted)
-                return fail(outcome.replies.error());
-        return outcomes;
+        return fleet_.exec_unless_interrupted(calls, Deadline::after(limit).earlier(deadline_));
     }
 
     Micros now() const { return std::chrono::duration_cast<Micros>(SteadyClock::now() - started_); }
@@ -97,8 +93,7 @@ class Survey {
         facts_.nodes.clear();
         for (const fleet::Outcome& outcome : outcomes) {
             NodeFacts& node = facts_.nodes.emplace_back();
-            Result<NodeFacts> read =
-                outcome.replies ? read_first(*outcome.replies, client_name) : fail(outcome.replies.error());
+            auto read = outcome.replies ? read_first(*outcome.replies, client_name) : fail(outcome.replies.error());
             if (read)
                 node = std::move(*read);
             else

@@ -61,11 +61,10 @@ Result<void> survey_sentinels(fleet::Fleet& fleet, Facts& facts, Deadline deadli
                           {"SENTINEL", "MYID"},
                           {"SENTINEL", "SENTINELS", name}}});
     }
-    std::vector<fleet::Outcome> outcomes = fleet.exec(calls, deadline);
+    TRY_ASSIGN(const auto outcomes, fleet.exec_unless_interrupted(calls, deadline));
     for (size_t i = 0, asked = 0; i < facts.sentinels.size(); i++) {
         if (!facts.picture.sentinels[i].master) continue;
         const auto& replies = outcomes[asked++].replies;
-        if (!replies && replies.error().code == ErrorCode::interrupted) return fail(replies.error());
         facts.sentinels[i].word = replies ? read(*replies) : fail(replies.error());
     }
     return {};

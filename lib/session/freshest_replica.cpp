@@ -2,23 +2,12 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 #include <tuple>
 
 namespace redisctl {
 
 using redis::Role;
 using topology::NodePicture;
-
-namespace {
-
-// Less is fresher; behind those whose lag is known come those of another history.
-auto age(const NodePicture& node) {
-    constexpr int64_t unknown = std::numeric_limits<int64_t>::max();
-    return std::tuple(node.lag_bytes.value_or(unknown), -node.offset.value_or(0));
-}
-
-}  // namespace
 
 std::string why_unfit(const NodePicture& node) {
     if (!node.view) return node.error ? node.error->message : "it did not answer";
@@ -32,9 +21,10 @@ std::string why_unfit(const NodePicture& node) {
 }
 
 const NodePicture* freshest(const std::vector<const NodePicture*>& replicas) {
-    const auto first =
-        std::min_element(replicas.begin(), replicas.end(),
-                         [](const NodePicture* a, const NodePicture* b) { return age(*a) < age(*b); });
+    // A replica of another history has no known lag, and comes last.
+    const auto first = std::ranges::min_element(replicas, {}, [](const NodePicture* node) {
+        return std::tuple(node->lag_bytes.value_or(INT64_MAX), -node->offset.value_or(0));
+    });
     return first == replicas.end() ? nullptr : *first;
 }
 

@@ -19,8 +19,7 @@ namespace {
 // Replicas follow it, and it does not answer.
 std::string dead_master(const topology::Picture& picture) {
     for (const topology::NodePicture& node : picture.nodes)
-        if (!node.view &&
-            std::ranges::find(picture.nodes, node.name, &topology::NodePicture::master_node) != picture.nodes.end())
+        if (!node.view && std::ranges::count(picture.nodes, node.name, &topology::NodePicture::master_node) > 0)
             return node.name;
     return {};
 }
@@ -107,7 +106,7 @@ std::vector<Finding> leftover_findings(Context& context, const fleet::Instance& 
         if (!picture.nodes[i].view) continue;
         indexes.push_back(i);
         names.push_back(picture.nodes[i].name);
-        if (picture.nodes[i].view->role == redis::Role::master) masters.push_back(names.back());
+        if (picture.nodes[i].is_master()) masters.push_back(names.back());
     }
     changes::LiveInstanceClient client(context.loop(), context.fleet(), instance, context.client());
     const auto record = changes::read_switch_record(client, masters.empty() ? names : masters);
@@ -151,36 +150,36 @@ void add_left_changes(Context& context, Look& seen) {
                 topology::judge(picture);
                 continue;
             }
-            if (one.running) {
-                findings.push_back(
-                    {"CHANGE_UNDER_WAY", Severity::warning, picture.full_name(), "",
-                     fmt::format("{} {} is running{}: the state shown here will change, and no other change can start",
-                                 one.plan.command, one.operation,
-                                 one.last_step.empty() ? "" : ", at step " + one.last_step),
-                     Hint("wait", "--for", "healthy")});
-                continue;
-            }
-            if (one.unreadable) {
-                findings.push_back(
-                    {"CHANGE_UNFINISHED", Severity::critical, picture.full_name(), "",
-                     fmt::format("no other change can start: {}: {}", one.unreadable->message, one.unreadable->cause),
-                     one.unreadable->hint});
-                continue;
-            }
-            // That is the way on for both.
-            if (const std::string dead = dead_master(picture); changes::made_master(one, dead)) {
-                picture.findings.push_back({"CHANGE_UNFINISHED", Severity::critical, picture.full_name(), "",
-                                            fmt::format("{} {} was interrupted when {}, its new master, went down",
-                                                        one.plan.command, one.operation, dead),
-                                            Hint("failover", "--accept-data-loss")});
-                continue;
-            }
-            findings.push_back(
-                {"CHANGE_UNFINISHED", Severity::critical, picture.full_name(), "",
-                 fmt::format("{} {} was interrupted {}: no other change can start, and writes may be refused",
-                             one.plan.command, one.operation,
-                             one.last_step.empty() ? "at the start" : "at step " + one.last_step),
-                 Hint("resume", one.operation)});
+            const auto finding = [&](std::string message, std::string hint) -> Finding {
+                return {one.running ? "CHANGE_UNDER_WAY" : "CHANGE_UNFINISHED",
+                        one.running ? Severity::warning : Severity::critical,
+                        picture.full_name(),
+                        "",
+                        std::move(message),
+                        std::move(hint)};
+            };
+            if (one.running)
+                findings.push_back(finding(
+                    fmt::format("{} {} is running{}: the state shown here will change, and no other change can start",
+                                one.plan.command, one.operation,
+                                one.last_step.empty() ? "" : ", at step " + one.last_step),
+                    Hint("wait", "--for", "healthy")));
+            else if (one.unreadable)
+                findings.push_back(finding(
+                    fmt::format("no other change can start: {}: {}", one.unreadable->message, one.unreadable->cause),
+                    one.unreadable->hint));
+            // An emergency failover also ends this change, so the hints of the other findings stay.
+            else if (const std::string dead = dead_master(picture); changes::made_master(one, dead))
+                picture.findings.push_back(
+                    finding(fmt::format("{} {} was interrupted when {}, its new master, went down", one.plan.command,
+                                        one.operation, dead),
+                            Hint("failover", "--accept-data-loss")));
+            else
+                findings.push_back(finding(
+                    fmt::format("{} {} was interrupted {}: no other change can start, and writes may be refused",
+                                one.plan.command, one.operation,
+                                one.last_step.empty() ? "at the start" : "at step " + one.last_step),
+                    Hint("resume", one.operation)));
         }
         if (findings.empty()) {
             findings = leftover_findings(context, seen.found.inventory.instances[i], picture);

@@ -39,9 +39,7 @@ void Membership::settle(fleet::Inventory& inventory, fleet::Fleet& fleet, bool o
     std::vector<fleet::Instance>& instances = inventory.instances;
     std::vector<fleet::Instance> groups;
     for (const fleet::Instance& instance : instances) {
-        const auto is_candidate = [&](const fleet::Instance& one) {
-            return one.ns == instance.ns && !one.nodes.empty();
-        };
+        const auto is_candidate = [&](const auto& one) { return one.ns == instance.ns && !one.nodes.empty(); };
         if (!instance.nodes.empty() || monitored_.contains({other_system, instance.full_name()}) ||
             std::ranges::none_of(instances, is_candidate))
             continue;

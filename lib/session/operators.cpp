@@ -14,10 +14,8 @@ constexpr Millis operators_read_in{5'000};
 }  // namespace
 
 std::string failover_name(const fleet::Instance& instance) {
-    for (const kube::Pod* pod : instance.pods) {
-        const auto found = pod->meta.labels.find(std::string(kube::failover_label));
-        if (found != pod->meta.labels.end()) return found->second;
-    }
+    for (const kube::Pod* pod : instance.pods)
+        if (std::string name = kube::label(pod->meta, kube::failover_label); !name.empty()) return name;
     return {};
 }
 
@@ -33,16 +31,15 @@ Result<void> FailoverSpecs::add_to(std::vector<topology::Picture>& pictures,
                                    const std::vector<fleet::Instance>& instances) {
     if (reads_.empty()) return {};
     const auto all_done = [&] {
-        return std::all_of(reads_.begin(), reads_.end(), [](const auto& read) { return read.second.done(); });
+        return std::ranges::all_of(reads_, [](const auto& read) { return read.second.done(); });
     };
     if (const Result<void> waited = context_.loop().run(all_done, deadline_);
         !waited && waited.error().code == ErrorCode::interrupted)
         return fail(waited.error());
     std::map<Name, Result<kube::FailoverSpec>> specs;
     for (auto& [name, read] : reads_)
-        specs.emplace(name, read.done() ? read.take()
-                                        : Result<kube::FailoverSpec>(
-                                              fail(ErrorCode::timeout, "the API server did not answer in time")));
+        specs.emplace(name,
+                      read.done() ? read.take() : fail(ErrorCode::timeout, "the API server did not answer in time"));
     for (size_t i = 0; i < instances.size(); i++)
         if (const auto found = specs.find({instances[i].ns, failover_name(instances[i])}); found != specs.end())
             topology::add_failover_spec(pictures[i], instances[i], found->second);
@@ -73,7 +70,7 @@ Result<std::vector<kube::Pod>> operator_pods(Context& context) {
 
 Result<void> look_for_operator(Context& context, std::vector<topology::Picture>& pictures, OperatorRights rights) {
     const auto operated = [](const topology::Picture& picture) { return picture.traits().has_operator(); };
-    if (context.client() == nullptr || std::none_of(pictures.begin(), pictures.end(), operated)) return {};
+    if (context.client() == nullptr || std::ranges::none_of(pictures, operated)) return {};
     const Deadline deadline = Deadline::after(operators_read_in);
     auto page = kube::await(*context.client(), kube::read_operator_deployments(*context.client(), deadline), deadline);
     if (!page && page.error().code == ErrorCode::interrupted) return fail(page.error());

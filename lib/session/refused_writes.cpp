@@ -31,46 +31,46 @@ void read_refusal(const std::vector<redis::Value>& replies, redis::NodeView& vie
 
 constexpr Millis held_after{1'000};
 
-// A write that is queued and then discarded hangs like any other where clients are paused, and changes nothing (redis
-// src/server.c processCommand).
-void see_who_holds_writes(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views,
-                          bool everyone) {
+struct MasterCalls {
     std::vector<fleet::Call> calls;
-    std::vector<redis::NodeView*> asked;
+    std::vector<redis::NodeView*> views;
+};
+
+template <class Wanted>
+MasterCalls calls_to_masters(const std::vector<fleet::Instance>& instances, std::vector<Views>& views,
+                             const std::vector<redis::Request>& requests, Wanted wanted) {
+    MasterCalls masters;
     for (size_t i = 0; i < instances.size(); i++)
         for (size_t n = 0; n < instances[i].nodes.size(); n++) {
             Result<redis::NodeView>& view = views[i].nodes[n];
-            if (!view || view->role != redis::Role::master || !view->refuses_writes.empty()) continue;
-            if (!view->may_be_paused && !everyone) continue;
-            calls.push_back({&instances[i].nodes[n], {{"MULTI"}, {"SET", "redisctl:probe:paused", "1"}, {"DISCARD"}}});
-            asked.push_back(&*view);
+            if (!view || view->role != redis::Role::master || !wanted(*view)) continue;
+            masters.calls.push_back({&instances[i].nodes[n], requests});
+            masters.views.push_back(&*view);
         }
-    if (calls.empty()) return;
-    const std::vector<fleet::Outcome> outcomes = context.fleet().exec(calls, Deadline::after(held_after));
-    for (size_t i = 0; i < outcomes.size(); i++)
-        if (!outcomes[i].replies && outcomes[i].replies.error().code == ErrorCode::timeout)
-            asked[i]->refuses_writes = "PAUSED";
+    return masters;
 }
 
 }  // namespace
 
 void ask_for_refused_writes(Context& context, const std::vector<fleet::Instance>& instances, std::vector<Views>& views,
                             bool everyone) {
-    std::vector<fleet::Call> calls;
-    std::vector<redis::NodeView*> asked;
-    for (size_t i = 0; i < instances.size(); i++)
-        for (size_t n = 0; n < instances[i].nodes.size(); n++) {
-            Result<redis::NodeView>& view = views[i].nodes[n];
-            if (!view || view->role != redis::Role::master) continue;
-            if (!view->save_failed && !view->good_replicas) continue;
-            calls.push_back({&instances[i].nodes[n], {{"PING"}, {"CONFIG", "GET", "min-*-to-write"}}});
-            asked.push_back(&*view);
-        }
-    const std::vector<fleet::Outcome> outcomes = calls.empty() ? std::vector<fleet::Outcome>() : context.ask(calls);
+    const auto may_refuse = [](const redis::NodeView& view) { return view.save_failed || view.good_replicas; };
+    MasterCalls asked = calls_to_masters(instances, views, {{"PING"}, {"CONFIG", "GET", "min-*-to-write"}}, may_refuse);
+    auto outcomes = asked.calls.empty() ? std::vector<fleet::Outcome>() : context.ask(asked.calls);
     for (size_t i = 0; i < outcomes.size(); i++)
-        if (outcomes[i].replies) read_refusal(*outcomes[i].replies, *asked[i]);
-    // Last, because a master that refuses writes would count this probe like a client's write.
-    see_who_holds_writes(context, instances, views, everyone);
+        if (outcomes[i].replies) read_refusal(*outcomes[i].replies, *asked.views[i]);
+
+    // A write that is queued and then discarded blocks where clients are paused, and changes nothing (redis
+    // src/server.c processCommand). It comes last, because a master that refuses writes would count it like a client's
+    // write.
+    asked = calls_to_masters(
+        instances, views, {{"MULTI"}, {"SET", "redisctl:probe:paused", "1"}, {"DISCARD"}},
+        [&](const redis::NodeView& view) { return view.refuses_writes.empty() && (view.may_be_paused || everyone); });
+    if (asked.calls.empty()) return;
+    outcomes = context.fleet().exec(asked.calls, Deadline::after(held_after));
+    for (size_t i = 0; i < outcomes.size(); i++)
+        if (!outcomes[i].replies && outcomes[i].replies.error().code == ErrorCode::timeout)
+            asked.views[i]->refuses_writes = "PAUSED";
 }
 
 }  // namespace redisctl

@@ -90,7 +90,6 @@ void RememberedNodes::add_returned_master(fleet::Instance& instance, const Views
 
 void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
     std::vector<fleet::Call> calls;
-    std::vector<size_t> speakers;
     std::vector<std::string> names;
     const std::optional<net::HostPort> ours = watched_by_most(instance, views, master_name_);
     for (; asked_ < instance.sentinels.size(); asked_++) {
@@ -101,7 +100,6 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
         if (ours && its != *ours) continue;
         calls.push_back({&instance.sentinels[asked_],
                          {{"SENTINEL", "SLAVES", master->name}, {"SENTINEL", "SENTINELS", master->name}}});
-        speakers.push_back(asked_);
         names.push_back(master->name);
     }
     if (calls.empty()) return;
@@ -110,7 +108,7 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
     std::vector<fleet::Instance> others(1);
     for (size_t i = 0; i < outcomes.size(); i++) {
         if (!outcomes[i].replies || outcomes[i].replies->size() != 2) continue;
-        const fleet::Node& speaker = instance.sentinels[speakers[i]];
+        const fleet::Node& speaker = *calls[i].node;
         if (const auto replicas = redis::parse_sentinel_replicas(outcomes[i].replies->front()))
             for (const redis::Remembered& told : *replicas)
                 if (const auto address = address_of(told, speaker)) remember(instance, *address);

@@ -52,8 +52,8 @@ std::optional<RestoreRecord> read_restore_record(Context& context, const fleet::
 std::optional<RecordedRestore> find_recorded_restore(Context& context, const fleet::Instance& instance,
                                                      const topology::Picture& picture) {
     const auto master = std::ranges::find(instance.nodes, picture.master, &fleet::Node::name);
-    const auto state = std::ranges::find(picture.nodes, picture.master, &topology::NodePicture::name);
-    if (master == instance.nodes.end() || state == picture.nodes.end() || !state->view) return std::nullopt;
+    const topology::NodePicture* state = picture.node(picture.master);
+    if (master == instance.nodes.end() || state == nullptr || !state->view) return std::nullopt;
     const std::optional<RestoreRecord> record = read_restore_record(context, *master, *state->view);
     if (!record) return std::nullopt;
     changes::LiveInstanceClient client(context.loop(), context.fleet(), instance, context.client());

@@ -141,12 +141,9 @@ class Borders {
     }
 
     void set_apart(size_t i, const Strange& strange) {
-        fleet::Stranger& stranger = instance_.strangers.emplace_back();
-        stranger.node = std::move(instance_.nodes[i]);
-        stranger.why = strange.why;
-        stranger.certain = strange.certain;
-        stranger.named = ties_[i].named;
-        stranger.master = views_.nodes[i]->role == redis::Role::master;
+        const bool is_master = views_.nodes[i] && views_.nodes[i]->role == redis::Role::master;
+        instance_.strangers.push_back(
+            {std::move(instance_.nodes[i]), strange.why, strange.certain, ties_[i].named, is_master, {}});
         instance_.nodes.erase(instance_.nodes.begin() + static_cast<std::ptrdiff_t>(i));
         views_.nodes.erase(views_.nodes.begin() + static_cast<std::ptrdiff_t>(i));
     }

@@ -53,11 +53,9 @@ Result<redis::NodeView> node_view(const fleet::Outcome& outcome, const fleet::No
             see_waiting_clients(*info, view);
         }
     if (view.role != redis::Role::sentinel) return view;
-    return fail(Error{ErrorCode::protocol,
-                      fmt::format("{} is a Sentinel, not a Redis", node.name),
-                      {},
-                      node.pod.empty() ? Hint::again("--sentinel", node.name).text() : std::string(),
-                      "SENTINEL"});
+    std::string hint = node.pod.empty() ? Hint::again("--sentinel", node.name).text() : std::string();
+    return fail(Error{
+        ErrorCode::protocol, fmt::format("{} is a Sentinel, not a Redis", node.name), {}, std::move(hint), "SENTINEL"});
 }
 
 // The names of the masters whose replicas and Sentinels are read after the first reply.

@@ -57,18 +57,22 @@ std::vector<std::string> hosts_of(const kube::Service& service) {
     return hosts;
 }
 
-Answers answers_of(const Picture& picture) {
-    Answers answers;
-    for (const NodePicture& node : picture.nodes)
-        answers.nodes.push_back(node.view ? Result<redis::NodeView>(*node.view)
-                                          : fail(node.error.value_or(Error{ErrorCode::unreachable, "", {}, {}, {}})));
-    return answers;
-}
-
 }  // namespace
 
 AddressBook::AddressBook(const fleet::Instance& instance, const Picture& picture)
-    : AddressBook(instance, answers_of(picture)) {}
+    : AddressBook(instance, reported_views(picture)) {}
+
+AddressBook AddressBook::of_sentinels(fleet::Instance instance, const Answers& answers) {
+    instance.nodes = instance.sentinels;
+    Answers as_nodes;
+    for (const Result<redis::SentinelView>& sentinel : answers.sentinels) {
+        redis::NodeView& view = *as_nodes.nodes.emplace_back();
+        if (!sentinel) continue;
+        view.run_id = sentinel->run_id;
+        view.tcp_port = sentinel->tcp_port;
+    }
+    return {instance, as_nodes};
+}
 
 AddressBook::AddressBook(const fleet::Instance& instance, const Answers& answers) {
     std::unordered_map<std::string, size_t> by_run_id;

@@ -32,6 +32,8 @@ class AddressBook {
     AddressBook(const fleet::Instance& instance, const Answers& answers);
     // `picture`: of that instance.
     AddressBook(const fleet::Instance& instance, const Picture& picture);
+    // Its indexes are those of instance.sentinels.
+    static AddressBook of_sentinels(fleet::Instance instance, const Answers& answers);
 
     // The index in instance.nodes; nullopt when no node has the address, or more than one. Loopback is the speaker's
     // own host. A process that stands in the instance twice (localhost and 127.0.0.1) is always its first node.

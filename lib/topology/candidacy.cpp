@@ -44,7 +44,7 @@ const NodePicture* barred_by_priority(const Picture& picture) {
     for (const NodePicture& node : picture.nodes) {
         // A silent node that nobody follows may be the replica that has a priority.
         if (!node.view && std::ranges::count(picture.nodes, node.name, &NodePicture::master_node) == 0) return nullptr;
-        if (!node.view || node.view->role != redis::Role::replica) continue;
+        if (!node.is_replica()) continue;
         if (node.view->priority.value_or(1) != 0) return nullptr;
         barred = &node;
     }

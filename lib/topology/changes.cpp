@@ -12,7 +12,7 @@ namespace {
 
 template <class One>
 const One* named(const std::vector<One>& list, const std::string& name) {
-    const auto found = std::find_if(list.begin(), list.end(), [&](const One& one) { return one.name == name; });
+    const auto found = std::ranges::find(list, name, &One::name);
     return found == list.end() ? nullptr : &*found;
 }
 
@@ -23,7 +23,7 @@ std::string answer_of(const std::optional<Error>& error) {
 std::string master_of(const NodePicture& node) {
     if (!node.master_node.empty()) return node.master_node;
     if (node.view->master_host.empty()) return {};
-    return fmt::format("{}:{}", node.view->master_host, node.view->master_port.value_or(0));
+    return reported_address(node.view->master_host, node.view->master_port);
 }
 
 std::string link_of(const NodePicture& node) {
@@ -33,9 +33,7 @@ std::string link_of(const NodePicture& node) {
 
 std::string word_of(const SentinelPicture& sentinel) {
     if (!sentinel.master) return {};
-    const std::string name = sentinel.master_node.empty()
-                                 ? fmt::format("{}:{}", sentinel.master->host, sentinel.master->port.value_or(0))
-                                 : sentinel.master_node;
+    const std::string name = sentinel.named_master();
     return sentinel.master->config_epoch ? fmt::format("{}, epoch {}", name, *sentinel.master->config_epoch) : name;
 }
 
@@ -50,7 +48,7 @@ std::string flags_of(const SentinelPicture& sentinel) {
 std::string masters_of(const Picture& picture) {
     std::vector<std::string> names;
     for (const NodePicture& node : picture.nodes)
-        if (node.view && !node.error && node.view->role == redis::Role::master) names.push_back(node.name);
+        if (node.is_master() && !node.error) names.push_back(node.name);
     return fmt::format("{}", fmt::join(names, ","));
 }
 
@@ -76,17 +74,13 @@ class PictureComparison {
         for (const One& one : before)
             if (named(now, one.name) == nullptr) add("node", one.name, "present", "absent");
         for (const One& one : now)
-            if (const One* old = named(before, one.name))
+            if (const One* old = named(before, one.name)) {
                 compare(*old, one);
-            else
-                appear(one);
-    }
-
-    template <class One>
-    void appear(const One& one) {
-        add("node", one.name, "absent", "present");
-        if constexpr (std::is_same_v<One, NodePicture>)
-            if (one.view) add("role", one.name, "", std::string(redis::role_name(one.view->role)));
+            } else {
+                add("node", one.name, "absent", "present");
+                if constexpr (std::is_same_v<One, NodePicture>)
+                    if (one.view) add("role", one.name, "", std::string(redis::role_name(one.view->role)));
+            }
     }
 
     void compare(const NodePicture& before, const NodePicture& now) {

@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 namespace redisctl::topology {
@@ -20,37 +21,8 @@ std::string after_colon(const std::vector<std::string>& names) {
 
 using redis::has_flag;
 using redis::Remembered;
-using redis::Role;
 
 constexpr int64_t fresh_ms = 5'000;  // a Sentinel sends PING every second
-
-// The Sentinels as the address book wants its nodes.
-AddressBook book_of_sentinels(const fleet::Instance& instance, const Picture& picture) {
-    fleet::Instance seats = instance;
-    seats.nodes = instance.sentinels;
-    Answers answers;
-    for (const auto& sentinel : picture.sentinels) {
-        redis::NodeView view;
-        if (sentinel.view) {
-            view.run_id = sentinel.view->run_id;
-            view.tcp_port = sentinel.view->tcp_port;
-        }
-        answers.nodes.push_back(std::move(view));
-    }
-    return {seats, answers};
-}
-
-AddressBook book_of_nodes(const fleet::Instance& instance, const Picture& picture) {
-    Answers answers;
-    for (const auto& node : picture.nodes)
-        answers.nodes.push_back(node.view ? Result<redis::NodeView>(*node.view) : fail(node.error.value_or(Error{})));
-    return {instance, answers};
-}
-
-std::string told_address(const std::string& host, std::optional<int64_t> port) {
-    return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port.value_or(0))
-                                               : fmt::format("[{}]:{}", host, port.value_or(0));
-}
 
 class Comparison {
   public:
@@ -61,8 +33,8 @@ class Comparison {
           memories_(memories),
           whose_(whose),
           refusals_(refusals),
-          nodes_(book_of_nodes(instance, picture)),
-          sentinels_(book_of_sentinels(instance, picture)) {}
+          nodes_(instance, picture),
+          sentinels_(AddressBook::of_sentinels(instance, reported_views(picture))) {}
 
     Council run() {
         council_.master = instance_master();
@@ -75,48 +47,31 @@ class Comparison {
   private:
     std::string instance_master() const {
         if (!picture_.master.empty()) return picture_.master;
-        std::map<std::string, size_t> named;
-        size_t naming = 0;
-        for (const auto& sentinel : picture_.sentinels) {
-            naming += sentinel.master.has_value();
-            if (is_master(sentinel.master_node)) named[sentinel.master_node]++;
-        }
-        for (const auto& [node, count] : named)
-            if (2 * count > naming) return node;
+        const std::string named = named_by_majority();
+        if (const NodePicture* node = picture_.node(named); node != nullptr && node->is_master()) return named;
         std::map<std::string, std::string> masters;  // by run id: a process may have two names
         for (const auto& node : picture_.nodes)
-            if (node.view && node.view->role == Role::master) masters.try_emplace(node.view->run_id, node.name);
-        return masters.empty() ? dead_master() : masters.size() == 1 ? masters.begin()->second : std::string();
+            if (node.is_master()) masters.try_emplace(node.view->run_id, node.name);
+        // The Sentinels replace the master that they monitor (redis src/sentinel.c sentinelStartFailoverIfNeeded).
+        return masters.empty() ? named : masters.size() == 1 ? masters.begin()->second : std::string();
     }
 
-    // Whom they watch is whom they replace (redis src/sentinel.c sentinelStartFailoverIfNeeded).
-    std::string dead_master() const {
+    std::string named_by_majority() const {
         std::map<std::string, size_t> watched;
         size_t watching = 0;
         for (const auto& sentinel : picture_.sentinels) {
             watching += sentinel.master.has_value();
-            if (sentinel.master) watched[watched_by(sentinel)]++;
+            if (sentinel.master) watched[sentinel.named_master()]++;
         }
         for (const auto& [name, count] : watched)
             if (2 * count > watching) return name;
         return {};
     }
 
-    static std::string watched_by(const SentinelPicture& sentinel) {
-        return sentinel.master_node.empty() ? told_address(sentinel.master->host, sentinel.master->port)
-                                            : sentinel.master_node;
-    }
-
-    bool is_master(const std::string& name) const {
-        return std::any_of(picture_.nodes.begin(), picture_.nodes.end(), [&](const auto& node) {
-            return node.name == name && node.view && node.view->role == Role::master;
-        });
-    }
-
     CouncilMember member(size_t i) const {
         const auto& sentinel = picture_.sentinels[i];
         CouncilMember out;
-        if (sentinel.master) out.watches = watched_by(sentinel);
+        if (sentinel.master) out.watches = sentinel.named_master();
         out.on_master = !out.watches.empty() && out.watches == council_.master;
         if (!memories_[i]) {
             out.error = memories_[i].error();
@@ -136,20 +91,20 @@ class Comparison {
     Recalled recall(const Remembered& told, size_t speaker, Kind kind) const {
         Recalled out;
         out.told = told;
-        out.address = told_address(told.host, told.port);
+        out.address = reported_address(told.host, told.port);
         const bool down =
             has_flag(told.flags, "s_down") || has_flag(told.flags, "o_down") || has_flag(told.flags, "disconnected");
         out.heard = !down && told.silent_ms.value_or(fresh_ms + 1) <= fresh_ms;
-        const auto ours = kind == Kind::replica ? find_replica(told, speaker) : find_sentinel(told, speaker);
+        const auto ours = kind == Kind::replica
+                              ? nodes_.find(told.host, told.port.value_or(0), instance_.sentinels[speaker])
+                              : find_sentinel(told, speaker);
         if (ours) {
             const auto& node = kind == Kind::replica ? instance_.nodes[*ours] : instance_.sentinels[*ours];
             const auto& error = kind == Kind::replica ? picture_.nodes[*ours].error : picture_.sentinels[*ours].error;
-            const bool nobody = error && (error->code == ErrorCode::unreachable || error->code == ErrorCode::timeout);
             out.node = node.name;
             // A pod that is there may come back; of a plain host nothing else tells that anybody belongs there.
-            out.standing = Standing::silent;
-            if (!error) out.standing = Standing::here;
-            if (nobody && down && node.pod.empty() && !may_come_back(told, speaker, kind))
+            out.standing = error ? Standing::silent : Standing::here;
+            if (error && is_gone(*error) && down && node.pod.empty() && !may_come_back(told, speaker, kind))
                 out.standing = Standing::ghost;
             return out;
         }
@@ -165,14 +120,8 @@ class Comparison {
     // it is back, and the IP of a pod that is gone does not come back with it.
     bool may_come_back(const Remembered& told, size_t speaker, Kind kind) const {
         const auto& master = picture_.sentinels[speaker].master;
-        const bool ip =
-            told.host.find(':') != std::string::npos || told.host.find_first_not_of("0123456789.") == std::string::npos;
-        if (kind == Kind::sentinel || !master || (ip && !instance_.ns.empty())) return false;
+        if (kind == Kind::sentinel || !master || (!is_host_name(told.host) && !instance_.ns.empty())) return false;
         return told.silent_ms.value_or(0) < gone_after_ms(*master);
-    }
-
-    std::optional<size_t> find_replica(const Remembered& told, size_t speaker) const {
-        return nodes_.find(told.host, told.port.value_or(0), instance_.sentinels[speaker]);
     }
 
     // What a Sentinel calls itself stays with it where its address does not.
@@ -233,7 +182,7 @@ class Comparison {
     }
 
     bool in_tilt(const Recalled& other) const {
-        return std::any_of(picture_.sentinels.begin(), picture_.sentinels.end(), [&](const auto& sentinel) {
+        return std::ranges::any_of(picture_.sentinels, [&](const auto& sentinel) {
             return sentinel.name == other.node && sentinel.view && sentinel.view->tilt == true;
         });
     }
@@ -304,19 +253,8 @@ class Comparison {
 }  // namespace
 
 std::string_view standing_name(Standing standing) {
-    switch (standing) {
-        case Standing::here:
-            return "here";
-        case Standing::silent:
-            return "silent";
-        case Standing::ghost:
-            return "ghost";
-        case Standing::elsewhere:
-            return "elsewhere";
-        case Standing::crossed:
-            return "crossed";
-    }
-    return "ghost";
+    constexpr std::array<std::string_view, 5> names{"here", "silent", "ghost", "elsewhere", "crossed"};
+    return names.at(static_cast<size_t>(standing));
 }
 
 Council compare(const fleet::Instance& instance, const Picture& picture,

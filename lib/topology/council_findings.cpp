@@ -3,9 +3,11 @@
 #include "topology/findings.h"
 #include "topology/lag.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 
@@ -86,8 +88,8 @@ class Judgement {
         }
         if (sentinel.master_node == council_.master) return {};
         // Plain hosts: what a Sentinel names is asked as a part of the instance, and only its history tells.
-        const auto *named = node(sentinel.master_node), *ours = node(council_.master);
-        if (!named || !ours || !named->view || !ours->view || named->view->role != redis::Role::master) return {};
+        const auto *named = picture_.node(sentinel.master_node), *ours = picture_.node(council_.master);
+        if (!named || !ours || !named->is_master() || !ours->view) return {};
         return related_histories(*named->view, *ours->view)
                    ? std::string()
                    : fmt::format("which is a master with its own history, not {}", council_.master);
@@ -95,8 +97,8 @@ class Judgement {
 
     bool is_dead(const SentinelPicture& sentinel) const {
         if (!sentinel.master_node.empty()) {
-            const auto& error = node(sentinel.master_node)->error;
-            return error && (error->code == ErrorCode::unreachable || error->code == ErrorCode::timeout);
+            const auto& error = picture_.node(sentinel.master_node)->error;
+            return error && is_gone(*error);
         }
         return has_flag(sentinel.master->flags, "s_down") || has_flag(sentinel.master->flags, "disconnected");
     }
@@ -112,7 +114,7 @@ class Judgement {
             out_.add(Severity::critical, "SENTINEL_CROSSED", sentinel.name,
                      fmt::format("Sentinel {} lists nodes of another instance as its own: {}", sentinel.name,
                                  some_of(crossed)),
-                     reset());
+                     out_.command("sentinel reset").text());
     }
 
     void about_identities() {
@@ -164,22 +166,18 @@ class Judgement {
     }
 
     void about_settings() {
-        struct Setting {
-            const char* name;
-            std::optional<int64_t> SentinelMaster::*value;
-        };
-        const Setting settings[] = {{"quorum", &SentinelMaster::quorum},
-                                    {"down-after-milliseconds", &SentinelMaster::down_after_ms},
-                                    {"failover-timeout", &SentinelMaster::failover_timeout_ms},
-                                    {"parallel-syncs", &SentinelMaster::parallel_syncs}};
+        constexpr std::array settings{std::pair{"quorum", &SentinelMaster::quorum},
+                                      std::pair{"down-after-milliseconds", &SentinelMaster::down_after_ms},
+                                      std::pair{"failover-timeout", &SentinelMaster::failover_timeout_ms},
+                                      std::pair{"parallel-syncs", &SentinelMaster::parallel_syncs}};
         for (const auto& setting : settings) {
             Groups values;
             each([&](const auto& sentinel, const SentinelMaster& master, const CouncilMember&) {
-                if (const auto& value = master.*setting.value) values[std::to_string(*value)].push_back(sentinel.name);
+                if (const auto& value = master.*setting.second) values[std::to_string(*value)].push_back(sentinel.name);
             });
             if (values.size() > 1)
                 out_.add(Severity::warning, "SENTINEL_DRIFT", "",
-                         fmt::format("{} differs: {}", setting.name, text_of(values)), sync());
+                         fmt::format("{} differs: {}", setting.first, text_of(values)), sync());
         }
         Groups names;
         each([&](const auto& sentinel, const SentinelMaster& master, const CouncilMember&) {
@@ -243,35 +241,28 @@ class Judgement {
     }
 
     void about_memory() {
-        std::map<std::string, std::vector<std::string>> ghosts;  // by ghost, who remembers it
-        std::map<std::string, int64_t> silence;
-        std::map<std::string, std::string> kinds;
+        std::map<std::string, std::pair<const char*, int64_t>> ghosts;  // by address: its kind, and the longest silence
         for (size_t i = 0; i < council_.members.size(); i++) {
-            const auto& member = council_.members[i];
-            const auto add = [&](const std::vector<Recalled>& list, const char* kind) {
-                for (const auto& one : list) {
-                    if (one.standing != Standing::ghost) continue;
-                    ghosts[one.address].push_back(picture_.sentinels[i].name);
-                    kinds[one.address] = kind;
-                    auto& longest = silence[one.address];
-                    longest = std::max(longest, one.told.silent_ms.value_or(0));
-                }
+            const auto add = [&](const std::vector<Recalled>& entries, const char* kind) {
+                for (const Recalled& one : entries)
+                    if (one.standing == Standing::ghost)
+                        ghosts[one.address] = {kind,
+                                               std::max(ghosts[one.address].second, one.told.silent_ms.value_or(0))};
             };
-            add(member.sentinels, "Sentinel");
-            add(member.replicas, "replica");
+            add(council_.members[i].sentinels, "Sentinel");
+            add(council_.members[i].replicas, "replica");
             about_unknown(i);
         }
         std::vector<std::string> list;
-        for (const auto& [address, names] : ghosts)
-            list.push_back(
-                fmt::format("{} {} (no answer for {})", kinds[address], address, rough_time(silence[address])));
+        for (const auto& [address, ghost] : ghosts)
+            list.push_back(fmt::format("{} {} (no answer for {})", ghost.first, address, rough_time(ghost.second)));
         if (!list.empty())
             out_.add(
                 Severity::warning, "SENTINEL_GHOSTS", "",
                 fmt::format(
                     "the Sentinels still list nodes that are gone: {}; gone Sentinels still count for the majority",
                     some_of(list)),
-                reset());
+                out_.command("sentinel reset").text());
     }
 
     void about_unknown(size_t i) {
@@ -285,10 +276,10 @@ class Judgement {
             if (picture_.sentinels[i].view && other.view->run_id == picture_.sentinels[i].view->run_id) continue;
             // Those who share an id pass for one: a finding of its own.
             const auto& id = council_.members[j].my_id;
-            const bool known = (!id.empty() && id == me.my_id) ||
-                               std::any_of(me.sentinels.begin(), me.sentinels.end(), [&](const Recalled& one) {
-                                   return one.node == other.name || (!id.empty() && one.told.id == id);
-                               });
+            const bool known =
+                (!id.empty() && id == me.my_id) || std::ranges::any_of(me.sentinels, [&](const Recalled& one) {
+                    return one.node == other.name || (!id.empty() && one.told.id == id);
+                });
             if (!known) unknown.push_back(other.name);
         }
         if (!unknown.empty())
@@ -302,18 +293,11 @@ class Judgement {
 
     void about_failover() {
         if (council_.can_fail_over != false) return;
-        std::string reasons;
-        for (const auto& one : council_.obstacles) reasons += (reasons.empty() ? "" : "; ") + one;
         const NodePicture* barred = barred_by_priority(picture_);
-        out_.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "", "Sentinel cannot fail over right now: " + reasons,
+        out_.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
+                 fmt::format("Sentinel cannot fail over right now: {}", fmt::join(council_.obstacles, "; ")),
                  barred ? out_.command("config set", "replica-priority", 100, "--node", barred->name)
                         : out_.command("sentinel check"));
-    }
-
-    const NodePicture* node(const std::string& name) const {
-        const auto found = std::find_if(picture_.nodes.begin(), picture_.nodes.end(),
-                                        [&](const auto& one) { return one.name == name; });
-        return found == picture_.nodes.end() ? nullptr : &*found;
     }
 
     // In the middle of a failover they differ, and sync is refused; it is over soon.
@@ -325,7 +309,6 @@ class Judgement {
         });
         return out_.command(failing_over ? "sentinel check" : "sentinel sync");
     }
-    std::string reset() const { return out_.command("sentinel reset"); }
 
     Findings& out_;
     const Picture& picture_;

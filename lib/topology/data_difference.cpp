@@ -45,8 +45,8 @@ const NodePicture* linked_master(const Picture& picture, const NodePicture& repl
         return node.view && node.view->data && node.view->loading != true;
     };
     if (!has_data(replica) || replica.view->link_up != true) return nullptr;
-    const auto master = std::ranges::find(picture.nodes, replica.master_node, &NodePicture::name);
-    return master != picture.nodes.end() && has_data(*master) ? &*master : nullptr;
+    const NodePicture* master = picture.node(replica.master_node);
+    return master != nullptr && has_data(*master) ? master : nullptr;
 }
 
 std::string replication_errors(const redis::DataSummary& replica) {

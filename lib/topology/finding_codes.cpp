@@ -310,8 +310,7 @@ std::span<const FindingCode> finding_codes() {
 
 const FindingCode* find_code(std::string_view code) {
     const std::span<const FindingCode> codes = finding_codes();
-    const auto found =
-        std::find_if(codes.begin(), codes.end(), [&](const FindingCode& one) { return one.code == code; });
+    const auto found = std::ranges::find_if(codes, [&](const FindingCode& one) { return one.code == code; });
     return found == codes.end() ? nullptr : &*found;
 }
 

@@ -22,8 +22,7 @@ void Findings::add(Severity severity, std::string code, std::string node, std::s
 
 Hint Findings::cure_or(std::string_view subcommand) const {
     // Under Sentinels it does what they are about to do, at once and with what would be lost saved before.
-    const bool has_master = std::ranges::any_of(
-        picture_.nodes, [](const NodePicture& node) { return node.view && node.view->role == redis::Role::master; });
+    const bool has_master = std::ranges::any_of(picture_.nodes, &NodePicture::is_master);
     const bool ours = instance_.sentinels.empty() ? !decided_elsewhere(picture_.system) : has_master;
     return command(ours ? "heal" : subcommand);
 }
@@ -56,9 +55,8 @@ std::string some_of(const std::vector<std::string>& names) {
 }
 
 void judge(Picture& picture) {
-    std::erase_if(picture.findings, [&](const Finding& finding) {
-        return std::ranges::find(picture.ignored, finding.code) != picture.ignored.end();
-    });
+    std::erase_if(picture.findings,
+                  [&](const Finding& one) { return std::ranges::count(picture.ignored, one.code) > 0; });
     auto worst = Severity::info;
     for (const auto& finding : picture.findings) worst = std::max(worst, finding.severity);
     const bool answered = std::ranges::any_of(picture.nodes, [](const auto& node) { return node.view.has_value(); });

@@ -21,9 +21,8 @@ std::unordered_map<std::string, std::vector<size_t>> nodes_with_strangers(const 
     std::unordered_map<std::string, std::vector<size_t>> out;
     for (size_t i = 0; i < answers.nodes.size(); i++) {
         if (!answers.nodes[i] || book.first_of(i) != i || answers.nodes[i]->replid.empty()) continue;
-        const auto& lines = answers.nodes[i]->replicas;
-        if (std::any_of(lines.begin(), lines.end(),
-                        [&](const auto& line) { return !book.find(line.host, line.port, instance.nodes[i]); }))
+        if (std::ranges::any_of(answers.nodes[i]->replicas,
+                                [&](const auto& line) { return !book.find(line.host, line.port, instance.nodes[i]); }))
             out[answers.nodes[i]->replid].push_back(i);
     }
     return out;
@@ -101,17 +100,15 @@ Graph make_graph(const fleet::Instance& instance, const Answers& answers, const 
         }
         ChainEnd end;
         if (mark[at] == Mark::on_path) {
-            auto circle = std::vector<size_t>(std::find(path.begin(), path.end(), at), path.end());
             end = {ChainEnd::loop, at};
-            graph.loops.push_back(std::move(circle));
+            graph.loops.emplace_back(std::ranges::find(path, at), path.end());
         } else if (mark[at] == Mark::done) {
             end = graph.end[at];
         } else {
             bool replica = is(answers.nodes[at], Role::replica);
             bool says = replica && !answers.nodes[at]->master_host.empty();
             end = {!replica ? ChainEnd::node : says ? ChainEnd::outside : ChainEnd::unknown, at};
-            graph.end[at] = end;
-            mark[at] = Mark::done;
+            path.push_back(at);
         }
         for (auto i : path) {
             graph.end[i] = end;

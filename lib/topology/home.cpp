@@ -18,8 +18,8 @@ std::string home_pod(const fleet::Instance& instance, std::string_view system) {
         return pod.substr(0, pod.rfind('-')) + "-0";
     }
     if (home != Home::master_component) return {};
-    const auto master = std::find_if(instance.nodes.begin(), instance.nodes.end(),
-                                   [](const fleet::Node& node) { return has_master_component(node.labels); });
+    const auto master =
+        std::ranges::find_if(instance.nodes, [](const fleet::Node& node) { return has_master_component(node.labels); });
     return master == instance.nodes.end() ? std::string() : master->pod;
 }
 

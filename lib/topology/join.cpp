@@ -18,18 +18,13 @@ namespace redisctl::topology {
 
 namespace {
 
-// Without an address there is none to show, not ":6379".
-std::string address_text(const fleet::Node& node) {
-    return node.address.host.empty() ? std::string() : net::to_string(node.address);
-}
-
 template <class Seen, class View>
 Seen begin(const fleet::Node& node, const Result<View>& answer) {
     Seen seen;
     seen.name = node.name;
     seen.pod = node.pod;
     seen.k8s_node = node.k8s_node;
-    seen.address = address_text(node);
+    if (!node.address.host.empty()) seen.address = net::to_string(node.address);
     if (answer)
         seen.view = *answer;
     else
@@ -45,7 +40,7 @@ bool follows_another_system(const Picture& picture, const Graph& graph) {
         const auto& top = picture.nodes[graph.end[i].last].view;
         if (graph.end[i].kind != ChainEnd::outside || top->link_up != true || graph.leaving[graph.end[i].last])
             return false;
-        masters.insert(net::to_string({top->master_host, static_cast<uint16_t>(top->master_port.value_or(0))}));
+        masters.insert(reported_address(top->master_host, top->master_port));
     }
     return masters.size() == 1;
 }
@@ -59,18 +54,28 @@ bool follows_from_that(const Finding& finding) {
 
 }  // namespace
 
+std::string reported_address(const std::string& host, std::optional<int64_t> port) {
+    return port ? net::to_string({host, static_cast<uint16_t>(*port)}) : host;
+}
+
+const NodePicture* Picture::node(std::string_view node_name) const {
+    const auto found = std::ranges::find(nodes, node_name, &NodePicture::name);
+    return found == nodes.end() ? nullptr : &*found;
+}
+
+Answers reported_views(const Picture& picture) {
+    Answers answers;
+    for (const NodePicture& node : picture.nodes)
+        answers.nodes.push_back(node.view ? Result<redis::NodeView>(*node.view) : fail(node.error.value_or(Error{})));
+    for (const SentinelPicture& one : picture.sentinels)
+        answers.sentinels.push_back(one.view ? Result<redis::SentinelView>(*one.view)
+                                             : fail(one.error.value_or(Error{})));
+    return answers;
+}
+
 std::string_view health_name(Health health) {
-    switch (health) {
-        case Health::healthy:
-            return "healthy";
-        case Health::degraded:
-            return "degraded";
-        case Health::critical:
-            return "critical";
-        case Health::unknown:
-            return "unknown";
-    }
-    return "unknown";
+    constexpr std::array<std::string_view, 4> names{"healthy", "degraded", "critical", "unknown"};
+    return names.at(static_cast<size_t>(health));
 }
 
 Picture join(const fleet::Instance& instance, const Answers& answers, const std::string& system_override,

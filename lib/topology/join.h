@@ -25,6 +25,9 @@ struct Answers {
     std::vector<ProxyAnswer> proxies = {};  // in the order of instance.proxies; empty if they were not asked
 };
 
+// The answers that the picture was made of, without those of proxies.
+Answers reported_views(const Picture& picture);
+
 // Recognises the system, resolves addresses to nodes (pod IP, <pod>.<service>… names, announced names, Service cluster
 // IPs), computes lag, hears the witnesses, and lists the findings. `system_override` (--system) replaces the recognised
 // one when not empty; findings with an `ignored` code are left out.

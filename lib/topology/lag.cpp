@@ -7,12 +7,6 @@ namespace redisctl::topology {
 
 namespace {
 
-using redis::Role;
-
-bool is_replica(const NodePicture& node) {
-    return node.view && node.view->role == Role::replica;
-}
-
 std::optional<int64_t> bytes_behind(const redis::NodeView& replica, const redis::NodeView& master) {
     // During a full sync the applied offset belongs to the data that are being thrown away.
     if (replica.sync_in_progress == true || !replica.applied_offset || !master.master_offset ||
@@ -21,13 +15,9 @@ std::optional<int64_t> bytes_behind(const redis::NodeView& replica, const redis:
     return std::max<int64_t>(0, *master.master_offset - *replica.applied_offset);
 }
 
-// Only an online line counts acknowledgements; before that Redis prints a lag of 0 that means nothing.
-std::optional<int64_t> heard(const redis::AttachedReplica& line) {
-    return line.state == "online" ? line.lag_seconds : std::nullopt;
-}
-
 void set_seconds(NodePicture& node, const redis::AttachedReplica& line) {
-    auto seconds = heard(line);
+    // Only an online line counts acknowledgements; before that Redis prints a lag of 0 that means nothing.
+    const std::optional<int64_t> seconds = line.state == "online" ? line.lag_seconds : std::nullopt;
     // After a reconnect the master may still show the old connection beside the new one.
     if (seconds && (!node.lag_seconds || *seconds < *node.lag_seconds)) node.lag_seconds = seconds;
 }
@@ -75,9 +65,8 @@ void measure_lag(Picture& picture, const fleet::Instance& instance, const Answer
     std::vector<std::vector<size_t>> followers(picture.nodes.size());
     for (size_t i = 0; i < picture.nodes.size(); i++) {
         auto& node = picture.nodes[i];
-        if (!node.view) continue;
-        if (node.view->role == Role::master) node.offset = node.view->master_offset;
-        if (!is_replica(node)) continue;
+        if (node.is_master()) node.offset = node.view->master_offset;
+        if (!node.is_replica()) continue;
         node.offset = node.view->applied_offset;
         if (auto top = graph.top(i, answers)) node.lag_bytes = bytes_behind(*node.view, *answers.nodes[*top]);
         if (graph.master[i] && node.view->link_up == true && graph.first[i] == i)

@@ -13,8 +13,6 @@ namespace redisctl::topology {
 
 namespace {
 
-using redis::Role;
-
 std::string witnesses_text(const Picture& picture) {
     std::vector<std::string> order;
     std::map<std::string, std::vector<std::string>> by_word;
@@ -42,12 +40,11 @@ std::vector<std::string> followed_and_leaving(const fleet::Instance& instance, c
 std::string dead_master(const Picture& picture, const Graph& graph) {
     std::set<std::string> names;
     for (size_t i = 0; i < picture.nodes.size(); i++) {
-        const auto& view = picture.nodes[i].view;
-        if (!view || view->role != Role::replica) continue;
-        if (view->link_up == true) return {};
+        if (!picture.nodes[i].is_replica()) continue;
+        if (picture.nodes[i].view->link_up == true) return {};
         const auto& last = picture.nodes[graph.end[i].last];
         if (graph.end[i].kind == ChainEnd::outside)
-            names.insert(fmt::format("{}:{}", last.view->master_host, last.view->master_port.value_or(0)));
+            names.insert(reported_address(last.view->master_host, last.view->master_port));
         else if (graph.end[i].kind == ChainEnd::node && last.error && is_gone(*last.error))
             names.insert(last.name);
         else
@@ -69,6 +66,32 @@ bool one_system(const Picture& picture, const std::vector<size_t>& masters) {
     return false;
 }
 
+void about_no_master(Findings& out, const fleet::Instance& instance, const Picture& picture, const Graph& graph,
+                     const std::vector<std::string>& silent) {
+    const auto add = [&](std::string message, const Hint& hint) {
+        out.add(Severity::critical, "NO_MASTER", "", std::move(message), hint);
+    };
+    if (const auto leaving = followed_and_leaving(instance, graph); !leaving.empty())
+        return add(
+            fmt::format("no node is a master: the replicas follow a pod that is being deleted ({})", some_of(leaving)),
+            out.command("failover", "--dry-run"));
+    const std::string dead = dead_master(picture, graph);
+    if (dead.empty())
+        return add(silent.empty()
+                       ? "no node is a master: every write is refused"
+                       : fmt::format("no node that answered is a master; no answer from {}", some_of(silent)),
+                   out.cure_or("failover"));
+    const auto parked =
+        std::ranges::find_if(picture.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
+    add(parked != picture.nodes.end()
+            ? fmt::format("no node is a master: redisctl made {} follow nobody, in a change that is not finished, or "
+                          "by `migrate finish`",
+                          parked->name)
+            : fmt::format("the master {} does not answer{}, and no other node is a master: every write fails", dead,
+                          lost_since(picture)),
+        out.command("failover", "--accept-data-loss"));
+}
+
 void about_count(Findings& out, const fleet::Instance& instance, const Picture& picture, const Graph& graph,
                  const std::vector<size_t>& masters) {
     std::vector<std::string> names, silent, answered;
@@ -88,33 +111,7 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
                 fmt::format("split brain: {} are masters at the same time, {}", some_of(names), what),
                 out.cure_or("heal"));
     } else if (masters.empty() && picture.master.empty() && !answered.empty()) {
-        const auto leaving = followed_and_leaving(instance, graph);
-        const auto dead = leaving.empty() ? dead_master(picture, graph) : std::string();
-        const auto parked = std::ranges::find_if(
-            picture.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
-        if (!dead.empty() && parked != picture.nodes.end()) {
-            out.add(Severity::critical, "NO_MASTER", "",
-                    fmt::format(
-                        "no node is a master: redisctl made {} follow nobody, in a change that is not finished, or by "
-                        "`migrate finish`",
-                        parked->name),
-                    out.command("failover", "--accept-data-loss"));
-            return;
-        }
-        if (!dead.empty()) {
-            out.add(Severity::critical, "NO_MASTER", "",
-                    fmt::format("the master {} does not answer{}, and no other node is a master: every write fails",
-                                dead, lost_since(picture)),
-                    out.command("failover", "--accept-data-loss"));
-            return;
-        }
-        auto message =
-            !leaving.empty()  ? fmt::format("no node is a master: the replicas follow a pod that is being deleted ({})",
-                                            some_of(leaving))
-            : !silent.empty() ? fmt::format("no node that answered is a master; no answer from {}", some_of(silent))
-                              : std::string("no node is a master: every write is refused");
-        out.add(Severity::critical, "NO_MASTER", "", std::move(message),
-                leaving.empty() ? out.cure_or("failover") : out.command("failover", "--dry-run"));
+        about_no_master(out, instance, picture, graph, silent);
     }
     if (masters.size() == 1 && picture.nodes.size() == 1 &&
         picture.nodes.front().view->connected_replicas.value_or(0) == 0)
@@ -149,8 +146,8 @@ void find_about_master(Findings& out, const fleet::Instance& instance, const Pic
     }
     auto masters = masters_of(picture, graph);
     about_count(out, instance, picture, graph, masters);
-    bool agree = std::all_of(picture.witnesses.begin(), picture.witnesses.end(),
-                             [&](const auto& witness) { return witness.says == picture.witnesses.front().says; });
+    bool agree = std::ranges::all_of(
+        picture.witnesses, [&](const auto& witness) { return witness.says == picture.witnesses.front().says; });
     if (!agree && picture.traits().roles_by != RolesBy::chance) {
         const bool a_sentinel_errs =
             masters.size() == 1 && std::ranges::any_of(picture.witnesses, [&](const Witness& witness) {

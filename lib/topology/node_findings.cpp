@@ -17,8 +17,8 @@ namespace {
 using redis::Role;
 
 std::string master_text(const NodePicture& node) {
-    if (!node.master_node.empty()) return node.master_node;
-    return fmt::format("{}:{}", node.view->master_host, node.view->master_port.value_or(0));
+    return node.master_node.empty() ? reported_address(node.view->master_host, node.view->master_port)
+                                    : node.master_node;
 }
 
 bool is_tls_error(const Error& error) {
@@ -84,8 +84,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
     }
     if (word == "MISCONF") {
         const bool another_saves = std::ranges::any_of(picture.nodes, [](const NodePicture& other) {
-            return other.view && other.view->role == Role::replica && other.view->link_up == true &&
-                   !other.view->save_failed;
+            return other.is_replica() && other.view->link_up == true && !other.view->save_failed;
         });
         why = "it cannot save; check its disk and its log";
         if (another_saves) fix = out.command("failover");
@@ -134,20 +133,20 @@ void about_link(Findings& out, const fleet::Node& asked, const NodePicture& node
     out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.look_at(asked));
 }
 
-void about_history(Findings& out, const NodePicture& node, const NodePicture* top) {
+void about_history(Findings& out, const NodePicture& node, const NodePicture& top) {
     const auto& view = *node.view;
-    if (view.sync_in_progress == true || top == nullptr) return;
-    const auto& master = *top->view;
+    if (view.sync_in_progress == true) return;
+    const auto& master = *top.view;
     bool known = !view.replid.empty() && !master.replid.empty();
     if (known && view.link_up == false && !same_history(view, master)) {
         out.add(Severity::warning, "REPLICA_ON_OTHER_HISTORY", node.name,
                 fmt::format("{0} and {1} have different replication histories: when {0} follows again, it copies all "
                             "data and loses its own writes",
-                            node.name, top->name),
+                            node.name, top.name),
                 out.command("replication-info"));
     } else if (view.link_up == true && !node.lag_bytes) {
         out.add(Severity::warning, "LAG_UNKNOWN", node.name,
-                fmt::format("it is not known how far {} is behind {}", node.name, top->name),
+                fmt::format("it is not known how far {} is behind {}", node.name, top.name),
                 out.command("replica-lag"));
     }
 }
@@ -203,8 +202,7 @@ bool heard_by_master(const fleet::Node& node, const Picture& picture) {
 
 void find_about_nodes(Findings& out, const fleet::Instance& instance, const Picture& picture, const Graph& graph) {
     bool cluster = picture.traits().is_cluster();
-    bool has_master = false;
-    for (const auto& node : picture.nodes) has_master = has_master || (node.view && node.view->role == Role::master);
+    const bool has_master = std::ranges::any_of(picture.nodes, &NodePicture::is_master);
     std::set<size_t> circling;
     for (const auto& circle : graph.loops) circling.insert(circle.begin(), circle.end());
 
@@ -264,8 +262,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                         "\nthen discard what was written to it: " + out.command("resync-replica", node.name, "--full"));
         about_data(out, node, picture);
         const auto& followed = graph.master[i];
-        if (followed && picture.nodes[*followed].view && picture.nodes[*followed].view->role == Role::replica &&
-            circling.count(i) == 0)
+        if (followed && picture.nodes[*followed].is_replica() && !circling.contains(i))
             out.add(Severity::warning, "REPLICA_OF_REPLICA", node.name,
                     fmt::format("{} follows {}, which is a replica itself", node.name, picture.nodes[*followed].name),
                     out.cure_or("replication-info"));
@@ -287,12 +284,8 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                                 meant ? ": clients can write only there" : ""),
                     meant ? out.command("role") : out.cure_or("role"));
         }
-        auto end = graph.end[i];
-        const auto* top = end.kind == ChainEnd::node && picture.nodes[end.last].view &&
-                                  picture.nodes[end.last].view->role == Role::master
-                              ? &picture.nodes[end.last]
-                              : nullptr;
-        about_history(out, node, top);
+        if (const ChainEnd end = graph.end[i]; end.kind == ChainEnd::node && picture.nodes[end.last].is_master())
+            about_history(out, node, picture.nodes[end.last]);
     }
     for (size_t i = 0; i < picture.sentinels.size(); i++)
         if (picture.sentinels[i].error)

@@ -57,7 +57,7 @@ void about_standing_still(Findings& out, const fleet::Instance& instance, const 
                                fmt::format("the operator repairs nothing and sets no labels until {} runs", node.name));
     std::set<std::string> masters;
     for (const NodePicture& node : picture.nodes)
-        if (node.view && node.view->role == redis::Role::master) masters.insert(node.view->run_id);
+        if (node.is_master()) masters.insert(node.view->run_id);
     if (masters.size() > 1)
         out.add(Severity::warning, "OPERATOR_STANDS_STILL", "",
                 "the operator does nothing while there is more than one master: no repair, no labels, no updates",

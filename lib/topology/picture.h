@@ -27,6 +27,9 @@ struct Witness {
     std::string says;
 };
 
+// An address as a server reports it: "10.0.0.1:6379", "[::1]:6379".
+std::string reported_address(const std::string& host, std::optional<int64_t> port);
+
 struct NodePicture {
     std::string name, pod, k8s_node, address;
     std::optional<redis::NodeView> view;  // nullopt: did not answer; then error says why
@@ -38,6 +41,10 @@ struct NodePicture {
     std::optional<int64_t> offset;       // master_repl_offset of a master, the applied offset of a replica
     std::optional<int64_t> lag_bytes;    // replica on the same history, from the same look; else nullopt
     std::optional<int64_t> lag_seconds;  // since the master last heard this replica's acknowledgement
+
+    // Both are false if it did not answer.
+    bool is_master() const { return view && view->role == redis::Role::master; }
+    bool is_replica() const { return view && view->role == redis::Role::replica; }
 };
 
 struct SentinelPicture {
@@ -47,6 +54,11 @@ struct SentinelPicture {
     std::optional<redis::SentinelMaster>
         master;  // of the masters it watches, the one of this instance; nullopt when it watches none of ours
     std::string master_node;  // the node that this is; empty when it is none of ours
+
+    // Requires `master`.
+    std::string named_master() const {
+        return master_node.empty() ? reported_address(master->host, master->port) : master_node;
+    }
 };
 
 struct ServicePicture {
@@ -75,6 +87,7 @@ struct Picture {
 
     // Whether a restarted server reads what CONFIG REWRITE has written.
     bool config_stays() const { return traits().config_stays && !loses_config; }
+    const NodePicture* node(std::string_view node_name) const;  // nullptr: there is none
     const SystemTraits& traits() const { return traits_of(system); }
     std::string full_name() const { return ns.empty() ? name : ns + "/" + name; }
 };

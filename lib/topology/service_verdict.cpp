@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 namespace redisctl::topology {
 
@@ -15,8 +16,7 @@ constexpr std::array<std::string_view, 3> master_in_doubt = {"UNRELATED_MASTERS"
 
 // By the word of the nodes and Sentinels: labels and other Services that say otherwise are wrong themselves.
 bool leads_to_the_master(const ServicePicture& service, const Picture& picture) {
-    return service.ready.size() == 1 &&
-           std::all_of(picture.witnesses.begin(), picture.witnesses.end(), [&](const Witness& witness) {
+    return service.ready.size() == 1 && std::ranges::all_of(picture.witnesses, [&](const Witness& witness) {
                return (witness.source != "role" && witness.source != "sentinel") ||
                       witness.says == service.ready.front();
            });
@@ -54,24 +54,21 @@ std::optional<ServiceFault> fault_of(const ServicePicture& service, const Pictur
     const bool only_called_so = (service.type == "other" || service.type == "all") && service.name.ends_with("-master");
     if (!master && !only_called_so) return std::nullopt;
     if (service.routes_to != "replica" && service.routes_to != "all") return std::nullopt;
-    std::string replicas;
+    std::vector<std::string> replicas;
     for (const NodePicture& node : picture.nodes)
-        if (node.view && node.view->role == redis::Role::replica &&
-            std::find(service.ready.begin(), service.ready.end(), node.name) != service.ready.end())
-            replicas += (replicas.empty() ? "" : ", ") + node.name;
-    return ServiceFault{severity, "SERVICE_ROUTES_TO_REPLICA",
-                        fmt::format("Service {} routes to {}, which refuses writes", service.name, replicas)};
+        if (node.is_replica() && std::ranges::count(service.ready, node.name) > 0) replicas.push_back(node.name);
+    return ServiceFault{
+        severity, "SERVICE_ROUTES_TO_REPLICA",
+        fmt::format("Service {} routes to {}, which refuses writes", service.name, fmt::join(replicas, ", "))};
 }
 
 ServiceVerdict verdict_of(const ServicePicture& service, const Picture& picture) {
     if (const auto fault = fault_of(service, picture)) return {severity_name(fault->severity), fault->code};
     if (picture.traits().is_cluster() || service.type == "other" || service.type == "headless") return {};
     if (service.routes_to == "unknown" || service.routes_to == "nothing") return {"unknown", {}};
-    if (service.type == "proxy") return {"ok", {}};
-    if (service.routes_to != "master" || leads_to_the_master(service, picture)) return {"ok", {}};
-    const auto doubt = std::find_if(picture.findings.begin(), picture.findings.end(), [](const Finding& finding) {
-        return std::find(master_in_doubt.begin(), master_in_doubt.end(), finding.code) != master_in_doubt.end();
-    });
+    if (service.type == "proxy" || service.routes_to != "master" || leads_to_the_master(service, picture))
+        return {"ok", {}};
+    const auto doubt = std::ranges::find_first_of(picture.findings, master_in_doubt, std::equal_to(), &Finding::code);
     if (doubt == picture.findings.end()) return {"unknown", {}};
     return {severity_name(doubt->severity), doubt->code};
 }

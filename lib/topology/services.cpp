@@ -13,8 +13,6 @@ namespace redisctl::topology {
 
 namespace {
 
-using redis::Role;
-
 template <class List>
 bool is_in(const List& list, std::string_view text) {
     return std::find(list.begin(), list.end(), text) != list.end();
@@ -69,11 +67,12 @@ struct Behind {
 // Readiness tells the master from the others: the one ready node is a master, and those left out are replicas that
 // could well serve.
 bool readiness_chooses_master(const Behind& behind, const Picture& picture) {
-    auto role_is = [&](size_t i, Role role) { return picture.nodes[i].view && picture.nodes[i].view->role == role; };
-    return behind.ready.size() == 1 && behind.ready_names.size() == 1 && role_is(behind.ready.front(), Role::master) &&
-           !behind.not_ready.empty() && std::all_of(behind.not_ready.begin(), behind.not_ready.end(), [&](size_t i) {
-               return role_is(i, Role::replica) && picture.nodes[i].view->link_up == true;
-           });
+    const auto could_serve = [&](size_t i) {
+        return picture.nodes[i].is_replica() && picture.nodes[i].view->link_up == true;
+    };
+    return behind.ready.size() == 1 && behind.ready_names.size() == 1 &&
+           picture.nodes[behind.ready.front()].is_master() && !behind.not_ready.empty() &&
+           std::ranges::all_of(behind.not_ready, could_serve);
 }
 
 class Viewer {
@@ -179,9 +178,8 @@ class Viewer {
         if (behind.ready_names.empty()) return "nothing";
         size_t masters = 0, replicas = 0;
         for (auto i : behind.ready) {
-            const auto& view = picture_.nodes[i].view;
-            masters += view && view->role == Role::master;
-            replicas += view && view->role == Role::replica;
+            masters += picture_.nodes[i].is_master();
+            replicas += picture_.nodes[i].is_replica();
         }
         if (masters + replicas != behind.ready_names.size()) return "unknown";
         return replicas == 0 ? "master" : masters == 0 ? "replica" : "all";

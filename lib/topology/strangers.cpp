@@ -11,10 +11,6 @@ namespace {
 using redis::NodeView;
 using redis::Role;
 
-bool any_of_these(const std::set<std::string>& watchers, const std::set<std::string>& sentinels) {
-    return std::ranges::any_of(watchers, [&](const std::string& one) { return sentinels.contains(one); });
-}
-
 // Were they ever one history? Also true where one of them does not tell its own.
 bool ever_one(const NodeView& a, const NodeView& b) {
     const auto has = [](const NodeView& view, const std::string& id) {
@@ -33,10 +29,10 @@ class Border {
 
     std::vector<std::optional<Strange>> draw() {
         for (size_t i = 0; i < ties_.size(); i++)
-            if (const char* why = watched_by_others(i)) strange_[i] = Strange{why, true};
-        for (size_t i = 0; i < ties_.size(); i++)
             if (!ties_[i].other_name.empty())
                 strange_[i] = Strange{fmt::format("its Sentinels watch it as {}", ties_[i].other_name), true};
+            else if (only_others_monitor(i))
+                strange_[i] = Strange{"only other Sentinels watch it", true};
         const std::vector<size_t> ours = core();
         if (ours.empty()) return std::vector<std::optional<Strange>>(ties_.size());
         for (size_t i = 0; i < ties_.size(); i++) {
@@ -51,11 +47,10 @@ class Border {
     bool is_master(size_t i) const { return answers_.nodes[i] && answers_.nodes[i]->role == Role::master; }
 
     // A replica that two systems pull at is ours, as ours know it; of a master that would be its end.
-    const char* watched_by_others(size_t i) const {
+    bool only_others_monitor(size_t i) const {
         const std::set<std::string>& watchers = ties_[i].watchers;
-        if (watchers.empty() || sentinels_.empty()) return nullptr;
-        if (!any_of_these(watchers, sentinels_)) return "only other Sentinels watch it";
-        return nullptr;
+        return !watchers.empty() && !sentinels_.empty() &&
+               std::ranges::find_first_of(watchers, sentinels_) == watchers.end();
     }
 
     // Those by whom the others are judged: the masters that are ours for certain, else whoever is.

@@ -5,7 +5,8 @@
 #include "topology/service_verdict.h"
 #include "topology/services.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
@@ -31,19 +32,16 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
             continue;
         }
         const auto& master = *sentinel.master;
-        named.insert(sentinel.master_node.empty() ? fmt::format("{}:{}", master.host, master.port.value_or(0))
-                                                  : sentinel.master_node);
+        named.insert(sentinel.named_master());
         known = std::max(known, master.known_sentinels.value_or(0) + 1);
         // The Sentinel with the lowest quorum can lead the failover.
         quorum = std::min(quorum.value_or(INT64_MAX), master.quorum.value_or(0));
         master_down = master_down || redis::has_flag(master.flags, "o_down");
     }
-    if (named.size() > 1) {
-        std::string list;
-        for (const auto& name : named) list += (list.empty() ? "" : ", ") + name;
-        out.add(Severity::critical, "SENTINEL_DISAGREEMENT", "", "the Sentinels name different masters: " + list,
+    if (named.size() > 1)
+        out.add(Severity::critical, "SENTINEL_DISAGREEMENT", "",
+                fmt::format("the Sentinels name different masters: {}", fmt::join(named, ", ")),
                 out.command("sentinel sync"));
-    }
     if (master_down)
         out.add(Severity::critical, "SENTINEL_MASTER_DOWN", "", "the Sentinels agree that the master is down", hint);
     if (picture.sentinels.empty()) return;
@@ -63,11 +61,9 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
                 "no replica can take over when the master fails: all have replica-priority 0",
                 out.command("config set", "replica-priority", 100, "--node", barred->name));
-    const auto answers_as_replica = [](const NodePicture& node) {
-        return node.view && node.view->role == redis::Role::replica;
-    };
     const bool silent = std::ranges::any_of(picture.nodes, [](const NodePicture& node) { return !node.view; });
-    if (answered > 0 && !picture.master.empty() && silent && std::ranges::none_of(picture.nodes, answers_as_replica))
+    if (answered > 0 && !picture.master.empty() && silent &&
+        std::ranges::none_of(picture.nodes, &NodePicture::is_replica))
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
                 "no replica can take over when the master fails: none answers", out.command("sentinel check"));
     // Of plain hosts only those that answer are found.
@@ -107,10 +103,9 @@ std::string service_hint(const Findings& out, const ServicePicture& service) {
 // Services that find the one master again as soon as its pods are labelled right.
 std::set<std::string> led_by_wrong_labels(const fleet::Instance& instance, const Picture& picture) {
     std::set<std::string> names;
-    const auto is_master = [](const NodePicture& node) { return node.view && node.view->role == redis::Role::master; };
-    if (std::ranges::count_if(picture.nodes, is_master) != 1) return names;
+    if (std::ranges::count_if(picture.nodes, &NodePicture::is_master) != 1) return names;
     // A restarted pod that replicas or Sentinels do not follow is about to be demoted; clients must not be led to it.
-    const std::string& master = std::ranges::find_if(picture.nodes, is_master)->name;
+    const std::string& master = std::ranges::find_if(picture.nodes, &NodePicture::is_master)->name;
     if (std::ranges::any_of(picture.witnesses, [&](const Witness& witness) {
             return (witness.source == "role" || witness.source == "sentinel") && witness.says != master;
         }))

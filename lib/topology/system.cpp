@@ -17,33 +17,26 @@ namespace redisctl::topology {
 
 namespace {
 
+using fleet::is_chart;
 using redis::Role;
 
-bool is_chart(const kube::Pod& pod) {
-    auto chart = kube::label(pod.meta, "helm.sh/chart");
-    return chart.starts_with("redis-") || chart.starts_with("valkey-");
-}
-
-const kube::Container* container(const std::vector<kube::Container>& containers, std::string_view name) {
-    auto it = std::find_if(containers.begin(), containers.end(),
-                           [&](const auto& candidate) { return candidate.name == name; });
-    return it == containers.end() ? nullptr : &*it;
+bool has_init_container(const kube::Pod& pod, std::string_view name) {
+    return std::ranges::count(pod.init_containers, name, &kube::Container::name) > 0;
 }
 
 bool has_owner(const kube::Pod& pod, std::string_view name) {
-    return std::any_of(pod.meta.owners.begin(), pod.meta.owners.end(),
-                       [&](const auto& owner) { return owner.controller && owner.name == name; });
+    return std::ranges::any_of(pod.meta.owners, [&](const auto& one) { return one.controller && one.name == name; });
 }
 
 template <class Test>
 const kube::Pod* first_pod(const fleet::Instance& instance, Test test) {
-    auto it = std::find_if(instance.pods.begin(), instance.pods.end(), [&](const auto* pod) { return test(*pod); });
+    auto it = std::ranges::find_if(instance.pods, [&](const auto* pod) { return test(*pod); });
     return it == instance.pods.end() ? nullptr : *it;
 }
 
 const kube::Service* service_with(const fleet::Instance& instance, std::string_view selector_key) {
-    auto it = std::find_if(instance.services.begin(), instance.services.end(),
-                           [&](const auto& service) { return service.selector.count(selector_key) != 0; });
+    auto it = std::ranges::find_if(instance.services,
+                                   [&](const auto& service) { return service.selector.count(selector_key) != 0; });
     return it == instance.services.end() ? nullptr : &*it;
 }
 
@@ -65,9 +58,8 @@ std::optional<System> bitnami(const fleet::Instance& instance) {
     auto component = [&](std::string_view a, std::string_view b) {
         return first_pod(instance, [&](const auto& pod) {
             auto text = kube::label(pod.meta, "app.kubernetes.io/component");
-            bool bitnami_image = std::any_of(pod.containers.begin(), pod.containers.end(), [](const auto& one) {
-                return one.image.find("bitnami") != std::string::npos;
-            });
+            bool bitnami_image = std::ranges::any_of(
+                pod.containers, [](const auto& one) { return one.image.find("bitnami") != std::string::npos; });
             return (is_chart(pod) || bitnami_image) && (text == a || text == b);
         });
     };
@@ -92,7 +84,7 @@ std::optional<System> bitnami(const fleet::Instance& instance) {
     for (const auto* pod : {master, replica})
         if (pod != nullptr) system.evidence.push_back(says(*pod));
     // Its replicas may all be gone at the moment; their Service is not.
-    auto of_replicas = std::find_if(instance.services.begin(), instance.services.end(), [](const auto& service) {
+    auto of_replicas = std::ranges::find_if(instance.services, [](const auto& service) {
         auto it = service.selector.find("app.kubernetes.io/component");
         return it != service.selector.end() && (it->second == "replica" || it->second == "slave");
     });
@@ -133,9 +125,8 @@ bool starts_as_replica_of_first(const kube::Pod& pod) {
 // of Helm values.
 std::optional<System> fixed_master(const fleet::Instance& instance, const Picture& picture) {
     System system{"fixed-master", {}};
-    if (const auto* pod = first_pod(instance, [](const auto& candidate) {
-            return container(candidate.init_containers, "setup-replication") != nullptr;
-        }))
+    if (const auto* pod = first_pod(
+            instance, [](const auto& candidate) { return has_init_container(candidate, "setup-replication"); }))
         system = {"sb-replica", {fmt::format("pod {} has the init container setup-replication", pod->meta.name)}};
     else if (const auto* scripted = first_pod(instance, starts_as_replica_of_first);
              scripted && instance.nodes.size() > 1)
@@ -154,8 +145,7 @@ std::optional<System> fixed_master(const fleet::Instance& instance, const Pictur
 
 std::optional<System> sb_standalone(const fleet::Instance& instance) {
     const auto* pod = first_pod(instance, [](const auto& candidate) {
-        bool only_config =
-            candidate.init_containers.empty() || container(candidate.init_containers, "config-init") != nullptr;
+        bool only_config = candidate.init_containers.empty() || has_init_container(candidate, "config-init");
         return is_chart(candidate) && kube::label(candidate.meta, "app.kubernetes.io/component").empty() &&
                only_config && !candidate.subdomain.empty() && has_owner(candidate, candidate.subdomain);
     });
@@ -172,8 +162,7 @@ std::optional<std::string> why_unrelated(const fleet::Instance& instance, const 
     if (masters.size() < 2 || !instance.sentinels.empty()) return std::nullopt;
     std::set<std::string> histories, names;
     size_t ids = 0;
-    for (const auto& node : picture.nodes)
-        if (node.view && node.view->role == Role::replica) return std::nullopt;
+    if (std::ranges::any_of(picture.nodes, &NodePicture::is_replica)) return std::nullopt;
     for (auto i : masters) {
         const auto& view = *picture.nodes[i].view;
         if (view.connected_replicas.value_or(0) > 0) return std::nullopt;
@@ -186,8 +175,7 @@ std::optional<std::string> why_unrelated(const fleet::Instance& instance, const 
     }
     if (histories.size() != ids) return std::nullopt;
     for (const auto& service : picture.services) {
-        auto behind = std::count_if(service.ready.begin(), service.ready.end(),
-                                    [&](const auto& name) { return names.count(name) != 0; });
+        auto behind = std::ranges::count_if(service.ready, [&](const auto& name) { return names.count(name) != 0; });
         if (behind >= 2 && service.type != "headless")
             return fmt::format("Service {} leads to {} masters that share no history, and no node follows another",
                                service.name, behind);
@@ -222,8 +210,7 @@ System by_fingerprint(const fleet::Instance& instance, const Picture& picture) {
 std::vector<size_t> masters_of(const Picture& picture, const Graph& graph) {
     std::vector<size_t> out;
     for (size_t i = 0; i < picture.nodes.size(); i++)
-        if (graph.first[i] == i && picture.nodes[i].view && picture.nodes[i].view->role == Role::master)
-            out.push_back(i);
+        if (graph.first[i] == i && picture.nodes[i].is_master()) out.push_back(i);
     return out;
 }
 

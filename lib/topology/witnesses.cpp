@@ -10,12 +10,6 @@ namespace {
 
 using redis::Role;
 
-std::string address_text(const std::string& host, std::optional<int64_t> port) {
-    if (!port) return host;
-    return host.find(':') == std::string::npos ? host + ":" + std::to_string(*port)
-                                               : "[" + host + "]:" + std::to_string(*port);
-}
-
 // Empty when the node says nothing of a master.
 std::string word_of(size_t i, const Picture& picture, const Graph& graph) {
     const auto& view = picture.nodes[i].view;
@@ -27,7 +21,7 @@ std::string word_of(size_t i, const Picture& picture, const Graph& graph) {
     if (end.kind == ChainEnd::loop && graph.master[i]) return picture.nodes[*graph.master[i]].name;
     if (end.kind != ChainEnd::outside) return {};
     const auto& last = *picture.nodes[end.last].view;
-    return address_text(last.master_host, last.master_port);
+    return reported_address(last.master_host, last.master_port);
 }
 
 // Of the masters that a Sentinel watches, the one that is ours: the only one, or the first whose address is a node's or
@@ -56,10 +50,7 @@ std::vector<Witness> hear_witnesses(Picture& picture, const fleet::Instance& ins
     for (size_t i = 0; i < picture.sentinels.size(); i++) {
         auto& sentinel = picture.sentinels[i];
         find_master_of(sentinel, instance.sentinels[i], picture, book);
-        if (!sentinel.master) continue;
-        out.push_back({"sentinel", sentinel.name,
-                       sentinel.master_node.empty() ? address_text(sentinel.master->host, sentinel.master->port)
-                                                    : sentinel.master_node});
+        if (sentinel.master) out.push_back({"sentinel", sentinel.name, sentinel.named_master()});
     }
 
     for (const auto& node : picture.nodes)
@@ -74,12 +65,8 @@ std::vector<Witness> hear_witnesses(Picture& picture, const fleet::Instance& ins
 std::string agreed_master(const Picture& picture, const Graph& graph) {
     if (picture.witnesses.empty()) return {};
     const auto& says = picture.witnesses.front().says;
-    if (std::any_of(picture.witnesses.begin(), picture.witnesses.end(),
-                    [&](const auto& witness) { return witness.says != says; }))
-        return {};
-    auto named =
-        std::find_if(picture.nodes.begin(), picture.nodes.end(), [&](const auto& node) { return node.name == says; });
-    if (named != picture.nodes.end() && named->view) return named->view->role == Role::master ? says : std::string();
+    if (std::ranges::any_of(picture.witnesses, [&](const Witness& witness) { return witness.says != says; })) return {};
+    if (const NodePicture* named = picture.node(says); named && named->view) return named->is_master() ? says : "";
     for (size_t i = 0; i < picture.nodes.size(); i++) {
         bool direct =
             graph.master[i] ? picture.nodes[*graph.master[i]].name == says : graph.end[i].kind == ChainEnd::outside;
