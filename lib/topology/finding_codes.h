@@ -12,13 +12,18 @@ namespace redisctl::topology {
 
 struct FindingCode {
     std::string_view code;
-    std::string_view about;                    // the heading that it stands under
     Severity severity;                         // the usual one
-    std::string_view except;                   // when it is another: "warning for a replica"; may be empty
     std::string_view means;                    // one sentence, `code` in backquotes
     std::string_view look;                     // what to look at or to do; may be empty
     std::vector<std::string_view> paste = {};  // commands; words in capitals (NODE, POD) are to be replaced
+    std::string_view except = {};              // when the severity is another: "warning for a replica"
+    std::string_view about = {};               // the heading that it stands under
 };
+
+// In the parts below, a row without a code sets `about` for the rows after it.
+inline FindingCode heading_row(std::string_view about) {
+    return {{}, Severity::info, {}, {}, {}, {}, about};
+}
 
 // In the order of the document: those under one heading stand together.
 std::span<const FindingCode> finding_codes();
