@@ -7,10 +7,8 @@
 #include "topology/system.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <set>
 
 namespace redisctl::failover {
 

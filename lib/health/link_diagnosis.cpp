@@ -5,7 +5,6 @@
 #include "redis/log_text.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

@@ -5,7 +5,6 @@
 #include "redis/rdb_version.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 

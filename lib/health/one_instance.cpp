@@ -7,7 +7,6 @@
 #include "session/heard_sentinels.h"
 #include "session/look.h"
 
-#include <algorithm>
 #include <vector>
 
 namespace redisctl {

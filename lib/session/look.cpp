@@ -6,7 +6,6 @@
 #include "session/refused_writes.h"
 #include "session/reported_nodes.h"
 #include "session/views.h"
-#include "topology/findings.h"
 #include "topology/join.h"
 
 #include <fmt/core.h>

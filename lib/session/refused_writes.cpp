@@ -4,7 +4,6 @@
 #include "redis/node_view.h"
 
 #include <algorithm>
-#include <string>
 
 namespace redisctl {
 
