@@ -24,12 +24,12 @@ Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
         return Error{ErrorCode::timeout, std::move(message), std::move(cause), "raise --timeout", {}};
     };
     if (!link)
-        return timed_out(fmt::format("{} was not asked before the deadline", address),
+        return timed_out(fmt::format("{} was not queried before the timeout", address),
                          "the nodes before it took too long");
-    if (!link->connected()) return timed_out(fmt::format("no connection to {} before the deadline", address), {});
-    return {ErrorCode::timeout, fmt::format("no answer from {} before the deadline", address),
-            "connected, but the node does not answer: frozen, or busy with a long command",
-            "raise --timeout, or look at the node's load", reasons::no_answer};
+    if (!link->connected()) return timed_out(fmt::format("no connection to {} before the timeout", address), {});
+    return {ErrorCode::timeout, fmt::format("no response from {} before the timeout", address),
+            "connected, but the node does not respond: it is frozen, or busy with a long command",
+            "raise --timeout, or check the node's load", reasons::no_answer};
 }
 
 bool ask_follow_up(const Call& call, const Outcome& outcome, Link& link) {
@@ -223,8 +223,9 @@ std::vector<Outcome> Fleet::exec_once(std::span<const Call> calls, Deadline dead
         if (!outcomes[i]) {
             const Link* link = links[i].get();
             const bool late = link != nullptr && link->done();
-            outcomes[i] = late ? Outcome{links[i]->take(), link->took(), link->sent()}
-                               : Outcome{fail(unfinished(run, link, *calls[i].node)), {}, link != nullptr && link->sent()};
+            outcomes[i] =
+                late ? Outcome{links[i]->take(), link->took(), link->sent()}
+                     : Outcome{fail(unfinished(run, link, *calls[i].node)), {}, link != nullptr && link->sent()};
             outcomes[i] = conclude(*calls[i].node, link, kills[i], std::move(*outcomes[i]));
         }
         if (auto& replies = outcomes[i]->replies; !replies && calls[i].node->kind == NodeKind::sentinel)

@@ -97,7 +97,7 @@ class Keyring {
     bool trusted_ = false;
     std::map<std::string, SecretRef> in_use_;  // by node_key(node)
     std::map<std::string, Search> searches_;   // likewise
-    std::set<std::string> refused_first_;  // addresses of nodes that want the other password
+    std::set<std::string> refused_first_;      // addresses of nodes that want the other password
     using ObjectKey = std::tuple<kube::Client*, std::string, std::string>;  // namespace, name
     std::map<ObjectKey, Lookup> secrets_;
     std::map<ObjectKey, FailoverLookup> failovers_;

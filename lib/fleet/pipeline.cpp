@@ -82,8 +82,8 @@ Result<void> Pipeline::wait(const std::function<bool()>& done) {
     if (done()) return {};
     if (error_) return fail(*error_);
     if (run || run.error().code == ErrorCode::interrupted) return run;
-    return fail(Error{
-        ErrorCode::timeout, fmt::format("{} answered nothing more in time", node_.name), {}, {}, reasons::no_answer});
+    return fail(
+        Error{ErrorCode::timeout, fmt::format("{} stopped responding", node_.name), {}, {}, reasons::no_answer});
 }
 
 Result<void> Pipeline::put(std::string_view bytes) {

@@ -43,7 +43,7 @@ std::optional<Error> why_not_running(const kube::Pod& pod, const Process& proces
         for (const kube::PodStart::Init& one : pod.start.init)
             if (one.failed())
                 return not_running(pod,
-                                   fmt::format("does not start: its init container {} fails{}", one.name,
+                                   fmt::format("cannot start: its init container {} fails{}", one.name,
                                                one.exit_code ? fmt::format(" with exit code {}", *one.exit_code)
                                                              : fmt::format(" ({})", printable(one.waiting))),
                                    Hint::kubectl("logs", "-c", one.name));
@@ -61,8 +61,9 @@ std::optional<Error> why_not_running(const kube::Pod& pod, const Process& proces
                                            container.name, own->restarts),
                                logs);
         if (!own->waiting_reason.empty())
-            return not_running(pod, fmt::format("does not run container {}: {}", container.name, own->waiting_reason));
-        return not_running(pod, fmt::format("has ended its container {}", container.name), logs);
+            return not_running(pod,
+                               fmt::format("is not running container {}: {}", container.name, own->waiting_reason));
+        return not_running(pod, fmt::format("has a terminated container {}", container.name), logs);
     }
     if (process.asleep) {
         auto error = not_running(

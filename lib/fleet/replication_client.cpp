@@ -88,7 +88,7 @@ Result<void> ReplicationClient::wait(const std::function<bool()>& done, Deadline
     if (error_) return fail(*error_);
     if (run || run.error().code == ErrorCode::interrupted) return run;
     return fail(
-        Error{ErrorCode::timeout, fmt::format("{} sent nothing more in time", node_.name), {}, {}, reasons::no_answer});
+        Error{ErrorCode::timeout, fmt::format("{} stopped sending data", node_.name), {}, {}, reasons::no_answer});
 }
 
 Result<std::vector<redis::Value>> ReplicationClient::ask(const std::vector<redis::Request>& requests) {
@@ -118,7 +118,7 @@ Result<std::string> ReplicationClient::line() {
             return bytes.substr(0, end);
         }
         if (bytes.size() > longest_line)
-            return fail(ErrorCode::protocol, fmt::format("unexpected reply of {} to PSYNC", node_.name));
+            return fail(ErrorCode::protocol, fmt::format("unexpected reply to PSYNC from {}", node_.name));
     }
 }
 

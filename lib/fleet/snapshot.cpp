@@ -14,7 +14,7 @@ namespace redisctl::fleet {
 namespace {
 
 constexpr Millis between_acks{1'000};  // as replicas do (replicationCron)
-constexpr size_t mark_size = 40;  // redis src/server.h CONFIG_RUN_ID_SIZE
+constexpr size_t mark_size = 40;       // redis src/server.h CONFIG_RUN_ID_SIZE
 constexpr std::string_view mark_word = "$EOF:";
 
 auto not_understood(const Node& node, std::string_view line) {
@@ -45,11 +45,11 @@ Result<void> check(const Node& node, const ReplicationAnswers& answers, bool rdb
         return fail(Error{ErrorCode::conflict, fmt::format("{} is a replica without a link to its master", node.name),
                           "it cannot send its data, which may also be outdated", Hint("status"), "NO_LINK"});
     if (!rdb_only && !answers.not_harmless.empty())
-        return fail(ErrorCode::refused, fmt::format("cannot ask {} for its data", node.name), answers.not_harmless,
+        return fail(ErrorCode::refused, fmt::format("cannot request an RDB from {}", node.name), answers.not_harmless,
                     "use a replica: --node NAME");
     if (what == SnapshotOf::rdb_and_commands && view.role == redis::Role::master && view.good_replicas)
         return fail(
-            Error{ErrorCode::refused, fmt::format("cannot ask {} for its commands", node.name),
+            Error{ErrorCode::refused, fmt::format("cannot stream commands from {}", node.name),
                   "min-replicas-to-write is set, and the server would count redisctl as a replica for that time",
                   "use a replica: --from replica", "MIN_REPLICAS"});
     return {};

@@ -92,8 +92,7 @@ Result<void> Subscription::hear() {
     for (;;) {
         TRY_ASSIGN(std::optional<redis::Value> heard, decoder_.next());
         if (!heard) return {};
-        if (heard->is_error() && !subscribed_)
-            return fail(redis::reply_error(*heard, request_for(topic_).front()));
+        if (heard->is_error() && !subscribed_) return fail(redis::reply_error(*heard, request_for(topic_).front()));
         // The first is that it subscribed.
         if (!std::exchange(subscribed_, true)) continue;
         if (std::optional<Told> told = told_by(*heard, topic_, now)) news_.push_back(std::move(*told));
@@ -109,7 +108,7 @@ Result<void> Subscription::keep_alive() {
     if (!ask_at_.passed()) return {};
     if (asked_)
         return fail(Error{
-            ErrorCode::timeout, fmt::format("{} did not answer for too long", node_.name), {}, {}, reasons::no_answer});
+            ErrorCode::timeout, fmt::format("{} stopped responding to PING", node_.name), {}, {}, reasons::no_answer});
     asked_ = true;
     ask_at_ = Deadline::after(silence);
     line_.out += redis::encode({"PING", std::string(are_you_there)});

@@ -98,9 +98,9 @@ class Comparison {
         const std::vector<std::string> writes = lacking_commands(*master_, *candidate_);
         if (!same_version() && !writes.empty())
             found_.push_back({Kind::features, Harm::likely,
-                              printable(fmt::format("its version does not know {}, which the master has run",
+                              printable(fmt::format("its version does not support {}, which the master has run",
                                                     upper(topology::some_of(writes)))),
-                              "give it the version of the master"});
+                              "upgrade it to the master's version"});
         if (!same_version()) return;
         for (const auto& [command, entry] : master_->commands) {
             const CommandEntry* there = candidate_->command(command);
@@ -111,7 +111,7 @@ class Comparison {
                 !entry.is_admin && redis::statistic_of(master_->info, "cmdstat_" + command, "calls") > 0;
             const std::string directive = "rename-command " + printable(upper(command));
             found_.push_back({Kind::features, has_skipped || is_used ? Harm::likely : Harm::possible,
-                              fmt::format("it has {}, and the master has not", directive),
+                              fmt::format("it has {}, but the master does not", directive),
                               remove_from_file(facts_, name_, directive) + (has_skipped ? "\n" + full_resync() : "")});
         }
     }
@@ -157,7 +157,7 @@ class Comparison {
         if (!actual->no_password && (expected.no_password || !std::ranges::includes(accepted, needed)))
             return std::ranges::find_first_of(needed, accepted) == needed.end()
                        ? add(Harm::certain,
-                             name == "default" ? "has another password (requirepass)" : "has another password")
+                             name == "default" ? "has a different password (requirepass)" : "has a different password")
                        : add(Harm::likely, "lacks one of its passwords");
         if (const std::vector<std::string> rules = lacking_rules(expected, *actual); !rules.empty())
             return add(Harm::likely, "lacks " + topology::some_of(rules));

@@ -107,10 +107,10 @@ std::vector<DoomedVolume> volumes_of(std::vector<DoomedVolume> volumes, const Be
         const std::string owner = all.taken_by(claim.meta);
         const bool of_release = !release.empty() && kube::release_that_deletes(claim.meta) == release;
         volume.goes = whole_namespace || of_release || !owner.empty();
-        volume.why = whole_namespace  ? "the namespace goes"
-                     : of_release     ? "the release made the claim"
-                     : !owner.empty() ? owner + " owns the claim"
-                                      : "nothing that goes owns the claim";
+        volume.why = whole_namespace  ? "the namespace is deleted"
+                     : of_release     ? "the Helm release created the PVC"
+                     : !owner.empty() ? owner + " owns the PVC"
+                                      : "the PVC is not owned by a deleted object";
         if (volume.goes || pod != pods.end()) volumes.push_back(std::move(volume));
     }
     return volumes;
@@ -127,7 +127,7 @@ Result<void> read_policies(Context& context, std::vector<DoomedVolume>& volumes,
     if (!waited && waited.error().code == ErrorCode::interrupted) return waited;
     for (auto& [volume, read] : reads) {
         const auto found =
-            read.done() ? read.take() : fail(ErrorCode::timeout, "the API server did not answer in time");
+            read.done() ? read.take() : fail(ErrorCode::timeout, "the API server did not respond in time");
         if (found)
             volume->policy = found->reclaim_policy;
         else

@@ -50,8 +50,8 @@ bool circles_as_their_master(const Facts& facts, size_t start) {
     const topology::AddressBook book(facts.instance, answers);
     const auto loops = topology::make_graph(facts.instance, answers, book).loops;
     const size_t first = book.first_of(start);
-    return std::ranges::any_of(
-        loops, [&](const auto& circle) { return std::ranges::find(circle, first) != circle.end(); });
+    return std::ranges::any_of(loops,
+                               [&](const auto& circle) { return std::ranges::find(circle, first) != circle.end(); });
 }
 
 // replica-announce-ip is what the master lists, whatever it connects from.
@@ -149,7 +149,7 @@ void find_master(Facts& facts) {
     else if (candidates.empty() && !parked.empty())
         facts.why_no_master = fmt::format("{} was the master until a change was interrupted", parked);
     else if (candidates.empty())
-        facts.why_no_master = "no node reports the role master, and no replica follows a node that does not answer";
+        facts.why_no_master = "no node reports the role master, and no replica is attached to an unreachable node";
     else
         facts.why_no_master = fmt::format("several nodes could be the master: {}", fmt::join(candidates, ", "));
 }
@@ -319,7 +319,7 @@ std::string why_no_orders(const NodeFacts& node) {
             fmt::join(missing, ", "));
     if (denied.empty()) return {};
     const std::string users = fmt::format("{}", fmt::join(node.company->sentinel_users, ", "));
-    return fmt::format("the Sentinels log in to this server as {}, who may not run {} (ACL SETUSER {} +{})", users,
+    return fmt::format("the Sentinels log in to this server as {}, which may not run {} (ACL SETUSER {} +{})", users,
                        fmt::join(denied, ", "), users, fmt::join(denied, " +"));
 }
 

@@ -42,10 +42,10 @@ struct Settings {
 
 // Who else is connected to a node, and the Sentinels that listen there.
 struct Company {
-    std::vector<std::string> operations;      // connections of other operations of redisctl: their names
-    std::vector<std::string> sentinels;       // connections of Sentinels: their names
-    std::vector<std::string> sentinel_users;  // as whom those are logged in; empty before 6.0
-    std::optional<int64_t> listeners;         // subscribers of __sentinel__:hello
+    std::vector<std::string> operations;              // connections of other operations of redisctl: their names
+    std::vector<std::string> sentinels;               // connections of Sentinels: their names
+    std::vector<std::string> sentinel_users;          // as whom those are logged in; empty before 6.0
+    std::optional<int64_t> listeners;                 // subscribers of __sentinel__:hello
     std::optional<net::HostPort> local_address = {};  // where a client from another machine has connected to
 };
 
@@ -97,7 +97,7 @@ struct SentinelWord {
 };
 struct SentinelFacts {
     std::string name;
-    Result<SentinelWord> word;  // Errors: it does not answer, or watches none of ours
+    Result<SentinelWord> word;       // Errors: it does not answer, or watches none of ours
     std::string hello_refusal = {};  // why it accepts no hello from redisctl; empty: it does, or was not asked
 };
 

@@ -75,13 +75,13 @@ class Examination {
                 fmt::format("{} has no persistence (save \"\", appendonly no): after a restart it is empty{}", name(i),
                             facts_.nodes.size() == 1 ? ""
                             : facts_.picture.sentinels.empty() || !comes_back_as_master
-                                ? ", and its replicas copy that"
-                                : ", and its replicas copy that before a Sentinel notices the restart"),
+                                ? ", and its replicas lose their data too"
+                                : ", and its replicas lose their data too, before a Sentinel notices the restart"),
                 line_that_saves());
         if (text(i, "rdb_last_bgsave_status") == "err") about_failed_save(i);
         if (text(i, "aof_enabled") == "1" && text(i, "aof_last_write_status") == "err")
             out_.add(Severity::critical, "AOF_WRITE_FAILED", name(i),
-                     fmt::format("{} cannot write its AOF, and refuses writes until it can", name(i)),
+                     fmt::format("{} cannot write its AOF, and refuses writes until this is fixed", name(i)),
                      out_.look_at(facts_.instance.nodes[i]));
         else if (text(i, "aof_enabled") == "1" && text(i, "aof_last_bgrewrite_status") == "err")
             out_.add(Severity::warning, "AOF_REWRITE_FAILED", name(i),
@@ -98,7 +98,7 @@ class Examination {
             fmt::format(
                 "the last save of {} failed; a master with stop-writes-on-bgsave-error refuses all writes (MISCONF)",
                 name(i)),
-            fmt::format("{}\nas it says, free disk space or memory, or make {} writable on {}, then: {}",
+            fmt::format("{}\ndepending on the log, free up disk space or memory, or make {} writable on {}, then: {}",
                         out_.read_log(facts_.instance.nodes[i], {}),
                         directory != nullptr ? printable(*directory) : "its dir", name(i),
                         out_.command("bgsave", "--node", name(i), "--wait")));
@@ -129,8 +129,8 @@ class Examination {
             if (is_master(i))
                 out_.add(evicted > 0 ? Severity::warning : Severity::info, "EVICTS_KEYS", name(i),
                          evicted > 0 ? fmt::format("{} evicted {} keys ({})", name(i), evicted, policy)
-                                     : fmt::format("{} evicts keys when maxmemory is reached ({}): right for a cache, "
-                                                   "data loss for a data store",
+                                     : fmt::format("{} evicts keys when maxmemory is reached ({}): fine for a cache, "
+                                                   "but data loss for a data store",
                                                    name(i), policy),
                          out_.command("info", "memory"));
         } else if (limit > 0 && used && static_cast<double>(*used) > nearly_full * static_cast<double>(limit)) {
@@ -148,8 +148,8 @@ class Examination {
                      out_.kubectl("top pod", facts_.instance.nodes[i].pod));
         else if (*resident > *allowed / 2)
             out_.add(Severity::warning, "FORK_MAY_NOT_FIT", name(i),
-                     fmt::format("{} uses {} of its container's memory limit {}: a save or a full copy during writes "
-                                 "can need as much again, and then the kernel kills it",
+                     fmt::format("{} uses {} of its container's memory limit {}: a save or a full resync under write "
+                                 "load can double the usage, and then the kernel kills it",
                                  name(i), human_bytes(*resident), human_bytes(*allowed)),
                      out_.kubectl("top pod", facts_.instance.nodes[i].pod));
     }
@@ -188,7 +188,7 @@ class Examination {
                      out_.command("uri"));
         for (const auto& [word, why] :
              {std::pair{"OOM", "its memory was full"}, std::pair{"MISCONF", "it could not save"},
-              std::pair{"NOREPLICAS", "too few replicas followed"}})
+              std::pair{"NOREPLICAS", "too few replicas were in sync"}})
             if (const Count times = refused(i, word); times.now > 0 && is_master(i))
                 out_.add(times.severity(), "WRITES_REFUSED", name(i),
                          fmt::format("{} refused {} with {} {}: {}", name(i), counted(times.now, "write"), word,
@@ -215,15 +215,14 @@ class Examination {
         const topology::NodePicture& seen = facts_.picture.nodes[i];
         if (is_master(i) || facts_.nodes[i].view->link_up != true || seen.lag_seconds.value_or(0) < lag_alarm) return;
         const std::optional<Gap> gap = gap_of(facts_, name(i));
-        out_.add(
-            *seen.lag_seconds < lag_fault ? Severity::warning : Severity::critical, "REPLICA_LAGS", name(i),
-            fmt::format("the master last heard from {} {} s ago{}: check for too little CPU, a slow disk or network, "
-                        "or more writes than it can process",
-                        name(i), *seen.lag_seconds,
-                        gap ? fmt::format(", and it is {} behind{}", human_bytes(gap->later),
-                                          gap->later > gap->earlier ? " and falls further behind" : "")
-                            : ""),
-            out_.command("replica-lag"));
+        out_.add(*seen.lag_seconds < lag_fault ? Severity::warning : Severity::critical, "REPLICA_LAGS", name(i),
+                 fmt::format("the last acknowledgement from {} reached the master {} s ago{}: check for too little "
+                             "CPU, a slow disk or network, or more writes than it can process",
+                             name(i), *seen.lag_seconds,
+                             gap ? fmt::format(", and it is {} behind{}", human_bytes(gap->later),
+                                               gap->later > gap->earlier ? " and falls further behind" : "")
+                                 : ""),
+                 out_.command("replica-lag"));
     }
 
     void about_backlog() {
@@ -234,19 +233,18 @@ class Examination {
         if (rate && size && *rate > 0 && *size / *rate < least_backlog_seconds)
             out_.add(Severity::warning, "BACKLOG_SHORT", name(*master),
                      fmt::format("the backlog of {} ({}) holds {} s of writes at the current rate: a replica that is "
-                                 "away for longer needs a full copy",
+                                 "disconnected for longer needs a full resync",
                                  name(*master), human_bytes(*size), *size / *rate),
                      out_.command("info", "replication"));
         const int64_t full = count(*master, "sync_full").value_or(0);
         const Count failed{count(*master, "sync_partial_err").value_or(0),
                            redis::count_of(facts_.nodes[*master].info_before, "sync_partial_err").value_or(0)};
         if (failed.now > 0)
-            out_.add(
-                failed.severity(), "FULL_COPIES", name(*master),
-                fmt::format("{} made {} full copies since its start: {} a replica asked only for the missing bytes, "
-                            "but they were no longer in the backlog, or the replica had another history",
-                            name(*master), full, counted(failed.now, "time")),
-                out_.command("info", "stats"));
+            out_.add(failed.severity(), "FULL_COPIES", name(*master),
+                     fmt::format("{} has served {} full resyncs since its start: a partial resync failed {}, because "
+                                 "the backlog was too short or the replica had a different history",
+                                 name(*master), full, counted(failed.now, "time")),
+                     out_.command("info", "stats"));
     }
 
     const Facts& facts_;

@@ -25,7 +25,8 @@ class Names {
             const redis::NodeView& view = *facts_.nodes[i].view;
             const std::string& name = facts_.instance.nodes[i].name;
             if (view.role == redis::Role::replica)
-                judge(view.master_host, name, fmt::format("{} is configured to follow", name), view.link_up == false);
+                judge(view.master_host, name, fmt::format("{} is configured as a replica of", name),
+                      view.link_up == false);
             if (view.role == redis::Role::master)
                 for (const redis::AttachedReplica& replica : view.replicas)
                     judge(replica.host, name, "a replica announces itself as", false);

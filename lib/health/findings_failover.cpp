@@ -99,7 +99,7 @@ void about_client_certificate(topology::Findings& out, const failover::Facts& fa
     out.add(
         Severity::warning, "SETTINGS_DIFFER", node.name,
         fmt::format("unlike the other nodes, {} has a {}, which cannot be checked from outside", node.name, setting),
-        "unless it is valid and from a CA that they trust: " + set_on(out, node, setting, ""));
+        "unless it is valid and signed by a CA that they trust: " + set_on(out, node, setting, ""));
 }
 
 void about_connections(topology::Findings& out, const failover::Facts& facts, const fleet::Node& node,
@@ -179,11 +179,11 @@ std::set<std::string> about_users_refused_by(topology::Findings& out, const fail
             : denial.reason == "command"
                 ? "+" + denial.object
                 : fmt::format("a {} of {}", denial.reason, fmt::join(patterns_of(there, denial), " "));
-        out.add(
-            Severity::warning, "CANDIDATE_DIFFERS", master,
-            printable(fmt::format("{} has just refused {} for the ACL user {} (ACL LOG), which differs from that on {}",
-                                  master, refused, denial.user, other->name)),
-            "if the master's user is the wrong one: " + copy_user(out, denial.user, other->name));
+        out.add(Severity::warning, "CANDIDATE_DIFFERS", master,
+                printable(fmt::format(
+                    "{} has just refused {} for the ACL user {} (ACL LOG), which is defined differently on {}", master,
+                    refused, denial.user, other->name)),
+                "if the master's user is the wrong one: " + copy_user(out, denial.user, other->name));
     }
     return users;
 }

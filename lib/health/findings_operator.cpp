@@ -39,8 +39,8 @@ bool same(const std::string& wanted, const std::string& is) {
 void about_bootstrap(topology::Findings& out, const kube::FailoverWishes& wishes) {
     if (wishes.bootstrap_port.empty() || wishes.bootstrap_port == std::to_string(wishes.redis_port)) return;
     out.add(Severity::critical, "OPERATOR_BOOTSTRAP_PORT", "",
-            fmt::format("bootstrapNode has port {}, but the pods have port {}: the operator uses the first for "
-                        "its own pods too, so it cannot make them follow the bootstrap node",
+            fmt::format("bootstrapNode has port {}, but the pods have port {}: the operator uses the first for its own "
+                        "pods too, so it cannot make them replicas of the bootstrap node",
                         printable(wishes.bootstrap_port), wishes.redis_port),
             out.kubectl("get redisfailovers", "-o", "yaml"));
 }
@@ -53,9 +53,9 @@ void about_aof(topology::Findings& out, const Facts& facts, const Wished& for_re
     }
     if (with.empty()) return;
     const auto wanted = for_redis.find("appendonly");
-    const std::string_view by = wanted == for_redis.end() ? "by hand"
+    const std::string_view by = wanted == for_redis.end() ? "manually"
                                 : wanted->second == "yes" ? "by customConfig"
-                                                          : "by hand, and the operator disables it again";
+                                                          : "manually, and the operator disables it again";
     out.add(Severity::warning, "AOF_NOT_LOADED", "",
             fmt::format("{} write an AOF that a restart does not load: it was enabled at run time ({}), not in "
                         "the operator's redis.conf, so a restart loads the last dump.rdb",

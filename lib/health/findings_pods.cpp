@@ -19,7 +19,7 @@ constexpr std::string_view labeller = "kubectl-shared";
 void about_volume(topology::Findings& out, const Facts& facts, size_t i, const kube::PodCondition& pod) {
     const std::string* folder = setting(facts.nodes[i], "dir");
     if (folder == nullptr || persists(facts.nodes[i]) != true) return;
-    std::string best, kind = "none: the container's own files";
+    std::string best, kind = "the container's file system";
     for (const kube::ContainerCondition& container : pod.containers)
         for (const auto& [path, volume] : container.mounts) {
             const bool holds = *folder == path || folder->starts_with(path == "/" ? path : path + "/");
@@ -85,10 +85,10 @@ void about_sidecars(topology::Findings& out, const kube::Pod& pod) {
             std::ranges::count(processes, status.name, [](auto& one) { return one.container->name; }) > 0;
         if (is_server || status.running) continue;
         out.add(Severity::warning, "SIDECAR_NOT_RUNNING", pod.meta.name,
-                fmt::format("container {} of {} does not run{}{}", status.name, pod.meta.name,
+                fmt::format("container {} of {} is not running{}{}", status.name, pod.meta.name,
                             status.waiting_reason.empty() ? "" : " (" + status.waiting_reason + ")",
                             status.name == labeller
-                                ? ": it sets the role labels, which now do not follow a change of the master"
+                                ? ": it sets the role labels, which are now not updated when the master changes"
                                 : ""),
                 out.kubectl("describe pod", pod.meta.name));
     }

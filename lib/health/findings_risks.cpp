@@ -30,12 +30,11 @@ void about_lost_writes(topology::Findings& out, const Facts& facts) {
     });
     if (linked < 2) return;
     const std::optional<int64_t> seconds = seconds_until_noticed(picture);
-    out.add(
-        Severity::info, "FAILOVER_CAN_LOSE_WRITES", facts.master,
-        fmt::format("min-replicas-to-write is 0: cut off from its replicas, {} goes on taking writes, and a failover "
-                    "{}loses them",
-                    facts.master, seconds ? fmt::format("(after {} s) ", *seconds) : ""),
-        out.command("config set", "min-replicas-to-write", "1"));
+    out.add(Severity::info, "FAILOVER_CAN_LOSE_WRITES", facts.master,
+            fmt::format("min-replicas-to-write is 0: cut off from its replicas, {} keeps accepting writes, and a "
+                        "failover {}loses them",
+                        facts.master, seconds ? fmt::format("(after {} s) ", *seconds) : ""),
+            out.command("config set", "min-replicas-to-write", "1"));
 }
 
 // Where pods are made from a chart or by an operator, a password that is only set on the servers is gone with the pods.
@@ -54,7 +53,7 @@ std::string line_that_sets_a_password(const topology::Findings& out, const Facts
 void about_password(topology::Findings& out, const Facts& facts, const std::vector<std::string>& open) {
     if (open.empty()) return;
     out.add(Severity::info, "NO_PASSWORD", open.size() == 1 ? open.front() : "",
-            fmt::format("{} need{} no password: whoever reaches the port can read and delete all keys",
+            fmt::format("{} need{} no password: any client that reaches the port can read and delete all keys",
                         topology::some_of(open), open.size() == 1 ? "s" : ""),
             line_that_sets_a_password(out, facts));
 }

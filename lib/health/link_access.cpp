@@ -56,7 +56,7 @@ std::string user_of(const InspectedLink& at) {
 }
 
 std::string_view why_refused(const redis::AclUser* user) {
-    return user == nullptr ? "does not exist" : !user->enabled ? "is disabled" : "has another password";
+    return user == nullptr ? "does not exist" : !user->enabled ? "is disabled" : "has a different password";
 }
 
 // The target's user is at fault, because `reference` has it as the link needs it.

@@ -36,7 +36,7 @@ constexpr std::array logged_faults{
     LoggedFault{"Can't handle RDB format", Layer::version, "version", "upgrade it to the version of its master"},
     LoggedFault{"module data I can't load", Layer::version, "loadmodule", "load the modules of its master"},
     LoggedFault{"Opening the temp file needed for", Layer::disk, "dir", "make its dir writable"},
-    LoggedFault{"No space left on device", Layer::disk, "dir", "free disk space in its dir"},
+    LoggedFault{"No space left on device", Layer::disk, "dir", "free up disk space in its dir"},
     LoggedFault{"Timeout receiving bulk data", Layer::timing, "repl-timeout", "raise repl-timeout"},
 };
 
@@ -49,7 +49,7 @@ std::optional<LinkFault> logged_fault(const InspectedLink& at) {
             if (line.find(known.phrase) != std::string::npos &&
                 (!known.at_target || line.find("flags=S") != std::string::npos))
                 return LinkFault{known.layer, end.name(), std::string(known.setting),
-                                 fmt::format("the log of {} says: {}", end.name(),
+                                 fmt::format("the log of {} shows: {}", end.name(),
                                              printable(redis::without_logged_secrets(line).substr(0, 200))),
                                  fmt::format("on {}: {}", end.name(), known.fix)};
     }

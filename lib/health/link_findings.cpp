@@ -55,7 +55,8 @@ std::string log_to_read(const failover::Facts& facts, const Finding& finding) {
 
 std::string effect_of(const Link& link) {
     const std::string &from = link.from.name(), to = link.to.node != nullptr ? link.to.name() : link.host;
-    if (link.state == LinkState::standby) return fmt::format("after a failover {} could not follow {}", from, to);
+    if (link.state == LinkState::standby)
+        return fmt::format("after a failover {} could not replicate from {}", from, to);
     if (link.is_replication())
         return fmt::format(
             "{} cannot replicate from {}, so its link stays down, or does not come back after its next "

@@ -75,10 +75,10 @@ std::optional<LinkFault> disk_fault(const InspectedLink& at) {
         const std::string directory = printable(end.inspection->setting("dir"));
         return LinkFault{Layer::disk, end.name(), "dir",
                          fmt::format("{} cannot save to its dir {}, {}", end.name(), directory, effect),
-                         fmt::format("free disk space, or make {} writable on {}", directory, end.name())};
+                         fmt::format("free up disk space, or make {} writable on {}", directory, end.name())};
     };
     if (!at.link.is_replication())
-        return at.link.state == LinkState::refused ? cannot_save(at.link.to, "and answers PING with MISCONF")
+        return at.link.state == LinkState::refused ? cannot_save(at.link.to, "and replies to PING with MISCONF")
                                                    : std::nullopt;
     if (at.to.setting("repl-diskless-sync") == "no" || at.link.to.redis->view->refuses_writes == "MISCONF")
         if (auto fault = cannot_save(at.link.to, "which a full resync needs")) return fault;

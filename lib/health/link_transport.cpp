@@ -73,7 +73,7 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
         return std::nullopt;
     std::string_view effect;
     if (at.to.announced == AnnouncedAddress::other_process)
-        effect = "another process answers there";
+        effect = "another process responds there";
     else if (at.to.announced == AnnouncedAddress::nothing && (link.state != LinkState::up || link.host.empty()))
         effect = "nothing listens there";
     // In Kubernetes every replica announces its pod's name, so a broken link proves nothing about the name.

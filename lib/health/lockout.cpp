@@ -32,7 +32,7 @@ struct Refusal {
     LinkFault fault(Layer layer, std::string why, std::string fix) const {
         if (fix.ends_with("restart it") &&
             std::ranges::count(facts.picture.nodes, node.name, &topology::NodePicture::master_node) > 0)
-            fix += "\nit is a master: the restart loses what it has not saved";
+            fix += "\nit is a master: the restart loses its unsaved data";
         return {layer, node.name, {}, std::move(why), std::move(fix)};
     }
 };

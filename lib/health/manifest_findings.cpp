@@ -52,7 +52,7 @@ class Judge {
         const topology::Picture picture = topology::join(instance, nobody);
         if (picture.system.ends_with("-standalone") && instance.nodes.size() > 1)
             add(Severity::critical, "MANIFEST_SEVERAL_MASTERS", instance.full_name(), "",
-                fmt::format("{} pods that never replicate ({}): each would be a master with data of its own",
+                fmt::format("{} pods that never replicate ({}): each would be a master with its own data",
                             instance.nodes.size(), picture.system),
                 "set 1 replica, or install the chart in its replication mode");
         std::set<std::string> sets;
@@ -60,10 +60,9 @@ class Judge {
         for (const kube::Scaler& scaler : scalers_)
             if (scaler.ns == instance.ns && sets.contains(scaler.target))
                 add(Severity::warning, "MANIFEST_AUTOSCALES", instance.full_name(), "",
-                    fmt::format(
-                        "HorizontalPodAutoscaler {} scales {}: it can remove the master, and what it adds takes "
-                        "no writes off it",
-                        scaler.name, scaler.target),
+                    fmt::format("HorizontalPodAutoscaler {} scales {}: it can remove the master, and added pods do not "
+                                "reduce its write load",
+                                scaler.name, scaler.target),
                     "turn autoscaling off in the chart's values");
         about_policies(instance);
     }
@@ -110,7 +109,7 @@ class Judge {
                 add(Severity::critical, "MANIFEST_DROPS_PASSWORD", running.full_name(), "",
                     "the servers have a password now, and the new pods would have none: replicas and clients could not "
                     "log in",
-                    "give Helm the same values as before: helm upgrade --reset-then-reuse-values");
+                    "pass Helm the same values as before: helm upgrade --reset-then-reuse-values");
                 break;
             }
             if (next == nullptr && now != nullptr && node.name == picture.master && is_planned(node.ns, set_of(*now)))
@@ -131,8 +130,8 @@ class Judge {
         for (const kube::Pod* one : running.pods)
             if (fleet::selects(next->selector, one->meta.labels)) chosen.push_back(one->meta.name);
         add(Severity::critical, "MANIFEST_MOVES_SERVICE", running.full_name(), "",
-            fmt::format("Service {} would lead to {}, but the master is {}", name,
-                        chosen.empty() ? "nobody" : fmt::format("{}", fmt::join(chosen, ", ")), picture.master),
+            fmt::format("Service {} would route to {}, but the master is {}", name,
+                        chosen.empty() ? "no pod" : fmt::format("{}", fmt::join(chosen, ", ")), picture.master),
             picture.traits().home == topology::Home::none ? Hint("services") : Hint("return-home"));
     }
 

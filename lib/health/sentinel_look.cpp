@@ -26,7 +26,7 @@ using Memories = std::vector<Result<redis::SentinelMemory>>;
 
 // One for each Sentinel of the instance.
 Memories memories_of(const topology::Picture& picture) {
-    const Error unrelated{ErrorCode::not_found, "it watches no master of this instance", {}, {}, "WATCHES_NOTHING"};
+    const Error unrelated{ErrorCode::not_found, "it monitors no master of this instance", {}, {}, "WATCHES_NOTHING"};
     Memories memories;
     for (const topology::SentinelPicture& sentinel : picture.sentinels)
         memories.push_back(!sentinel.master ? fail(sentinel.error.value_or(unrelated))
@@ -140,7 +140,7 @@ bool add_remembered(Context& context, Look& look, const topology::Council& counc
         const std::string foreign = foreign_master(*view, node, instance, look.pictures.front(), council);
         if (foreign.empty()) continue;
         strangers[net::to_string(node.address)] = fmt::format("a Sentinel of {}", foreign);
-        view = fail(ErrorCode::not_found, "it belongs to another system");
+        view = fail(ErrorCode::not_found, "it belongs to another instance");
     }
     keep(answers.front().nodes, asked.front().nodes, views.nodes, instance.nodes);
     keep(answers.front().sentinels, asked.front().sentinels, views.sentinels, instance.sentinels);
@@ -184,7 +184,7 @@ bool is_whole(const std::string& host, const std::string& ns) {
 }
 
 Views unasked(const fleet::Instance& instance) {
-    const Error why{ErrorCode::not_found, "it was not asked", {}, {}, {}};
+    const Error why{ErrorCode::not_found, "it was not queried", {}, {}, {}};
     Views views;
     views.nodes.assign(instance.nodes.size(), fail(why));
     views.sentinels.assign(instance.sentinels.size(), fail(why));

@@ -9,7 +9,7 @@ namespace redisctl::failover {
 namespace {
 
 Result<SentinelWord> read(const std::vector<redis::Value>& replies) {
-    if (replies.size() != 6) return fail(ErrorCode::protocol, "the Sentinel did not answer every question");
+    if (replies.size() != 6) return fail(ErrorCode::protocol, "the Sentinel did not reply to every request");
     SentinelWord word;
     TRY_ASSIGN(word.master, redis::parse_sentinel_master(replies[0]));
     TRY_ASSIGN(word.replicas, redis::parse_sentinel_replicas(replies[1]));
@@ -49,7 +49,7 @@ Result<void> survey_sentinels(fleet::Fleet& fleet, Facts& facts, Deadline deadli
         if (!picture.master) {
             one.word = picture.error ? fail(*picture.error)
                                      : fail(ErrorCode::not_found,
-                                            fmt::format("{} watches no node of this instance", picture.name));
+                                            fmt::format("{} monitors no node of this instance", picture.name));
             continue;
         }
         const std::string& name = picture.master->name;

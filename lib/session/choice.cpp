@@ -23,7 +23,7 @@ Result<std::optional<size_t>> choose_at_terminal(const output::Messages& output,
     std::string question = fmt::format("{} instances match:\n", names.size());
     for (size_t i = 0; i < names.size(); i++) question += fmt::format("{:>3}  {}\n", i + 1, printable(names[i]));
     TRY_ASSIGN(const std::string answer,
-               output::ask_line(question + "Type the number of one: ", Hint::again("--instance", "NAME")));
+               output::ask_line(question + "Enter a number: ", Hint::again("--instance", "NAME")));
     const std::optional<int64_t> number = parse_int(answer);
     if (!number || *number < 1 || static_cast<size_t>(*number) > names.size()) return std::nullopt;
     return static_cast<size_t>(*number) - 1;

@@ -10,12 +10,12 @@ using redis::Role;
 using topology::NodePicture;
 
 std::string why_unfit(const NodePicture& node) {
-    if (!node.view) return node.error ? node.error->message : "it did not answer";
+    if (!node.view) return node.error ? node.error->message : "it did not respond";
     const redis::NodeView& view = *node.view;
     if (view.loading == true) return "it is loading its data";
     if (view.role == Role::master) return {};
     if (view.role != Role::replica) return "it is neither master nor replica";
-    if (view.sync_in_progress == true) return "it is copying all data from its master";
+    if (view.sync_in_progress == true) return "it is in a full resync from its master";
     if (view.link_up != true) return "it has no link to its master";
     return {};
 }

@@ -39,7 +39,7 @@ Result<void> FailoverSpecs::add_to(std::vector<topology::Picture>& pictures,
     std::map<Name, Result<kube::FailoverSpec>> specs;
     for (auto& [name, read] : reads_)
         specs.emplace(name,
-                      read.done() ? read.take() : fail(ErrorCode::timeout, "the API server did not answer in time"));
+                      read.done() ? read.take() : fail(ErrorCode::timeout, "the API server did not respond in time"));
     for (size_t i = 0; i < instances.size(); i++)
         if (const auto found = specs.find({instances[i].ns, failover_name(instances[i])}); found != specs.end())
             topology::add_failover_spec(pictures[i], instances[i], found->second);

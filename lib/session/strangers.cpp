@@ -160,7 +160,7 @@ class Borders {
         (void)hear_hellos(context_, nodes, [&](size_t i, const redis::SentinelHello& hello) {
             if (sentinels_.contains(short_id(hello.id))) return true;
             watched[i]->why =
-                fmt::format("Sentinels of another system ({}:{}) monitor it as {}", printable(hello.sentinel.host),
+                fmt::format("Sentinels of another instance ({}:{}) monitor it as {}", printable(hello.sentinel.host),
                             hello.sentinel.port, printable(hello.master_name));
             return false;
         });

@@ -54,8 +54,11 @@ Result<redis::NodeView> node_view(const fleet::Outcome& outcome, const fleet::No
         }
     if (view.role != redis::Role::sentinel) return view;
     std::string hint = node.pod.empty() ? Hint::again("--sentinel", node.name).text() : std::string();
-    return fail(Error{
-        ErrorCode::protocol, fmt::format("{} is a Sentinel, not a Redis", node.name), {}, std::move(hint), "SENTINEL"});
+    return fail(Error{ErrorCode::protocol,
+                      fmt::format("{} is a Sentinel, not a Redis server", node.name),
+                      {},
+                      std::move(hint),
+                      "SENTINEL"});
 }
 
 // The names of the masters whose replicas and Sentinels are read after the first reply.

@@ -21,14 +21,14 @@ std::string in_seconds(int64_t ms) {
 std::string why_not_promoted(const redis::SentinelMaster& master, const redis::Remembered& replica) {
     using redis::has_flag;
     for (const char* flag : {"s_down", "o_down"})
-        if (has_flag(replica.flags, flag)) return fmt::format("the Sentinel considers it down ({})", flag);
+        if (has_flag(replica.flags, flag)) return fmt::format("the Sentinel marks it as down ({})", flag);
     if (has_flag(replica.flags, "disconnected")) return "the Sentinel has no connection to it";
     if (const int64_t age = replica.silent_ms.value_or(0); age > 5 * ping_every_ms)
-        return fmt::format("it has not answered a PING for {}", in_seconds(age));
+        return fmt::format("it has not responded to PING for {}", in_seconds(age));
     if (replica.priority == 0) return "it has replica-priority 0";
     const bool down = has_flag(master.flags, "s_down");
     const int64_t info_at_most = down ? 5 * ping_every_ms : 3 * info_every_ms;
-    if (replica.id.empty() && !replica.offset) return "it never answered an INFO";
+    if (replica.id.empty() && !replica.offset) return "it never responded to INFO";
     if (const int64_t age = replica.info_age_ms.value_or(0); age > info_at_most)
         return fmt::format("its last INFO is {} old (limit {})", in_seconds(age), in_seconds(info_at_most));
     const int64_t link_at_most =

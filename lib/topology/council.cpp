@@ -169,14 +169,14 @@ class Comparison {
         if (other.standing == Standing::crossed) return name + " belongs to another instance";
         if (!other.heard)
             return other.told.silent_ms
-                       ? fmt::format("{} has not answered for {}", name, rough_time(*other.told.silent_ms))
-                       : name + " does not answer";
+                       ? fmt::format("{} has not responded for {}", name, rough_time(*other.told.silent_ms))
+                       : name + " does not respond";
         if (other.standing != Standing::here) return {};
         for (size_t i = 0; i < picture_.sentinels.size(); i++) {
             if (picture_.sentinels[i].name != other.node) continue;
-            if (council_.members[i].watches.empty()) return name + " watches no master of this instance";
+            if (council_.members[i].watches.empty()) return name + " monitors no master of this instance";
             if (council_.members[i].watches != leader.watches)
-                return fmt::format("{} watches {}", name, council_.members[i].watches);
+                return fmt::format("{} monitors {}", name, council_.members[i].watches);
         }
         return {};
     }
@@ -213,18 +213,17 @@ class Comparison {
         }
         if (council_.can_fail_over) return;
         if (!asked) {
-            council_.obstacles.emplace_back("no Sentinel answers");
+            council_.obstacles.emplace_back("no Sentinel responds");
             return;
         }
         council_.can_fail_over = false;
         if (council_.master.empty()) {
             council_.obstacles.emplace_back("it is unclear which node is the master");
         } else if (!watched) {
-            council_.obstacles.push_back(
-                fmt::format("no Sentinel that answers watches the master {}", council_.master));
+            council_.obstacles.push_back(fmt::format("no reachable Sentinel monitors the master {}", council_.master));
         } else if (nearest == nullptr) {
             council_.obstacles.push_back(
-                fmt::format("every Sentinel that watches {} is in TILT mode", council_.master));
+                fmt::format("every Sentinel that monitors {} is in TILT mode", council_.master));
         } else {
             if (nearest->votes < nearest->needed)
                 council_.obstacles.push_back(fmt::format("only {} of {} Sentinels can vote, but a failover needs {}{}",

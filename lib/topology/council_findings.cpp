@@ -64,17 +64,17 @@ class Judgement {
                      out_.command("sentinel check"));
         if (!sentinel.master) {
             out_.add(Severity::warning, "SENTINEL_WATCHES_NOTHING", sentinel.name,
-                     fmt::format("Sentinel {} watches no master of this instance", sentinel.name), sync());
+                     fmt::format("Sentinel {} monitors no master of this instance", sentinel.name), sync());
             return;
         }
         const auto foreign = crossed_master(sentinel);
         if (!foreign.empty())
             out_.add(Severity::critical, "SENTINEL_CROSSED", sentinel.name,
-                     fmt::format("Sentinel {} watches {}, {}", sentinel.name, member.watches, foreign), sync());
+                     fmt::format("Sentinel {} monitors {}, {}", sentinel.name, member.watches, foreign), sync());
         else if (is_dead(sentinel))
             out_.add(Severity::critical, "SENTINEL_DEAD_ADDRESS", sentinel.name,
-                     fmt::format("Sentinel {} names {} as the master, but nothing answers there", sentinel.name,
-                                 member.watches),
+                     fmt::format("Sentinel {} reports {} as the master, but that address does not respond",
+                                 sentinel.name, member.watches),
                      member.on_master ? out_.command("status").text() : sync());
         about_crossed(sentinel, member);
     }
@@ -151,7 +151,7 @@ class Judgement {
         });
         if (named.size() > 1)
             out_.add(Severity::critical, "SENTINEL_DISAGREEMENT", "",
-                     "the Sentinels name different masters: " + text_of(named), sync());
+                     "the Sentinels report different masters: " + text_of(named), sync());
         else if (epochs.size() > 1)
             out_.add(Severity::warning, "SENTINEL_EPOCHS", "",
                      fmt::format("the Sentinels have different configuration epochs ({}); they agree within seconds if "
@@ -260,7 +260,7 @@ class Judgement {
             out_.add(
                 Severity::warning, "SENTINEL_GHOSTS", "",
                 fmt::format(
-                    "the Sentinels still list nodes that are gone: {}; gone Sentinels still count for the majority",
+                    "the Sentinels still list nodes that are gone: {}; stale Sentinels still count toward the majority",
                     some_of(list)),
                 out_.command("sentinel reset").text());
     }

@@ -23,7 +23,7 @@ std::string witnesses_text(const Picture& picture) {
     }
     std::string out;
     for (const auto& word : order)
-        out += fmt::format("{}{} say{} {}", out.empty() ? "" : "; ", some_of(by_word[word]),
+        out += fmt::format("{}{} report{} {}", out.empty() ? "" : "; ", some_of(by_word[word]),
                            by_word[word].size() == 1 ? "s" : "", word);
     return out;
 }
@@ -55,7 +55,7 @@ std::string dead_master(const Picture& picture, const Graph& graph) {
 
 std::string lost_since(const Picture& picture) {
     const std::optional<int64_t> seconds = seconds_without_master(picture);
-    return seconds ? fmt::format(" (its replicas lost it {} s ago)", *seconds) : std::string();
+    return seconds ? fmt::format(" (its replicas lost their link {} s ago)", *seconds) : std::string();
 }
 
 // Has any of the masters ever been one with another?
@@ -72,22 +72,20 @@ void about_no_master(Findings& out, const fleet::Instance& instance, const Pictu
         out.add(Severity::critical, "NO_MASTER", "", std::move(message), hint);
     };
     if (const auto leaving = followed_and_leaving(instance, graph); !leaving.empty())
-        return add(
-            fmt::format("no node is a master: the replicas follow a pod that is being deleted ({})", some_of(leaving)),
-            out.command("failover", "--dry-run"));
+        return add(fmt::format("no node is a master: the replicas are attached to a pod that is being deleted ({})",
+                               some_of(leaving)),
+                   out.command("failover", "--dry-run"));
     const std::string dead = dead_master(picture, graph);
     if (dead.empty())
-        return add(silent.empty()
-                       ? "no node is a master: every write is refused"
-                       : fmt::format("no node that answered is a master; no answer from {}", some_of(silent)),
+        return add(silent.empty() ? "no node is a master: every write is refused"
+                                  : fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
                    out.cure_or("failover"));
     const auto parked =
         std::ranges::find_if(picture.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
     add(parked != picture.nodes.end()
-            ? fmt::format("no node is a master: redisctl made {} follow nobody, in a change that is not finished, or "
-                          "by `migrate finish`",
+            ? fmt::format("no node is a master: redisctl detached {}, in an unfinished change or in `migrate finish`",
                           parked->name)
-            : fmt::format("the master {} does not answer{}, and no other node is a master: every write fails", dead,
+            : fmt::format("the master {} does not respond{}, and no other node is a master: every write fails", dead,
                           lost_since(picture)),
         out.command("failover", "--accept-data-loss"));
 }
@@ -104,9 +102,10 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
                             some_of(names)),
                 out.command("role"));
     } else if (masters.size() > 1) {
-        const char* what = one_system(picture, masters)
-                               ? "and none of them gets the writes of the others"
-                               : "without a common history: they are separate systems, or one was started anew";
+        const char* what =
+            one_system(picture, masters)
+                ? "and none of them gets the writes of the others"
+                : "without a common history: they are separate instances, or one restarted without its data";
         out.add(Severity::critical, "SPLIT_BRAIN", "",
                 fmt::format("split brain: {} are masters at the same time, {}", some_of(names), what),
                 out.cure_or("heal"));
@@ -115,9 +114,9 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
     }
     if (masters.size() == 1 && picture.nodes.size() == 1 &&
         picture.nodes.front().view->connected_replicas.value_or(0) == 0)
-        out.add(
-            Severity::info, "NO_REPLICAS", names.front(),
-            fmt::format("{} has no replica: nothing can take over, and nothing else holds its data", names.front()));
+        out.add(Severity::info, "NO_REPLICAS", names.front(),
+                fmt::format("{} has no replica: no failover is possible, and there is no second copy of its data",
+                            names.front()));
 }
 
 void about_home(Findings& out, const fleet::Instance& instance, const Picture& picture,
@@ -139,8 +138,7 @@ void about_home(Findings& out, const fleet::Instance& instance, const Picture& p
 void find_about_master(Findings& out, const fleet::Instance& instance, const Picture& picture, const Graph& graph) {
     if (picture.traits().is_cluster()) {
         out.add(Severity::warning, "CLUSTER_MODE", "",
-                "this is a Redis Cluster: it has a master for each part of the keys, and redisctl does not judge or "
-                "change it",
+                "this is a Redis Cluster: it has one master per shard, and redisctl does not check or change it",
                 out.command("info", "cluster"));
         return;
     }
@@ -161,15 +159,16 @@ void find_about_master(Findings& out, const fleet::Instance& instance, const Pic
         std::vector<std::string> names;
         for (auto i : circle) names.push_back(picture.nodes[i].name);
         if (circle.size() == 1)
-            out.add(
-                Severity::critical, "SELF_FOLLOWING", names.front(),
-                fmt::format("{} is configured to follow itself: it has no master and refuses writes", names.front()),
-                out.cure_or("role"));
-        else
-            out.add(Severity::critical, "REPLICATION_LOOP", "",
-                    fmt::format("{} follow each other in a circle: none of them is a master, and all refuse writes",
-                                some_of(names)),
+            out.add(Severity::critical, "SELF_FOLLOWING", names.front(),
+                    fmt::format("{} is configured as a replica of itself: it has no master and refuses writes",
+                                names.front()),
                     out.cure_or("role"));
+        else
+            out.add(
+                Severity::critical, "REPLICATION_LOOP", "",
+                fmt::format("{} replicate from each other in a loop: none of them is a master, and all refuse writes",
+                            some_of(names)),
+                out.cure_or("role"));
     }
     about_home(out, instance, picture, masters);
 }

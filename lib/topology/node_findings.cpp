@@ -56,13 +56,13 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
                     out.command("password sync", "--to-password-file", "FILE");
     }
     if (error.reason == "BUSY")
-        hint = "wait for it; if it never ends and has written nothing: " +
+        hint = "wait for it; if it does not end and has not written anything: " +
                out.command("exec", "--node", name, "--", "SCRIPT", "KILL");
     // As long as the replicas still have their links, nobody else says that the master may be dead.
     if (is_gone(error) && std::ranges::any_of(picture.nodes, [&](const NodePicture& other) {
             return other.view && other.view->link_up == true && other.master_node == name;
         }))
-        hint += "\nif it stays silent: " + out.command("failover", "--accept-data-loss");
+        hint += "\nif it still does not respond: " + out.command("failover", "--accept-data-loss");
     if (hint.empty() && is_gone(error))
         hint = picture.sentinels.empty() && node.named
                    ? fmt::format("start it again; if it is gone for good, leave out --host {}", name)
@@ -78,7 +78,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
     if (word == "PAUSED") {
         return out.add(
             Severity::critical, "WRITES_REFUSED", node.name,
-            fmt::format("{} holds every write: its clients are paused (CLIENT PAUSE), by a switch or by hand",
+            fmt::format("{} blocks every write: its clients are paused (CLIENT PAUSE), by a switch or manually",
                         node.name),
             out.command("heal"));
     }
@@ -89,7 +89,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
         why = "it cannot save; check its disk and its log";
         if (another_saves) fix = out.command("failover");
     } else if (word == "OOM") {
-        why = "its memory is full, and it can evict no keys";
+        why = "its memory is full, and it cannot evict any key";
         // A pod's server tells the memory of its machine, not the limit of its container.
         fix = asked.pod.empty() && node.view->larger_maxmemory > 0
                   ? out.command("config set", "maxmemory", node.view->larger_maxmemory, "--node", node.name)
@@ -99,8 +99,8 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
         fix = out.command("heal");
     } else {
         const int64_t follow = node.view->good_replicas.value_or(0);
-        why = fmt::format("min-replicas-to-write needs {1} replicas, and only {0} follow closely enough", follow,
-                          node.view->wanted_replicas);
+        why = fmt::format("min-replicas-to-write needs {1} replicas, and only {0} are within min-replicas-max-lag",
+                          follow, node.view->wanted_replicas);
         // The setting is the cause only if no replica is missing.
         const auto missing = std::ranges::find_if(picture.nodes, [&](const NodePicture& other) {
             return &other != &node && (!other.view || other.view->link_up == false || other.lag_seconds > 1);
@@ -120,7 +120,7 @@ void about_link(Findings& out, const fleet::Node& asked, const NodePicture& node
     const auto& view = *node.view;
     if (view.sync_in_progress == true) {
         out.add(Severity::warning, "REPLICA_SYNCING", node.name,
-                fmt::format("{} is copying all data from {}: it cannot be promoted until it is done", node.name,
+                fmt::format("{} is in a full resync from {}: it cannot be promoted until it is done", node.name,
                             master_text(node)),
                 out.command("replication-info"));
         return;
@@ -140,14 +140,13 @@ void about_history(Findings& out, const NodePicture& node, const NodePicture& to
     bool known = !view.replid.empty() && !master.replid.empty();
     if (known && view.link_up == false && !same_history(view, master)) {
         out.add(Severity::warning, "REPLICA_ON_OTHER_HISTORY", node.name,
-                fmt::format("{0} and {1} have different replication histories: when {0} follows again, it copies all "
-                            "data and loses its own writes",
+                fmt::format("{0} and {1} have different replication histories: when {0} reconnects, it does a full "
+                            "resync and loses its own writes",
                             node.name, top.name),
                 out.command("replication-info"));
     } else if (view.link_up == true && !node.lag_bytes) {
         out.add(Severity::warning, "LAG_UNKNOWN", node.name,
-                fmt::format("it is not known how far {} is behind {}", node.name, top.name),
-                out.command("replica-lag"));
+                fmt::format("the lag of {} behind {} is unknown", node.name, top.name), out.command("replica-lag"));
     }
 }
 
@@ -180,7 +179,7 @@ void about_label(Findings& out, const fleet::Instance& instance, const NodePictu
         const std::vector<std::string> services = services_led_by(instance, label.key);
         if (!services.empty())
             out.add(Severity::warning, "ROLE_LABEL_MISMATCH", node.name,
-                    fmt::format("pod {} is the master but has no label {}={}, by which Service {} selects it", node.pod,
+                    fmt::format("pod {} is the master but lacks the label {}={}, which Service {} selects", node.pod,
                                 label.key, label.to, some_of(services)),
                     hint);
     }
@@ -216,8 +215,8 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                             (node.error->code == ErrorCode::unreachable || node.error->reason == "CONNECT_TIMEOUT");
         if (no_way && asked.pod.empty() && heard_by_master(asked, picture))
             out.add(Severity::warning, "NODE_UNREACHABLE", node.name,
-                    fmt::format("{} follows its master, but it cannot be reached from here: check its bind and port, "
-                                "or name the address that leads to it with --host",
+                    fmt::format("{} replicates from its master, but it cannot be reached from here: check its bind and "
+                                "port, or pass a reachable address with --host",
                                 node.name),
                     out.command("replication-info"));
         else if (node.error)
@@ -242,7 +241,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                     out.command("failover", "--accept-data-loss"));
         else if (view.loading == true)
             out.add(view.role == Role::master ? Severity::critical : Severity::warning, "LOADING", node.name,
-                    fmt::format("{} is loading its data and serves no commands yet", node.name),
+                    fmt::format("{} is loading its data and does not serve commands yet", node.name),
                     out.command("info", "persistence"));
         if (!view.failover_state.empty() && view.failover_state != "no-failover")
             out.add(Severity::warning, "FAILOVER_IN_PROGRESS", node.name,
@@ -256,7 +255,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         if (view.read_only == false)
             out.add(Severity::warning, "WRITABLE_REPLICA", node.name,
                     fmt::format("{} is a replica that accepts writes (replica-read-only no): they are never replicated "
-                                "and are lost with its next full copy",
+                                "and are lost at its next full resync",
                                 node.name),
                     out.command("config set", "replica-read-only", "yes", "--node", node.name) +
                         "\nthen discard what was written to it: " + out.command("resync-replica", node.name, "--full"));
@@ -264,24 +263,25 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         const auto& followed = graph.master[i];
         if (followed && picture.nodes[*followed].is_replica() && !circling.contains(i))
             out.add(Severity::warning, "REPLICA_OF_REPLICA", node.name,
-                    fmt::format("{} follows {}, which is a replica itself", node.name, picture.nodes[*followed].name),
+                    fmt::format("{} replicates from {}, which is a replica itself", node.name,
+                                picture.nodes[*followed].name),
                     out.cure_or("replication-info"));
         if (!followed && graph.leaving[i]) {
             const auto& leaving = instance.leaving[*graph.leaving[i]];
             out.add(Severity::critical, "MASTER_TERMINATING", node.name,
-                    fmt::format("{} follows {}, which is being deleted{}", node.name, leaving.name,
-                                view.link_up == true ? " but still answers" : ""),
+                    fmt::format("{} replicates from {}, which is being deleted{}", node.name, leaving.name,
+                                view.link_up == true ? " but still responds" : ""),
                     out.command("failover", "--dry-run"));
         } else if (const fleet::Stranger* stranger = instance.stranger_over(node.name)) {
             out.add(Severity::critical, "ORPHAN", node.name,
-                    fmt::format("{} follows {}, which belongs to another system: {}", node.name, stranger->node.name,
-                                stranger->why),
+                    fmt::format("{} replicates from {}, which belongs to another instance: {}", node.name,
+                                stranger->node.name, stranger->why),
                     out.command("heal"));
         } else if (!followed && !view.master_host.empty()) {
             const bool meant = view.link_up == true && !has_master;
             out.add(meant ? Severity::warning : Severity::critical, "ORPHAN", node.name,
-                    fmt::format("{} follows {}, which is not a node of this instance{}", node.name, master_text(node),
-                                meant ? ": clients can write only there" : ""),
+                    fmt::format("{} replicates from {}, which is not a node of this instance{}", node.name,
+                                master_text(node), meant ? ": clients can write only there" : ""),
                     meant ? out.command("role") : out.cure_or("role"));
         }
         if (const ChainEnd end = graph.end[i]; end.kind == ChainEnd::node && picture.nodes[end.last].is_master())
@@ -301,7 +301,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         else if (stranger.named)
             out.add(
                 Severity::warning, "OTHER_SYSTEM", stranger.node.name,
-                fmt::format("{} belongs to another system and is not changed: {}", stranger.node.name, stranger.why),
+                fmt::format("{} belongs to another instance and is not changed: {}", stranger.node.name, stranger.why),
                 Hint("status", "--host", stranger.node.name));
 
     if (versions.size() > 1) {

@@ -52,8 +52,9 @@ void about_standing_still(Findings& out, const fleet::Instance& instance, const 
     for (const auto* nodes : {&instance.nodes, &instance.sentinels})
         for (const fleet::Node& node : *nodes)
             if (node.not_running)
-                return out.add(Severity::info, "OPERATOR_WAITS", node.name,
-                               fmt::format("the operator repairs nothing and sets no labels until {} runs", node.name));
+                return out.add(
+                    Severity::info, "OPERATOR_WAITS", node.name,
+                    fmt::format("the operator repairs nothing and sets no labels until {} is running", node.name));
     std::set<std::string> masters;
     for (const NodePicture& node : picture.nodes)
         if (node.is_master()) masters.insert(node.view->run_id);
@@ -91,16 +92,16 @@ void add_operator(Picture& picture, const Result<std::vector<kube::Deployment>>&
     const fleet::Instance nobody;
     Findings out(nobody, picture);
     if (!deployments) {
-        out.add(
-            Severity::info, "OPERATOR_UNKNOWN", "",
-            fmt::format("it is unknown whether the operator runs, because its Deployment could not be looked up: {}",
-                        deployments.error().message),
-            deployments.error().hint);
+        out.add(Severity::info, "OPERATOR_UNKNOWN", "",
+                fmt::format(
+                    "it is unknown whether the operator is running, because its Deployment could not be looked up: {}",
+                    deployments.error().message),
+                deployments.error().hint);
     } else if (deployments->empty()) {
-        out.add(
-            Severity::info, "OPERATOR_UNKNOWN", "",
-            "it is unknown whether the operator runs: no Deployment is called redis-operator, but it may run elsewhere",
-            Hint::kubectl("get deployments", "-A"));
+        out.add(Severity::info, "OPERATOR_UNKNOWN", "",
+                "it is unknown whether the operator is running: no Deployment is called redis-operator, but it may run "
+                "elsewhere",
+                Hint::kubectl("get deployments", "-A"));
     } else if (const kube::Deployment& found = deployments->front(); found.ready_replicas == 0) {
         out.add(Severity::warning, "OPERATOR_NOT_READY", "",
                 fmt::format("the operator is down (0 of {} pods of Deployment {}/{} are ready): nothing is repaired, "
@@ -133,8 +134,7 @@ void add_operator_rights(Picture& picture, const kube::Deployment& deployment,
     const fleet::Instance nobody;
     Findings out(nobody, picture);
     out.add(Severity::warning, "OPERATOR_FORBIDDEN", "",
-            fmt::format("Kubernetes forbids the operator what it needs ({}): it cannot repair this system",
-                        some_of(denied)),
+            fmt::format("the operator lacks permissions ({}): it cannot repair this instance", some_of(denied)),
             Hint::kubectl("get clusterrolebindings", "-o", "wide") +
                 (" | grep " + shell_word(deployment.meta.ns + "/" + deployment.service_account)));
     put(picture, out);

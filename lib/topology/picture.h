@@ -62,8 +62,8 @@ struct SentinelPicture {
 };
 
 struct ServicePicture {
-    std::string name, type;             // type: master | replicas | all | headless | sentinel | proxy | other
-    std::vector<std::string> selector;  // "key=value"
+    std::string name, type;                     // type: master | replicas | all | headless | sentinel | proxy | other
+    std::vector<std::string> selector;          // "key=value"
     std::vector<std::string> ready, not_ready;  // nodes' names (or addresses) behind it
     std::string routes_to;                      // master | replica | all | nothing | unknown
     std::vector<std::string> closing = {};      // of `ready`: proxies that close every connection

@@ -65,7 +65,7 @@ void about_broken_links(Findings& out, const fleet::Instance& instance, const Pi
                                                              : picture.nodes[link.target].name);
     for (const auto& [sentinel, targets] : broken)
         out.add(Severity::warning, "SENTINEL_LINK_DOWN", picture.sentinels[sentinel].name,
-                fmt::format("Sentinel {} considers {} down, although redisctl gets an answer",
+                fmt::format("Sentinel {} marks {} as down, although redisctl gets a response",
                             picture.sentinels[sentinel].name, some_of(targets)),
                 out.command("doctor"));
 }
@@ -132,8 +132,8 @@ void find_about_sentinel_links(Findings& out, const fleet::Instance& instance, c
     for (const SentinelPicture& sentinel : picture.sentinels) {
         if (names_loopback(sentinel))
             out.add(Severity::critical, "SENTINEL_LOOPBACK", sentinel.name,
-                    fmt::format("Sentinel {} names {}:{} as the master: for every client and every other Sentinel "
-                                "that is its own host",
+                    fmt::format("Sentinel {} reports {}:{} as the master, so every client and every other Sentinel "
+                                "connects to its own host",
                                 sentinel.name, sentinel.master->host, sentinel.master->port.value_or(0)),
                     out.command("sentinel sync"));
         if (sentinel.master && sentinel.master_node == picture.master) watched.push_back(&*sentinel.master);

@@ -30,9 +30,9 @@ class Border {
     std::vector<std::optional<Strange>> draw() {
         for (size_t i = 0; i < ties_.size(); i++)
             if (!ties_[i].other_name.empty())
-                strange_[i] = Strange{fmt::format("its Sentinels watch it as {}", ties_[i].other_name), true};
+                strange_[i] = Strange{fmt::format("its Sentinels monitor it as {}", ties_[i].other_name), true};
             else if (only_others_monitor(i))
-                strange_[i] = Strange{"only other Sentinels watch it", true};
+                strange_[i] = Strange{"only other Sentinels monitor it", true};
         const std::vector<size_t> ours = core();
         if (ours.empty()) return std::vector<std::optional<Strange>>(ties_.size());
         for (size_t i = 0; i < ties_.size(); i++) {

@@ -27,7 +27,7 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
         answered++;
         if (!sentinel.master) {
             out.add(Severity::warning, "SENTINEL_WATCHES_NOTHING", sentinel.name,
-                    fmt::format("Sentinel {} watches no master of this instance", sentinel.name),
+                    fmt::format("Sentinel {} monitors no master of this instance", sentinel.name),
                     out.command("sentinel sync"));
             continue;
         }
@@ -40,7 +40,7 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
     }
     if (named.size() > 1)
         out.add(Severity::critical, "SENTINEL_DISAGREEMENT", "",
-                fmt::format("the Sentinels name different masters: {}", fmt::join(named, ", ")),
+                fmt::format("the Sentinels report different masters: {}", fmt::join(named, ", ")),
                 out.command("sentinel sync"));
     if (master_down)
         out.add(Severity::critical, "SENTINEL_MASTER_DOWN", "", "the Sentinels agree that the master is down", hint);
@@ -51,12 +51,12 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
     auto needed = std::max(quorum.value_or(0), known / 2 + 1);
     if (known > 0 && known < answered && known < needed)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
-                fmt::format("{} Sentinels answer, but they know only {}: a failover needs {} that know each other",
+                fmt::format("{} Sentinels respond, but they know only {}: a failover needs {} that know each other",
                             answered, known, needed),
                 hint);
     else if (known > 0 && answered < needed)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
-                fmt::format("only {} of {} Sentinels answer, and a failover needs {}", answered, known, needed), hint);
+                fmt::format("only {} of {} Sentinels respond, and a failover needs {}", answered, known, needed), hint);
     if (const NodePicture* barred = answered > 0 ? barred_by_priority(picture) : nullptr)
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
                 "no replica can take over when the master fails: all have replica-priority 0",
@@ -65,12 +65,12 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
     if (answered > 0 && !picture.master.empty() && silent &&
         std::ranges::none_of(picture.nodes, &NodePicture::is_replica))
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
-                "no replica can take over when the master fails: none answers", out.command("sentinel check"));
+                "no replica can take over when the master fails: none responds", out.command("sentinel check"));
     // Of plain hosts only those that answer are found.
     if (!picture.ns.empty() && known > static_cast<int64_t>(picture.sentinels.size() + instance.leaving_sentinels))
         out.add(Severity::warning, "SENTINEL_GHOSTS", "",
-                fmt::format("the Sentinels still list {} Sentinels, but there are only {}: those that are gone still "
-                            "count for the majority",
+                fmt::format("the Sentinels still list {} Sentinels, but there are only {}: the stale ones still count "
+                            "toward the majority",
                             known, picture.sentinels.size()),
                 out.command("sentinel reset"));
 }

@@ -177,7 +177,7 @@ std::optional<std::string> why_unrelated(const fleet::Instance& instance, const 
     for (const auto& service : picture.services) {
         auto behind = std::ranges::count_if(service.ready, [&](const auto& name) { return names.count(name) != 0; });
         if (behind >= 2 && service.type != "headless")
-            return fmt::format("Service {} leads to {} masters that share no history, and no node follows another",
+            return fmt::format("Service {} routes to {} masters that share no history, and no node is a replica",
                                service.name, behind);
     }
     return std::nullopt;
@@ -196,12 +196,11 @@ System by_fingerprint(const fleet::Instance& instance, const Picture& picture) {
     if (auto system = fixed_master(instance, picture)) return *system;
     if (auto system = sb_standalone(instance)) return *system;
     if (instance.nodes.size() != 1)
-        return {
-            "generic",
-            {fmt::format("none of the {} nodes has the marks of a known chart or operator", instance.nodes.size())}};
+        return {"generic",
+                {fmt::format("none of the {} nodes matches a known chart or operator", instance.nodes.size())}};
     const auto& view = picture.nodes.front().view;
     if (view && (view->role == Role::replica || view->connected_replicas.value_or(0) > 0))
-        return {"generic", {fmt::format("{} replicates with a node that was not asked", picture.nodes.front().name)}};
+        return {"generic", {fmt::format("{} replicates with a node that was not queried", picture.nodes.front().name)}};
     return {"standalone", {fmt::format("{} is the only node", picture.nodes.front().name)}};
 }
 

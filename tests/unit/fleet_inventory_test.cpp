@@ -285,7 +285,7 @@ TEST_CASE("Why a pod cannot be asked") {
              p.statuses = {{"redis", "PodInitializing", false, false, 0}};
              p.start.init = {{"setup", "CrashLoopBackOff", 127}};
          },
-         "pod default/redis-0 does not start: its init container setup fails with exit code 127", "NOT_RUNNING",
+         "pod default/redis-0 cannot start: its init container setup fails with exit code 127", "NOT_RUNNING",
          "kubectl logs -c setup -n default redis-0"},
         {"crash",
          [](auto& p) {
@@ -297,7 +297,7 @@ TEST_CASE("Why a pod cannot be asked") {
          [](auto& p) {
              p.statuses = {{"redis", "", false, false, 0}};
          },
-         "pod default/redis-0 has ended its container redis", "NOT_RUNNING",
+         "pod default/redis-0 has a terminated container redis", "NOT_RUNNING",
          "kubectl logs -c redis --previous -n default redis-0"},
         {"failed", [](auto& p) { p.phase = "Failed"; }, "pod default/redis-0 is Failed", "NOT_RUNNING",
          "kubectl describe pod -n default redis-0"},

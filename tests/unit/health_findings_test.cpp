@@ -50,7 +50,8 @@ TEST_CASE("Without a password the hint is the line for who makes the pods") {
     REQUIRE(finding);
     CHECK(finding->severity == Severity::info);
     CHECK(finding->node == "redis-1");
-    CHECK(finding->message == "redis-1 needs no password: whoever reaches the port can read and delete all keys");
+    CHECK(finding->message ==
+          "redis-1 needs no password: any client that reaches the port can read and delete all keys");
     CHECK(finding->hint == "helm upgrade redis CHART -n default --reuse-values --set-file redis.password=FILE");
     it.facts.picture.system = "spotahome";
     CHECK(
@@ -86,7 +87,7 @@ TEST_CASE("A name without an endpoint, or without a Service, is not in DNS") {
     REQUIRE(warning);
     CHECK(warning->severity == Severity::warning);
     CHECK(warning->node == "redis-1");
-    CHECK(warning->message == "redis-1 is configured to follow " + first +
+    CHECK(warning->message == "redis-1 is configured as a replica of " + first +
                                   ", but no pod has this name in DNS: Service redis-headless has no ready endpoint "
                                   "for pod redis-0");
     CHECK(warning->hint == "kubectl get services,endpointslices -o wide -n default");
@@ -136,7 +137,7 @@ TEST_CASE("An AOF that the operator switched on after the start is not loaded") 
           "customConfig), not in the operator's redis.conf, so a restart loads the last dump.rdb");
     CHECK(!found(it, "OPERATOR_CONFIG_DIFFERS", wishing({"appendonly yes"})));
     const auto against = found(it, "AOF_NOT_LOADED", wishing({"appendonly no"}));
-    CHECK(against->message.find("(by hand, and the operator disables it again)") != std::string::npos);
+    CHECK(against->message.find("(manually, and the operator disables it again)") != std::string::npos);
 }
 
 TEST_CASE("Settings that a RedisFailover wants, and that are not so") {
@@ -185,7 +186,8 @@ TEST_CASE("A replica that is not heard for long") {
     REQUIRE(lags);
     CHECK(lags->severity == Severity::warning);
     CHECK(lags->node == "redis-1");
-    CHECK(lags->message.starts_with("the master last heard from redis-1 12 s ago, and it is 10B behind:"));
+    CHECK(lags->message.starts_with(
+        "the last acknowledgement from redis-1 reached the master 12 s ago, and it is 10B behind:"));
     it.facts.picture.nodes[1].lag_seconds = 30;
     CHECK(found(it, "REPLICA_LAGS")->severity == Severity::critical);
     it.view("redis-1").link_up = false;
@@ -218,6 +220,6 @@ TEST_CASE("Why a pod does not come up, and who does not run beside it") {
     const auto sidecar = found(it, "SIDECAR_NOT_RUNNING");
     REQUIRE(sidecar);
     CHECK(sidecar->message ==
-          "container kubectl-shared of redis-0 does not run (ImagePullBackOff): it sets the role labels, which now do "
-          "not follow a change of the master");
+          "container kubectl-shared of redis-0 is not running (ImagePullBackOff): it sets the role labels, which are "
+          "now not updated when the master changes");
 }

@@ -96,10 +96,9 @@ TEST_CASE("what is remembered is here, silent, gone, elsewhere or another instan
     const auto standing = [&] { return sitting.council().members[0].sentinels.back().standing; };
     told.push_back({"10.0.77.1", 26379, "gone", "s_down,sentinel,disconnected", 720'000, {}});
     CHECK(standing() == Standing::ghost);
-    CHECK(
-        sitting.message("SENTINEL_GHOSTS") ==
-        "the Sentinels still list nodes that are gone: Sentinel 10.0.77.1:26379 (no answer for 12 min); gone Sentinels "
-        "still count for the majority");
+    CHECK(sitting.message("SENTINEL_GHOSTS") ==
+          "the Sentinels still list nodes that are gone: Sentinel 10.0.77.1:26379 (no answer for 12 min); stale "
+          "Sentinels still count toward the majority");
     told.back().flags = "sentinel";
     told.back().silent_ms = 300;
     CHECK(standing() == Standing::elsewhere);
@@ -144,15 +143,15 @@ TEST_CASE("votes are counted as the Sentinels will") {
     CHECK(sitting.codes() == Codes{"SENTINEL_CANNOT_FAIL_OVER", "SENTINEL_TILT redis-sentinel-5c-b",
                                    "SENTINEL_TILT redis-sentinel-5c-c", "SENTINEL_GHOSTS", "SENTINEL_QUORUM"});
     sitting.world.sentinel(0).tilt = true;
-    CHECK(sitting.council().obstacles == Codes{"every Sentinel that watches redis-master-0 is in TILT mode"});
+    CHECK(sitting.council().obstacles == Codes{"every Sentinel that monitors redis-master-0 is in TILT mode"});
     sitting.world.sentinel(0).tilt = sitting.world.sentinel(2).tilt = false;
     sitting.world.answers().sentinels[1] = fail(ErrorCode::timeout, "no answer");
     for (size_t i = 0; i < 3; i++)
         for (auto& one : sitting.memory(i).sentinels)
             if (one.id == "id-1") one.silent_ms = 7'000;
     CHECK(sitting.council().obstacles ==
-          Codes{"only 2 of 5 Sentinels can vote, but a failover needs 3: redis-sentinel-5c-b has not answered for 7 s, "
-                "10.0.77.1:26379 has not answered for 60 s, 10.0.77.2:26379 has not answered for 60 s"});
+          Codes{"only 2 of 5 Sentinels can vote, but a failover needs 3: redis-sentinel-5c-b has not responded for 7 "
+                "s, 10.0.77.1:26379 has not responded for 60 s, 10.0.77.2:26379 has not responded for 60 s"});
     // The quorum counts where it is more than the majority.
     Sitting high;
     for (size_t i = 0; i < 3; i++) high.world.sentinel(i).masters[0].quorum = 4;
@@ -165,7 +164,7 @@ TEST_CASE("a failover needs a replica that may be promoted") {
         void (*spoil)(redis::Remembered&);
         const char* why;
     } cases[] = {{[](auto& r) { r.priority = 0; }, "redis-slave-0: it has replica-priority 0"},
-                 {[](auto& r) { r.flags = "s_down,slave"; }, "redis-slave-0: the Sentinel considers it down (s_down)"},
+                 {[](auto& r) { r.flags = "s_down,slave"; }, "redis-slave-0: the Sentinel marks it as down (s_down)"},
                  {[](auto& r) {
                       r.link_up = false;
                       r.link_down_ms = 60'000;
@@ -198,7 +197,7 @@ TEST_CASE("the master is the one that calls itself so and that most Sentinels na
     CHECK(council.members[0].votes == 2);
     CHECK(sitting.codes() == Codes{"SENTINEL_CROSSED redis-sentinel-5c-c", "SENTINEL_DISAGREEMENT"});
     CHECK(sitting.message("SENTINEL_CROSSED") ==
-          "Sentinel redis-sentinel-5c-c watches 10.9.9.9:6379, which is default/other/other-0 of another instance");
+          "Sentinel redis-sentinel-5c-c monitors 10.9.9.9:6379, which is default/other/other-0 of another instance");
 
     Sitting dead;
     for (size_t i = 0; i < 3; i++) {
@@ -208,7 +207,7 @@ TEST_CASE("the master is the one that calls itself so and that most Sentinels na
     council = dead.council();
     CHECK(council.master == "redis-master-0");
     CHECK(council.can_fail_over == false);
-    CHECK(council.obstacles == Codes{"no Sentinel that answers watches the master redis-master-0"});
+    CHECK(council.obstacles == Codes{"no reachable Sentinel monitors the master redis-master-0"});
     CHECK(dead.codes() ==
           Codes{"SENTINEL_DEAD_ADDRESS redis-sentinel-5c-a", "SENTINEL_DEAD_ADDRESS redis-sentinel-5c-b",
                 "SENTINEL_DEAD_ADDRESS redis-sentinel-5c-c", "SENTINEL_MASTER_DOWN", "SENTINEL_CANNOT_FAIL_OVER"});
@@ -274,7 +273,7 @@ TEST_CASE("one that cannot be asked leaves what it says unknown") {
         sitting.world.answers().sentinels[i] = fail(ErrorCode::timeout, "no answer");
     }
     CHECK(sitting.council().can_fail_over == std::nullopt);
-    CHECK(sitting.council().obstacles == Codes{"no Sentinel answers"});
+    CHECK(sitting.council().obstacles == Codes{"no Sentinel responds"});
 }
 
 TEST_CASE("times are told as people do") {

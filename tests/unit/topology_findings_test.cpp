@@ -75,11 +75,11 @@ TEST_CASE("Each trouble with a node has its finding") {
          {"NODE_ERROR", Severity::critical, "redis-2", "redis-2 speaks HTTP", "x"},
          Health::critical},
         {[](auto& w) { w.view("redis-0").loading = true; },
-         {"LOADING", Severity::critical, "redis-0", "redis-0 is loading its data and serves no commands yet",
+         {"LOADING", Severity::critical, "redis-0", "redis-0 is loading its data and does not serve commands yet",
           "redisctl info persistence" + at_redis},
          Health::critical},
         {[](auto& w) { w.view("redis-1").loading = true; },
-         {"LOADING", Severity::warning, "redis-1", "redis-1 is loading its data and serves no commands yet",
+         {"LOADING", Severity::warning, "redis-1", "redis-1 is loading its data and does not serve commands yet",
           "redisctl info persistence" + at_redis},
          Health::degraded},
         {[](auto& w) {
@@ -94,7 +94,7 @@ TEST_CASE("Each trouble with a node has its finding") {
              w.view("redis-1").sync_in_progress = true;
          },
          {"REPLICA_SYNCING", Severity::warning, "redis-1",
-          "redis-1 is copying all data from redis-0: it cannot be promoted until it is done",
+          "redis-1 is in a full resync from redis-0: it cannot be promoted until it is done",
           "redisctl replication-info" + at_redis},
          Health::degraded},
         {[](auto& w) {
@@ -102,24 +102,24 @@ TEST_CASE("Each trouble with a node has its finding") {
              w.view("redis-1").replid = history_b;
          },
          {"REPLICA_ON_OTHER_HISTORY", Severity::warning, "redis-1",
-          "redis-1 and redis-0 have different replication histories: when redis-1 follows again, it copies all data "
+          "redis-1 and redis-0 have different replication histories: when redis-1 reconnects, it does a full resync "
           "and loses its own writes",
           "redisctl replication-info" + at_redis},
          Health::critical},
         {[](auto& w) { w.view("redis-1").applied_offset.reset(); },
-         {"LAG_UNKNOWN", Severity::warning, "redis-1", "it is not known how far redis-1 is behind redis-0",
+         {"LAG_UNKNOWN", Severity::warning, "redis-1", "the lag of redis-1 behind redis-0 is unknown",
           "redisctl replica-lag" + at_redis},
          Health::degraded},
         {[](auto& w) { w.view("redis-1").read_only = false; },
          {"WRITABLE_REPLICA", Severity::warning, "redis-1",
-          "redis-1 is a replica that accepts writes (replica-read-only no): they are never replicated and are lost "
-          "with its next full copy",
+          "redis-1 is a replica that accepts writes (replica-read-only no): they are never replicated and are lost at "
+          "its next full resync",
           "redisctl config set replica-read-only yes --node redis-1" + at_redis +
               "\nthen discard what was written to it: redisctl resync-replica redis-1 --full" + at_redis},
          Health::degraded},
         {[](auto& w) { w.view("redis-1").master_host = "10.9.9.9"; },
          {"ORPHAN", Severity::critical, "redis-1",
-          "redis-1 follows 10.9.9.9:6379, which is not a node of this instance", "redisctl heal" + at_redis},
+          "redis-1 replicates from 10.9.9.9:6379, which is not a node of this instance", "redisctl heal" + at_redis},
          Health::critical},
         {[](auto& w) { w.view("redis-0").failover_state = "waiting-for-sync"; },
          {"FAILOVER_IN_PROGRESS", Severity::warning, "redis-0",
@@ -157,7 +157,7 @@ TEST_CASE("Two masters are a split, and every witness is named") {
            "redisctl heal" + at_redis});
     check(picture, {"MASTER_DISAGREEMENT", Severity::critical, "",
                     "nodes, Sentinels and Services disagree on the master: role redis-0, role redis-2, service redis, "
-                    "service redis-master say redis-0; role redis-1 says redis-1",
+                    "service redis-master report redis-0; role redis-1 reports redis-1",
                     "redisctl heal" + at_redis});
     CHECK(picture.master == "");
 }
@@ -167,7 +167,7 @@ TEST_CASE("A sentence about a thousand nodes stays one") {
     world.promote("redis-1");
     CHECK(finding(world.look(), "MASTER_DISAGREEMENT")->message ==
           "nodes, Sentinels and Services disagree on the master: role redis-0, role redis-2, role redis-3, role "
-          "redis-4, role redis-5 and 5 more say redis-0; role redis-1 says redis-1");
+          "redis-4, role redis-5 and 5 more report redis-0; role redis-1 reports redis-1");
 }
 
 TEST_CASE("No master: all follow somebody, or the one that was is silent") {
@@ -178,15 +178,16 @@ TEST_CASE("No master: all follow somebody, or the one that was is silent") {
     auto picture = world.look();
     check(picture, {"NO_MASTER", Severity::critical, "", "no node is a master: every write is refused",
                     "redisctl heal" + at_redis});
-    check(picture, {"REPLICATION_LOOP", Severity::critical, "",
-                    "redis-0, redis-1 follow each other in a circle: none of them is a master, and all refuse writes",
-                    "redisctl heal" + at_redis});
+    check(picture,
+          {"REPLICATION_LOOP", Severity::critical, "",
+           "redis-0, redis-1 replicate from each other in a loop: none of them is a master, and all refuse writes",
+           "redisctl heal" + at_redis});
 
     World silent(sb_replica());
     silent.silence("redis-0");
     for (const char* name : {"redis-1", "redis-2"}) silent.view(name).link_up = false;
     check(silent.look(), {"NO_MASTER", Severity::critical, "",
-                          "the master redis-0 does not answer, and no other node is a master: every write fails",
+                          "the master redis-0 does not respond, and no other node is a master: every write fails",
                           "redisctl failover --accept-data-loss" + at_redis});
 }
 
@@ -198,20 +199,21 @@ TEST_CASE("A master whose pod is being deleted is no stranger") {
     for (const char* name : {"redis-1", "redis-2"}) world.view(name) = replica_view(name, address, 6379);
     auto picture = world.look();
     check(picture, {"MASTER_TERMINATING", Severity::critical, "redis-1",
-                    "redis-1 follows redis-0, which is being deleted but still answers",
+                    "redis-1 replicates from redis-0, which is being deleted but still responds",
                     "redisctl failover --dry-run" + at_redis});
     check(picture, {"NO_MASTER", Severity::critical, "",
-                    "no node is a master: the replicas follow a pod that is being deleted (redis-0)",
+                    "no node is a master: the replicas are attached to a pod that is being deleted (redis-0)",
                     "redisctl failover --dry-run" + at_redis});
     CHECK(!finding(picture, "ORPHAN"));
 
     for (const char* name : {"redis-1", "redis-2"}) world.view(name).link_up = false;
     picture = world.look();
     CHECK(finding(picture, "REPLICA_LINK_DOWN"));
-    check(picture, {"MASTER_TERMINATING", Severity::critical, "redis-1",
-                    "redis-1 follows redis-0, which is being deleted", "redisctl failover --dry-run" + at_redis});
+    check(picture,
+          {"MASTER_TERMINATING", Severity::critical, "redis-1",
+           "redis-1 replicates from redis-0, which is being deleted", "redisctl failover --dry-run" + at_redis});
     check(picture, {"NO_MASTER", Severity::critical, "",
-                    "no node is a master: the replicas follow a pod that is being deleted (redis-0)",
+                    "no node is a master: the replicas are attached to a pod that is being deleted (redis-0)",
                     "redisctl failover --dry-run" + at_redis});
 
     world.view("redis-1").master_host = "redis-0.redis-headless.default.svc.cluster.local";
@@ -230,7 +232,7 @@ TEST_CASE("A circle of three is one finding") {
     auto loop = finding(picture, "REPLICATION_LOOP");
     REQUIRE(loop);
     CHECK(loop->message ==
-          "a:1, b:1, c:1 follow each other in a circle: none of them is a master, and all refuse writes");
+          "a:1, b:1, c:1 replicate from each other in a loop: none of them is a master, and all refuse writes");
     CHECK(loop->hint == "redisctl heal");
     CHECK_FALSE(finding(picture, "REPLICA_OF_REPLICA"));
 }
@@ -238,9 +240,9 @@ TEST_CASE("A circle of three is one finding") {
 TEST_CASE("A node that follows itself has no master") {
     World world(sb_replica());
     world.follow("redis-1", "redis-1");
-    check(world.look(),
-          {"SELF_FOLLOWING", Severity::critical, "redis-1",
-           "redis-1 is configured to follow itself: it has no master and refuses writes", "redisctl heal" + at_redis});
+    check(world.look(), {"SELF_FOLLOWING", Severity::critical, "redis-1",
+                         "redis-1 is configured as a replica of itself: it has no master and refuses writes",
+                         "redisctl heal" + at_redis});
 }
 
 TEST_CASE("When nobody answers, health is unknown and no master is missed") {
@@ -302,7 +304,7 @@ TEST_CASE("A Service that leads to nothing") {
     picture = World(std::move(unlabelled)).look();
     CHECK(codes(picture) == Texts{"SERVICE_WITHOUT_ENDPOINTS", "ROLE_LABEL_MISMATCH redis-node-0"});
     CHECK(finding(picture, "ROLE_LABEL_MISMATCH")->message ==
-          "pod redis-node-0 is the master but has no label isMaster=true, by which Service redis-master selects it");
+          "pod redis-node-0 is the master but lacks the label isMaster=true, which Service redis-master selects");
 
     auto replicas = bitnami_replication(1);
     replicas.services[2].selector["x"] = "y";
@@ -326,28 +328,28 @@ TEST_CASE("Each trouble with Sentinels has its finding") {
     Case cases[] = {
         {[](auto& w) { w.sentinel(0).masters[0].host = "10.0.6.1"; },
          {"SENTINEL_DISAGREEMENT", Severity::critical, "",
-          "the Sentinels name different masters: redis-master-0, redis-slave-0", "redisctl sentinel sync" + at_redis}},
+          "the Sentinels report different masters: redis-master-0, redis-slave-0",
+          "redisctl sentinel sync" + at_redis}},
         {[](auto& w) { w.sentinel(1).masters[0].flags = "master,s_down,o_down"; },
          {"SENTINEL_MASTER_DOWN", Severity::critical, "", "the Sentinels agree that the master is down", status}},
         {[](auto& w) { w.sentinel(1).masters.clear(); },
          {"SENTINEL_WATCHES_NOTHING", Severity::warning, "redis-sentinel-5c-b",
-          "Sentinel redis-sentinel-5c-b watches no master of this instance", "redisctl sentinel sync" + at_redis}},
+          "Sentinel redis-sentinel-5c-b monitors no master of this instance", "redisctl sentinel sync" + at_redis}},
         {[](auto& w) {
              for (size_t i = 0; i < 3; i++) w.sentinel(i).masters[0].known_sentinels = 4;
          },
          {"SENTINEL_GHOSTS", Severity::warning, "",
-          "the Sentinels still list 5 Sentinels, but there are only 3: those that are gone still count for the "
-          "majority",
+          "the Sentinels still list 5 Sentinels, but there are only 3: the stale ones still count toward the majority",
           "redisctl sentinel reset" + at_redis}},
         {[](auto& w) {
              for (size_t i = 0; i < 3; i++) w.sentinel(i).masters[0].known_sentinels = 6;
          },
-         {"SENTINEL_NO_QUORUM", Severity::critical, "", "only 3 of 7 Sentinels answer, and a failover needs 4",
+         {"SENTINEL_NO_QUORUM", Severity::critical, "", "only 3 of 7 Sentinels respond, and a failover needs 4",
           status}},
         {[](auto& w) {
              for (size_t i = 0; i < 2; i++) w.answers().sentinels[i] = fail(ErrorCode::timeout, "no answer");
          },
-         {"SENTINEL_NO_QUORUM", Severity::critical, "", "only 1 of 3 Sentinels answer, and a failover needs 2",
+         {"SENTINEL_NO_QUORUM", Severity::critical, "", "only 1 of 3 Sentinels respond, and a failover needs 2",
           status}},
         {[](auto& w) { w.answers().sentinels[0] = fail(ErrorCode::timeout, "no answer"); },
          {"NODE_UNREACHABLE", Severity::critical, "redis-sentinel-5c-a", "no answer",

@@ -121,7 +121,7 @@ TEST_CASE("What Kubernetes forbids the operator is named, and what is unknown is
     topology::add_operator_rights(may_not.picture, deployment, reviews);
     REQUIRE(may_not.codes() == Lines{"OPERATOR_FORBIDDEN"});
     CHECK(may_not.picture.findings.front().message ==
-          "Kubernetes forbids the operator what it needs (list redisfailovers): it cannot repair this system");
+          "the operator lacks permissions (list redisfailovers): it cannot repair this instance");
 }
 
 TEST_CASE("What is read of a RedisFailover and of Deployments") {

@@ -65,7 +65,7 @@ TEST_CASE("Each system is recognised, healthy, with its master and what gave it 
         {World({{"10.0.0.1", 6379}, {"10.0.0.2", 6379}}),
          "generic",
          "10.0.0.1:6379",
-         {"none of the 2 nodes has the marks of a known chart or operator"},
+         {"none of the 2 nodes matches a known chart or operator"},
          {}},
     };
     for (auto& one : cases) {
@@ -118,7 +118,7 @@ TEST_CASE("A host that replicates with one that was not asked is not standalone"
     world.view("10.0.0.1:6379").connected_replicas = 1;
     auto picture = world.look();
     CHECK(picture.system == "generic");
-    CHECK(picture.evidence == Texts{"10.0.0.1:6379 replicates with a node that was not asked"});
+    CHECK(picture.evidence == Texts{"10.0.0.1:6379 replicates with a node that was not queried"});
 }
 
 TEST_CASE("Masters behind one Service that never followed one another are unrelated") {
@@ -131,7 +131,7 @@ TEST_CASE("Masters behind one Service that never followed one another are unrela
     auto picture = world.look();
     CHECK(picture.system == "unrelated-masters");
     CHECK(picture.evidence.back() ==
-          "Service redis leads to 3 masters that share no history, and no node follows another");
+          "Service redis routes to 3 masters that share no history, and no node is a replica");
     CHECK(picture.master == "");
     CHECK(codes(picture) == Texts{"UNRELATED_MASTERS"});
     CHECK(picture.findings[0].message ==

@@ -107,7 +107,7 @@ TEST_CASE("The witness of a replica of a replica names the end of the chain") {
     CHECK(said(picture)[2] == "role redis-2: redis-0");
     CHECK(picture.master == "redis-0");
     CHECK(codes(picture) == Texts{"REPLICA_OF_REPLICA redis-2"});
-    CHECK(picture.findings[0].message == "redis-2 follows redis-1, which is a replica itself");
+    CHECK(picture.findings[0].message == "redis-2 replicates from redis-1, which is a replica itself");
 }
 
 TEST_CASE("The master is told only when all witnesses agree and one has it at first hand") {
