@@ -40,7 +40,7 @@ struct Call {
 struct Outcome {
     // One a request that the protocol answers (not REPLCONF GETACK); error replies are values.
     Result<std::vector<redis::Value>> replies;
-    Micros took{};  // from the start of its connection, or of its asking when it was there, to its last reply
+    Micros took{};      // from the start of its connection, or of its asking when it was there, to its last reply
     bool sent = false;  // false: no byte of the requests has left, so the node certainly did none of them
 };
 
@@ -72,6 +72,9 @@ class Fleet {
     // connect_timeout(), or no answer before the deadline), forbidden, unauthenticated, protocol, not_found; a pod that
     // is not running gives its own. After Ctrl-C the unfinished ones are `interrupted`.
     std::vector<Outcome> exec(std::span<const Call> calls, Deadline deadline);
+
+    // As exec(), but Ctrl-C is an error of the whole.
+    Result<std::vector<Outcome>> exec_unless_interrupted(std::span<const Call> calls, Deadline deadline);
 
     // How it logs in at this node; nullopt: without a password. Errors: those of a Secret that cannot be read, timeout,
     // interrupted.

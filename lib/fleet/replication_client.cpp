@@ -66,13 +66,11 @@ Deadline ReplicationClient::deadline() const {
 
 void ReplicationClient::advance() {
     if (error_ || line_.in.size() >= most_unread_bytes) return;
-    if (Result<void> moved = move(); !moved) {
-        error_ = std::move(moved).error();
-        line_.close();
-    } else if (!line_.connected() && line_.connect_deadline().passed()) {
-        error_ = line_.not_connected_in_time();
-        line_.close();
-    }
+    Result<void> moved = move();
+    if (moved && !line_.connected() && line_.connect_deadline().passed()) moved = fail(line_.not_connected_in_time());
+    if (moved) return;
+    error_ = std::move(moved).error();
+    line_.close();
 }
 
 Result<void> ReplicationClient::move() {
@@ -90,7 +88,7 @@ Result<void> ReplicationClient::wait(const std::function<bool()>& done, Deadline
     if (error_) return fail(*error_);
     if (run || run.error().code == ErrorCode::interrupted) return run;
     return fail(
-        Error{ErrorCode::timeout, fmt::format("{} sent nothing more in time", node_.name), {}, {}, reasons::no_answer});
+        Error{ErrorCode::timeout, fmt::format("{} stopped sending data", node_.name), {}, {}, reasons::no_answer});
 }
 
 Result<std::vector<redis::Value>> ReplicationClient::ask(const std::vector<redis::Request>& requests) {
@@ -120,7 +118,7 @@ Result<std::string> ReplicationClient::line() {
             return bytes.substr(0, end);
         }
         if (bytes.size() > longest_line)
-            return fail(ErrorCode::protocol, fmt::format("unexpected reply of {} to PSYNC", node_.name));
+            return fail(ErrorCode::protocol, fmt::format("unexpected reply to PSYNC from {}", node_.name));
     }
 }
 

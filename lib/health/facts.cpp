@@ -50,8 +50,8 @@ bool circles_as_their_master(const Facts& facts, size_t start) {
     const topology::AddressBook book(facts.instance, answers);
     const auto loops = topology::make_graph(facts.instance, answers, book).loops;
     const size_t first = book.first_of(start);
-    return std::ranges::any_of(
-        loops, [&](const auto& circle) { return std::ranges::find(circle, first) != circle.end(); });
+    return std::ranges::any_of(loops,
+                               [&](const auto& circle) { return std::ranges::find(circle, first) != circle.end(); });
 }
 
 // replica-announce-ip is what the master lists, whatever it connects from.
@@ -72,6 +72,11 @@ std::optional<std::vector<int64_t>> numbers_of(std::string_view version) {
     }
     while (!numbers.empty() && numbers.back() == 0) numbers.pop_back();
     return numbers;
+}
+
+bool is_closed(const NodeFacts& node) {
+    return !node.view &&
+           (node.view.error().code == ErrorCode::unauthenticated || node.view.error().code == ErrorCode::forbidden);
 }
 
 }  // namespace
@@ -109,15 +114,6 @@ std::vector<std::string> Facts::names() const {
     return result;
 }
 
-namespace {
-
-bool is_closed(const NodeFacts& node) {
-    return !node.view &&
-           (node.view.error().code == ErrorCode::unauthenticated || node.view.error().code == ErrorCode::forbidden);
-}
-
-}  // namespace
-
 std::optional<size_t> keeps_us_out(const Facts& facts) {
     const auto closed = std::ranges::find_if(facts.nodes, is_closed);
     if (closed == facts.nodes.end()) return std::nullopt;
@@ -153,7 +149,7 @@ void find_master(Facts& facts) {
     else if (candidates.empty() && !parked.empty())
         facts.why_no_master = fmt::format("{} was the master until a change was interrupted", parked);
     else if (candidates.empty())
-        facts.why_no_master = "no node reports the role master, and no replica follows a node that does not answer";
+        facts.why_no_master = "no node reports the role master, and no replica is attached to an unreachable node";
     else
         facts.why_no_master = fmt::format("several nodes could be the master: {}", fmt::join(candidates, ", "));
 }
@@ -197,7 +193,7 @@ const AttachedReplica* line_of(const Facts& facts, std::string_view replica) {
         if (i) has_line[book.first_of(*i)] = true;
     }
     // A replica that came back may stand there twice for a while: with the address that is still alive.
-    const auto online = std::find_if(own.begin(), own.end(), [](const auto* line) { return line->state == "online"; });
+    const auto online = std::ranges::find_if(own, [](const auto* line) { return line->state == "online"; });
     if (!own.empty()) return online == own.end() ? own.front() : *online;
     size_t without = 0;
     for (size_t n = 0; n < facts.nodes.size(); n++) {
@@ -290,19 +286,17 @@ std::string shown(const Error& error) {
     return error.reason.empty() ? error.message : fmt::format("{}: {}", error.reason, error.message);
 }
 
-bool logs_in_as_default(const NodeFacts& node) {
-    const std::string* user = setting(node, "masteruser");
-    return node.settings && (user == nullptr || user->empty() || *user == "default");
-}
-
 Hint command_that_mends_login(const NodeFacts& node, const std::string& name) {
-    return logs_in_as_default(node) ? Hint("password sync")
-                                    : Hint("config set", "masterauth", "--value-file", "FILE", "--node", name);
+    // Another masteruser has a password of its own, which `password sync` does not know.
+    const std::string* user = setting(node, "masteruser");
+    const bool is_default = node.settings && (user == nullptr || user->empty() || *user == "default");
+    return is_default ? Hint("password sync")
+                      : Hint("config set", "masterauth", "--value-file", "FILE", "--node", name);
 }
 
 bool watched_by_sentinels(const Facts& facts) {
-    return std::any_of(facts.sentinels.begin(), facts.sentinels.end(),
-                       [](const SentinelFacts& sentinel) { return sentinel.word.has_value(); });
+    return std::ranges::any_of(facts.sentinels,
+                               [](const SentinelFacts& sentinel) { return sentinel.word.has_value(); });
 }
 
 // One transaction: what is refused of it aborts it all (redis src/sentinel.c sentinelSendSlaveOf).
@@ -325,7 +319,7 @@ std::string why_no_orders(const NodeFacts& node) {
             fmt::join(missing, ", "));
     if (denied.empty()) return {};
     const std::string users = fmt::format("{}", fmt::join(node.company->sentinel_users, ", "));
-    return fmt::format("the Sentinels log in to this server as {}, who may not run {} (ACL SETUSER {} +{})", users,
+    return fmt::format("the Sentinels log in to this server as {}, which may not run {} (ACL SETUSER {} +{})", users,
                        fmt::join(denied, ", "), users, fmt::join(denied, " +"));
 }
 

@@ -42,10 +42,10 @@ struct Settings {
 
 // Who else is connected to a node, and the Sentinels that listen there.
 struct Company {
-    std::vector<std::string> operations;      // connections of other operations of redisctl: their names
-    std::vector<std::string> sentinels;       // connections of Sentinels: their names
-    std::vector<std::string> sentinel_users;  // as whom those are logged in; empty before 6.0
-    std::optional<int64_t> listeners;         // subscribers of __sentinel__:hello
+    std::vector<std::string> operations;              // connections of other operations of redisctl: their names
+    std::vector<std::string> sentinels;               // connections of Sentinels: their names
+    std::vector<std::string> sentinel_users;          // as whom those are logged in; empty before 6.0
+    std::optional<int64_t> listeners;                 // subscribers of __sentinel__:hello
     std::optional<net::HostPort> local_address = {};  // where a client from another machine has connected to
 };
 
@@ -97,7 +97,7 @@ struct SentinelWord {
 };
 struct SentinelFacts {
     std::string name;
-    Result<SentinelWord> word;  // Errors: it does not answer, or watches none of ours
+    Result<SentinelWord> word;       // Errors: it does not answer, or watches none of ours
     std::string hello_refusal = {};  // why it accepts no hello from redisctl; empty: it does, or was not asked
 };
 
@@ -199,8 +199,6 @@ std::string why_no_setting(const NodeFacts& node, std::string_view name);
 // "NOPERM: the node does not permit INFO to this user"
 std::string shown(const Error& error);
 
-// Whether the node logs in to its master with masterauth alone. Another masteruser has a password of its own.
-bool logs_in_as_default(const NodeFacts& node);
 // The command that repairs a login which the node's master refuses.
 Hint command_that_mends_login(const NodeFacts& node, const std::string& name);
 

@@ -25,7 +25,8 @@ class Names {
             const redis::NodeView& view = *facts_.nodes[i].view;
             const std::string& name = facts_.instance.nodes[i].name;
             if (view.role == redis::Role::replica)
-                judge(view.master_host, name, fmt::format("{} is configured to follow", name), view.link_up == false);
+                judge(view.master_host, name, fmt::format("{} is configured as a replica of", name),
+                      view.link_up == false);
             if (view.role == redis::Role::master)
                 for (const redis::AttachedReplica& replica : view.replicas)
                     judge(replica.host, name, "a replica announces itself as", false);
@@ -62,8 +63,8 @@ class Names {
             return std::nullopt;
         const std::string pod_name(parts[0]), service_name(parts[1]);
         const kube::Pod* pod = kube::pod_named(facts_.instance.pods, pod_name);
-        const auto service = std::find_if(facts_.instance.services.begin(), facts_.instance.services.end(),
-                                          [&](const kube::Service& one) { return one.meta.name == service_name; });
+        const auto service =
+            std::ranges::find(facts_.instance.services, service_name, [](auto& one) { return one.meta.name; });
         const bool has_service = service != facts_.instance.services.end();
         // "<service>.<namespace>" looks the same.
         if (pod == nullptr && !has_service) return std::nullopt;

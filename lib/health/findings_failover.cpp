@@ -99,7 +99,7 @@ void about_client_certificate(topology::Findings& out, const failover::Facts& fa
     out.add(
         Severity::warning, "SETTINGS_DIFFER", node.name,
         fmt::format("unlike the other nodes, {} has a {}, which cannot be checked from outside", node.name, setting),
-        "unless it is valid and from a CA that they trust: " + set_on(out, node, setting, ""));
+        "unless it is valid and signed by a CA that they trust: " + set_on(out, node, setting, ""));
 }
 
 void about_connections(topology::Findings& out, const failover::Facts& facts, const fleet::Node& node,
@@ -126,7 +126,7 @@ void about_config_file(topology::Findings& out, const failover::Facts& facts, co
                        const Inspection& found) {
     const std::string path = printable(redis::text_of(found.info, "config_file"));
     const int64_t failed = redis::statistic_of(found.info, "cmdstat_config|rewrite", "failed_calls");
-    if (path.empty() || failed == 0 || !facts.picture.traits().config_stays) return;
+    if (path.empty() || failed == 0 || !facts.picture.config_stays()) return;
     const bool never = failed == redis::statistic_of(found.info, "cmdstat_config|rewrite", "calls");
     out.add(never ? Severity::warning : Severity::info, "CONFIG_NOT_SAVED", node.name,
             fmt::format("CONFIG REWRITE has failed {} on {}: a restart undoes a failover that is not saved in its "
@@ -179,11 +179,11 @@ std::set<std::string> about_users_refused_by(topology::Findings& out, const fail
             : denial.reason == "command"
                 ? "+" + denial.object
                 : fmt::format("a {} of {}", denial.reason, fmt::join(patterns_of(there, denial), " "));
-        out.add(
-            Severity::warning, "CANDIDATE_DIFFERS", master,
-            printable(fmt::format("{} has just refused {} for the ACL user {} (ACL LOG), which differs from that on {}",
-                                  master, refused, denial.user, other->name)),
-            "if the master's user is the wrong one: " + copy_user(out, denial.user, other->name));
+        out.add(Severity::warning, "CANDIDATE_DIFFERS", master,
+                printable(fmt::format(
+                    "{} has just refused {} for the ACL user {} (ACL LOG), which is defined differently on {}", master,
+                    refused, denial.user, other->name)),
+                "if the master's user is the wrong one: " + copy_user(out, denial.user, other->name));
     }
     return users;
 }
@@ -232,7 +232,7 @@ std::vector<Finding> find_about_candidates(const failover::Facts& facts, const s
     if (master == nullptr) return {};
     const std::set<std::string> refused_users = about_users_refused_by(out, facts, faulty, master->name);
     for (const topology::NodePicture& node : facts.picture.nodes) {
-        if (!node.view || node.view->role != redis::Role::replica) continue;
+        if (!node.is_replica()) continue;
         const bool is_candidate = node.view->priority != 0;
         for (const Difference& difference : compare_with_master(facts, master->name, node.name)) {
             const bool is_data =

@@ -5,7 +5,6 @@
 #include "redis/log_text.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -37,7 +36,7 @@ constexpr std::array logged_faults{
     LoggedFault{"Can't handle RDB format", Layer::version, "version", "upgrade it to the version of its master"},
     LoggedFault{"module data I can't load", Layer::version, "loadmodule", "load the modules of its master"},
     LoggedFault{"Opening the temp file needed for", Layer::disk, "dir", "make its dir writable"},
-    LoggedFault{"No space left on device", Layer::disk, "dir", "free disk space in its dir"},
+    LoggedFault{"No space left on device", Layer::disk, "dir", "free up disk space in its dir"},
     LoggedFault{"Timeout receiving bulk data", Layer::timing, "repl-timeout", "raise repl-timeout"},
 };
 
@@ -50,7 +49,7 @@ std::optional<LinkFault> logged_fault(const InspectedLink& at) {
             if (line.find(known.phrase) != std::string::npos &&
                 (!known.at_target || line.find("flags=S") != std::string::npos))
                 return LinkFault{known.layer, end.name(), std::string(known.setting),
-                                 fmt::format("the log of {} says: {}", end.name(),
+                                 fmt::format("the log of {} shows: {}", end.name(),
                                              printable(redis::without_logged_secrets(line).substr(0, 200))),
                                  fmt::format("on {}: {}", end.name(), known.fix)};
     }
@@ -63,6 +62,19 @@ constexpr std::array link_settings{
     "tls-ciphersuites",         "tls-protocols",    "tls-client-cert-file", "repl-timeout",     "repl-diskless-load",
     "repl-diskless-sync-delay", "dbfilename"};
 
+// A replica that cannot create its temporary file drops each full resync before the transfer starts (redis
+// src/replication.c syncWithMaster). Its own statistics do not count that, so this is only a lead.
+void add_directory_lead(const InspectedLink& at, LinkFault& fault) {
+    const redis::NodeView& replica = *at.link.from.redis->view;
+    const std::string mode = at.from.setting("repl-diskless-load"), directory = printable(at.from.setting("dir"));
+    const bool uses_disk = mode == "disabled" || (mode == "on-empty-db" && redis::count_keys(at.from.info) > 0);
+    if (!uses_disk || directory.empty() || replica.sync_in_progress == true || replica.loading == true) return;
+    fault.why +=
+        fmt::format("; {} is not receiving one, so its dir {} may not be writable", at.link.from.name(), directory);
+    fault.fix += fmt::format("\nif the log shows \"Opening the temp file\": make {} writable on {}", directory,
+                             at.link.from.name());
+}
+
 LinkFault unknown_fault(const InspectedLink& at) {
     const Link& link = at.link;
     LinkFault fault{Layer::unknown,
@@ -70,8 +82,10 @@ LinkFault unknown_fault(const InspectedLink& at) {
                     {},
                     "settings and statistics do not show the cause",
                     at.hints.read_log(*link.from.node, at.from.setting("logfile"))};
-    if (link.is_replication() && repeats_full_resyncs(at))
+    if (link.is_replication() && repeats_full_resyncs(at)) {
         fault.why += fmt::format("; {} has started {} full resyncs", link.to.name(), *at.to.counter("sync_full"));
+        add_directory_lead(at, fault);
+    }
     if (!link.is_replication() && at.to.certificate) {
         fault.why += "; a Sentinel does not show its tls-replication and tls-ca-cert-file";
         if (redis::has_flag(link.from.sentinel->master->flags, "s_down"))

@@ -5,7 +5,6 @@
 #include "redis/rdb_version.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -76,10 +75,10 @@ std::optional<LinkFault> disk_fault(const InspectedLink& at) {
         const std::string directory = printable(end.inspection->setting("dir"));
         return LinkFault{Layer::disk, end.name(), "dir",
                          fmt::format("{} cannot save to its dir {}, {}", end.name(), directory, effect),
-                         fmt::format("free disk space, or make {} writable on {}", directory, end.name())};
+                         fmt::format("free up disk space, or make {} writable on {}", directory, end.name())};
     };
     if (!at.link.is_replication())
-        return at.link.state == LinkState::refused ? cannot_save(at.link.to, "and answers PING with MISCONF")
+        return at.link.state == LinkState::refused ? cannot_save(at.link.to, "and replies to PING with MISCONF")
                                                    : std::nullopt;
     if (at.to.setting("repl-diskless-sync") == "no" || at.link.to.redis->view->refuses_writes == "MISCONF")
         if (auto fault = cannot_save(at.link.to, "which a full resync needs")) return fault;
@@ -102,8 +101,9 @@ std::optional<LinkFault> timing_fault(const InspectedLink& at) {
             Layer::timing, at.link.to.name(), "rdb-key-save-delay",
             fmt::format("rdb-key-save-delay makes a full resync from {} take {} s", at.link.to.name(),
                         micros / 1'000'000),
-            set_on(at.hints, *at.link.to.node, "rdb-key-save-delay", "0") + "\n" +
-                at.hints.command("exec", "--node", at.link.to.name(), "--", "CLIENT", "KILL", "TYPE", "replica")};
+            // No command of Redis ends a save. After any other signal the server counts it as failed (MISCONF).
+            fmt::format("{}\na running save keeps the old delay, so send SIGUSR1 to the child process of {}",
+                        set_on(at.hints, *at.link.to.node, "rdb-key-save-delay", "0"), at.link.to.name())};
     const auto timeout = at.from.number("repl-timeout"), period = at.to.number("repl-ping-replica-period");
     if (!timeout || !period || *timeout > *period) return std::nullopt;
     const bool period_is_long = *period > default_period && *timeout > default_period;

@@ -4,7 +4,8 @@
 #include "health/link_layers.h"
 #include "topology/addresses.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <ctime>
@@ -15,6 +16,25 @@ namespace {
 
 std::string announce_setting(const LinkEnd& end, std::string_view part) {
     return fmt::format("{}announce-{}", end.sentinel != nullptr ? "" : "replica-", part);
+}
+
+// Sentinels that are given their master's address as that of a replica keep making the master a replica of itself.
+// Only a reset removes the entry, and `sentinel reset` refuses while the master is unstable.
+std::string forget_master_as_replica(const InspectedLink& at, const std::string& host, int64_t port) {
+    std::vector<std::string> sentinels;
+    const topology::SentinelPicture* misled = nullptr;
+    for (const topology::SentinelPicture& one : at.facts.picture.sentinels) {
+        if (one.master_node.empty() || one.master_node == at.link.to.name() || one.master->port != port ||
+            topology::plain_host(one.master->host) != topology::plain_host(host))
+            continue;
+        sentinels.push_back(one.name);
+        misled = &one;
+    }
+    if (misled == nullptr || at.link.to.redis == nullptr) return {};
+    return fmt::format(
+        "\nthe Sentinels list the master as its own replica, so send \"SENTINEL RESET {}\" to {}"
+        "\nthen, if {} replicates from itself, send it \"REPLICAOF NO ONE\"",
+        printable(misled->master->name), fmt::join(sentinels, ", "), misled->master_node);
 }
 
 std::string stop_announcing(const InspectedLink& at, const std::string& setting) {
@@ -37,7 +57,7 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     const std::string ip = at.to.setting(ip_setting);
     const int64_t port = at.to.number(port_setting).value_or(0);
     // A master is reached at the address in the other side's configuration.
-    if (link.to.redis != nullptr && link.to.redis->view->role == redis::Role::master) return std::nullopt;
+    if (link.to.redis != nullptr && link.to.redis->is_master()) return std::nullopt;
     if (link.state == LinkState::unknown_to && topology::is_host_name(ip) &&
         at.from.setting("resolve-hostnames") == "no")
         return LinkFault{Layer::address, link.from.name(), "resolve-hostnames",
@@ -53,7 +73,7 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
         return std::nullopt;
     std::string_view effect;
     if (at.to.announced == AnnouncedAddress::other_process)
-        effect = "another process answers there";
+        effect = "another process responds there";
     else if (at.to.announced == AnnouncedAddress::nothing && (link.state != LinkState::up || link.host.empty()))
         effect = "nothing listens there";
     // In Kubernetes every replica announces its pod's name, so a broken link proves nothing about the name.
@@ -66,7 +86,8 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     return LinkFault{
         Layer::address, link.to.name(), setting,
         fmt::format("{} has {} {}, and {}", link.to.name(), setting, printable(at.to.setting(setting)), effect),
-        stop_announcing(at, setting)};
+        stop_announcing(at, setting) + forget_master_as_replica(at, other_ip ? ip : link.to.node->address.host,
+                                                                other_port ? port : link.to.node->address.port)};
 }
 
 // Such a server answers redisctl only through a tunnel or on its own machine.
@@ -131,8 +152,7 @@ std::optional<LinkFault> tls_fault(const InspectedLink& at) {
                              : plain_port == 0 || at.to.setting("tls-replication") == "yes" ? tls_port
                                                                                             : plain_port;
         // Without Sentinels only redisctl demotes the master, and it turns tls-replication on when it does.
-        if (link.from.redis->view->role == redis::Role::master && at.facts.picture.sentinels.empty() && port != 0 &&
-            port == tls_port)
+        if (link.from.redis->is_master() && at.facts.picture.sentinels.empty() && port != 0 && port == tls_port)
             uses_tls = true;
         if (port != 0 && port == (uses_tls ? plain_port : tls_port))
             return LinkFault{

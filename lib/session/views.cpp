@@ -53,10 +53,11 @@ Result<redis::NodeView> node_view(const fleet::Outcome& outcome, const fleet::No
             see_waiting_clients(*info, view);
         }
     if (view.role != redis::Role::sentinel) return view;
+    std::string hint = node.pod.empty() ? Hint::again("--sentinel", node.name).text() : std::string();
     return fail(Error{ErrorCode::protocol,
-                      fmt::format("{} is a Sentinel, not a Redis", node.name),
+                      fmt::format("{} is a Sentinel, not a Redis server", node.name),
                       {},
-                      node.pod.empty() ? Hint::again("--sentinel", node.name).text() : std::string(),
+                      std::move(hint),
                       "SENTINEL"});
 }
 

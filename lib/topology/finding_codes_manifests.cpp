@@ -2,47 +2,37 @@
 
 namespace redisctl::topology {
 
+using enum Severity;
+
 std::vector<FindingCode> manifest_finding_codes() {
-    constexpr std::string_view manifests = "Manifests before they are applied: `upgrade manifests`";
-    constexpr auto critical = Severity::critical;
     return {
+        heading_row("Manifests before they are applied: `upgrade manifests`"),
         {"MANIFEST_REFUSED",
-         manifests,
          critical,
-         "",
-         "the API server would refuse the object; the message has its words. Of a StatefulSet most fields never "
-         "change, "
-         "as `serviceName` and the labels of its volume claims",
-         "delete only the StatefulSet before the upgrade: its pods go on running, and the new one adopts them",
+         "the API server would reject the object; the message quotes its error. Most fields of a StatefulSet are "
+         "immutable, such as `serviceName` and the labels of its volume claim templates",
+         "delete only the StatefulSet before the upgrade: its pods keep running, and the new one adopts them",
          {"kubectl delete statefulset NAME --cascade=orphan"}},
-        {"MANIFEST_SEVERAL_MASTERS", manifests, critical, "",
-         "several pods that never replicate would stand behind one Service, each with data of its own",
+        {"MANIFEST_SEVERAL_MASTERS", critical,
+         "several pods that never replicate would be behind one Service, each with its own data",
          "set 1 replica, or install the chart in its replication mode"},
         {"MANIFEST_DROPS_PASSWORD",
-         manifests,
          critical,
-         "",
-         "the servers have a password now, and the new pods would have none: Helm forgets earlier values as soon as "
-         "any "
-         "is given",
-         "give all values again, or keep the earlier ones",
+         "the servers have a password now, and the new pods would have none: Helm discards the previous values as soon "
+         "as any value is passed",
+         "pass all values again, or reuse the previous ones",
          {"helm upgrade RELEASE CHART --reset-then-reuse-values"}},
         {"MANIFEST_MOVES_SERVICE",
-         manifests,
          critical,
-         "",
-         "a Service would be led back to a pod that is not the master any more",
+         "a Service would point back to a pod that is no longer the master",
          "switch back to the chart's default pod first",
          {"redisctl return-home"}},
         {"MANIFEST_REMOVES_MASTER",
-         manifests,
          critical,
-         "",
-         "there would be fewer pods, and the master's is one of those that go",
-         "switch to a pod that stays first",
+         "there would be fewer pods, and the master's pod would be removed",
+         "first switch to a pod that remains",
          {"redisctl failover --promote NODE"}},
-        {"MANIFEST_AUTOSCALES", manifests, Severity::warning, "",
-         "an autoscaler changes the number of Redis pods: it can remove the master",
+        {"MANIFEST_AUTOSCALES", warning, "an autoscaler changes the number of Redis pods: it can remove the master",
          "turn it off in the chart's values"},
     };
 }

@@ -13,8 +13,6 @@ namespace redisctl::topology {
 
 namespace {
 
-using redis::Role;
-
 std::string witnesses_text(const Picture& picture) {
     std::vector<std::string> order;
     std::map<std::string, std::vector<std::string>> by_word;
@@ -25,7 +23,7 @@ std::string witnesses_text(const Picture& picture) {
     }
     std::string out;
     for (const auto& word : order)
-        out += fmt::format("{}{} say{} {}", out.empty() ? "" : "; ", some_of(by_word[word]),
+        out += fmt::format("{}{} report{} {}", out.empty() ? "" : "; ", some_of(by_word[word]),
                            by_word[word].size() == 1 ? "s" : "", word);
     return out;
 }
@@ -42,12 +40,11 @@ std::vector<std::string> followed_and_leaving(const fleet::Instance& instance, c
 std::string dead_master(const Picture& picture, const Graph& graph) {
     std::set<std::string> names;
     for (size_t i = 0; i < picture.nodes.size(); i++) {
-        const auto& view = picture.nodes[i].view;
-        if (!view || view->role != Role::replica) continue;
-        if (view->link_up == true) return {};
+        if (!picture.nodes[i].is_replica()) continue;
+        if (picture.nodes[i].view->link_up == true) return {};
         const auto& last = picture.nodes[graph.end[i].last];
         if (graph.end[i].kind == ChainEnd::outside)
-            names.insert(fmt::format("{}:{}", last.view->master_host, last.view->master_port.value_or(0)));
+            names.insert(reported_address(last.view->master_host, last.view->master_port));
         else if (graph.end[i].kind == ChainEnd::node && last.error && is_gone(*last.error))
             names.insert(last.name);
         else
@@ -58,7 +55,7 @@ std::string dead_master(const Picture& picture, const Graph& graph) {
 
 std::string lost_since(const Picture& picture) {
     const std::optional<int64_t> seconds = seconds_without_master(picture);
-    return seconds ? fmt::format(" (its replicas lost it {} s ago)", *seconds) : std::string();
+    return seconds ? fmt::format(" (its replicas lost their link {} s ago)", *seconds) : std::string();
 }
 
 // Has any of the masters ever been one with another?
@@ -67,6 +64,30 @@ bool one_system(const Picture& picture, const std::vector<size_t>& masters) {
         for (const size_t b : masters)
             if (a < b && related_histories(*picture.nodes[a].view, *picture.nodes[b].view)) return true;
     return false;
+}
+
+void about_no_master(Findings& out, const fleet::Instance& instance, const Picture& picture, const Graph& graph,
+                     const std::vector<std::string>& silent) {
+    const auto add = [&](std::string message, const Hint& hint) {
+        out.add(Severity::critical, "NO_MASTER", "", std::move(message), hint);
+    };
+    if (const auto leaving = followed_and_leaving(instance, graph); !leaving.empty())
+        return add(fmt::format("no node is a master: the replicas are attached to a pod that is being deleted ({})",
+                               some_of(leaving)),
+                   out.command("failover", "--dry-run"));
+    const std::string dead = dead_master(picture, graph);
+    if (dead.empty())
+        return add(silent.empty() ? "no node is a master: every write is refused"
+                                  : fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
+                   out.cure_or("failover"));
+    const auto parked =
+        std::ranges::find_if(picture.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
+    add(parked != picture.nodes.end()
+            ? fmt::format("no node is a master: redisctl detached {}, in an unfinished change or in `migrate finish`",
+                          parked->name)
+            : fmt::format("the master {} does not respond{}, and no other node is a master: every write fails", dead,
+                          lost_since(picture)),
+        out.command("failover", "--accept-data-loss"));
 }
 
 void about_count(Findings& out, const fleet::Instance& instance, const Picture& picture, const Graph& graph,
@@ -81,46 +102,21 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
                             some_of(names)),
                 out.command("role"));
     } else if (masters.size() > 1) {
-        const char* what = one_system(picture, masters)
-                               ? "and none of them gets the writes of the others"
-                               : "without a common history: they are separate systems, or one was started anew";
+        const char* what =
+            one_system(picture, masters)
+                ? "and none of them gets the writes of the others"
+                : "without a common history: they are separate instances, or one restarted without its data";
         out.add(Severity::critical, "SPLIT_BRAIN", "",
                 fmt::format("split brain: {} are masters at the same time, {}", some_of(names), what),
                 out.cure_or("heal"));
     } else if (masters.empty() && picture.master.empty() && !answered.empty()) {
-        const auto leaving = followed_and_leaving(instance, graph);
-        const auto dead = leaving.empty() ? dead_master(picture, graph) : std::string();
-        const auto parked = std::ranges::find_if(
-            picture.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
-        if (!dead.empty() && parked != picture.nodes.end()) {
-            out.add(Severity::critical, "NO_MASTER", "",
-                    fmt::format(
-                        "no node is a master: redisctl made {} follow nobody, in a change that is not finished, or by "
-                        "`migrate finish`",
-                        parked->name),
-                    out.command("failover", "--accept-data-loss"));
-            return;
-        }
-        if (!dead.empty()) {
-            out.add(Severity::critical, "NO_MASTER", "",
-                    fmt::format("the master {} does not answer{}, and no other node is a master: every write fails",
-                                dead, lost_since(picture)),
-                    out.command("failover", "--accept-data-loss"));
-            return;
-        }
-        auto message =
-            !leaving.empty()  ? fmt::format("no node is a master: the replicas follow a pod that is being deleted ({})",
-                                            some_of(leaving))
-            : !silent.empty() ? fmt::format("no node that answered is a master; no answer from {}", some_of(silent))
-                              : std::string("no node is a master: every write is refused");
-        out.add(Severity::critical, "NO_MASTER", "", std::move(message),
-                leaving.empty() ? out.cure_or("failover") : out.command("failover", "--dry-run"));
+        about_no_master(out, instance, picture, graph, silent);
     }
     if (masters.size() == 1 && picture.nodes.size() == 1 &&
         picture.nodes.front().view->connected_replicas.value_or(0) == 0)
-        out.add(
-            Severity::info, "NO_REPLICAS", names.front(),
-            fmt::format("{} has no replica: nothing can take over, and nothing else holds its data", names.front()));
+        out.add(Severity::info, "NO_REPLICAS", names.front(),
+                fmt::format("{} has no replica: no failover is possible, and there is no second copy of its data",
+                            names.front()));
 }
 
 void about_home(Findings& out, const fleet::Instance& instance, const Picture& picture,
@@ -142,15 +138,14 @@ void about_home(Findings& out, const fleet::Instance& instance, const Picture& p
 void find_about_master(Findings& out, const fleet::Instance& instance, const Picture& picture, const Graph& graph) {
     if (picture.traits().is_cluster()) {
         out.add(Severity::warning, "CLUSTER_MODE", "",
-                "this is a Redis Cluster: it has a master for each part of the keys, and redisctl does not judge or "
-                "change it",
+                "this is a Redis Cluster: it has one master per shard, and redisctl does not check or change it",
                 out.command("info", "cluster"));
         return;
     }
     auto masters = masters_of(picture, graph);
     about_count(out, instance, picture, graph, masters);
-    bool agree = std::all_of(picture.witnesses.begin(), picture.witnesses.end(),
-                             [&](const auto& witness) { return witness.says == picture.witnesses.front().says; });
+    bool agree = std::ranges::all_of(
+        picture.witnesses, [&](const auto& witness) { return witness.says == picture.witnesses.front().says; });
     if (!agree && picture.traits().roles_by != RolesBy::chance) {
         const bool a_sentinel_errs =
             masters.size() == 1 && std::ranges::any_of(picture.witnesses, [&](const Witness& witness) {
@@ -164,15 +159,16 @@ void find_about_master(Findings& out, const fleet::Instance& instance, const Pic
         std::vector<std::string> names;
         for (auto i : circle) names.push_back(picture.nodes[i].name);
         if (circle.size() == 1)
-            out.add(
-                Severity::critical, "SELF_FOLLOWING", names.front(),
-                fmt::format("{} is configured to follow itself: it has no master and refuses writes", names.front()),
-                out.cure_or("role"));
-        else
-            out.add(Severity::critical, "REPLICATION_LOOP", "",
-                    fmt::format("{} follow each other in a circle: none of them is a master, and all refuse writes",
-                                some_of(names)),
+            out.add(Severity::critical, "SELF_FOLLOWING", names.front(),
+                    fmt::format("{} is configured as a replica of itself: it has no master and refuses writes",
+                                names.front()),
                     out.cure_or("role"));
+        else
+            out.add(
+                Severity::critical, "REPLICATION_LOOP", "",
+                fmt::format("{} replicate from each other in a loop: none of them is a master, and all refuse writes",
+                            some_of(names)),
+                out.cure_or("role"));
     }
     about_home(out, instance, picture, masters);
 }

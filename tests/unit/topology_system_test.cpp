@@ -65,7 +65,7 @@ TEST_CASE("Each system is recognised, healthy, with its master and what gave it 
         {World({{"10.0.0.1", 6379}, {"10.0.0.2", 6379}}),
          "generic",
          "10.0.0.1:6379",
-         {"none of the 2 nodes has the marks of a known chart or operator"},
+         {"none of the 2 nodes matches a known chart or operator"},
          {}},
     };
     for (auto& one : cases) {
@@ -118,7 +118,7 @@ TEST_CASE("A host that replicates with one that was not asked is not standalone"
     world.view("10.0.0.1:6379").connected_replicas = 1;
     auto picture = world.look();
     CHECK(picture.system == "generic");
-    CHECK(picture.evidence == Texts{"10.0.0.1:6379 replicates with a node that was not asked"});
+    CHECK(picture.evidence == Texts{"10.0.0.1:6379 replicates with a node that was not queried"});
 }
 
 TEST_CASE("Masters behind one Service that never followed one another are unrelated") {
@@ -131,7 +131,7 @@ TEST_CASE("Masters behind one Service that never followed one another are unrela
     auto picture = world.look();
     CHECK(picture.system == "unrelated-masters");
     CHECK(picture.evidence.back() ==
-          "Service redis leads to 3 masters that share no history, and no node follows another");
+          "Service redis routes to 3 masters that share no history, and no node is a replica");
     CHECK(picture.master == "");
     CHECK(codes(picture) == Texts{"UNRELATED_MASTERS"});
     CHECK(picture.findings[0].message ==
@@ -170,4 +170,31 @@ TEST_CASE("A Redis Cluster is named and not judged") {
     CHECK(picture.findings[0].severity == Severity::warning);
     CHECK(picture.master == "");
     CHECK(picture.health == topology::Health::degraded);
+}
+
+TEST_CASE("Whether a rewritten configuration file is read again is observed where the chart is unknown") {
+    const auto stays = [](fleet::Listed listed, const std::string& volume_type, const std::string& script) {
+        for (kube::Pod& pod : listed.pods) {
+            pod.volumes = {{"config", {}, {}, {}, {}, volume_type}};
+            pod.containers.front().mounts = {{"config", "/conf", ""}};
+            pod.containers.front().command = {"sh", "-c", script};
+            pod.containers.front().args = {};
+        }
+        World world(std::move(listed));
+        for (auto& view : world.answers().nodes) view->config_file = "/conf/redis.conf";
+        return world.look(world.instance().sentinels.empty() ? "generic" : "").config_stays();
+    };
+    const std::string start = "redis-server /conf/redis.conf", copy = "cp /seed.conf /conf/redis.conf; ";
+    CHECK(stays(sb_replica(), "persistentVolumeClaim", start));
+    CHECK(stays(sb_replica(), "emptyDir", start));
+    CHECK_FALSE(stays(sb_replica(), "configMap", start));
+    CHECK_FALSE(stays(sb_replica(), "persistentVolumeClaim", start + " --replicaof db 6379"));
+    CHECK_FALSE(stays(sb_replica(), "persistentVolumeClaim", copy + start));
+    CHECK(stays(sb_replica(), "persistentVolumeClaim", "[ -f /conf/redis.conf ] || " + copy + start));
+    CHECK(stays(bitnami_sentinel(3), "configMap", start));
+
+    CHECK_FALSE(World(sb_replica()).look().config_stays());
+    World hosts({{"10.0.0.1", 6379}, {"10.0.0.2", 6379}});
+    for (auto& view : hosts.answers().nodes) view->config_file = "/etc/redis/redis.conf";
+    CHECK(hosts.look().config_stays());
 }
