@@ -36,9 +36,7 @@ std::string review_body(const Access& access, const ServiceAccount* account) {
         spec["user"] = fmt::format("system:serviceaccount:{}:{}", account->ns, account->name);
         spec["groups"] = {"system:serviceaccounts", "system:serviceaccounts:" + account->ns, "system:authenticated"};
     }
-    const json review{
-        {"apiVersion", "authorization.k8s.io/v1"}, {"kind", kind_for(account)}, {"spec", std::move(spec)}};
-    return review.dump(-1, ' ', false, json::error_handler_t::replace);
+    return dumped({{"apiVersion", "authorization.k8s.io/v1"}, {"kind", kind_for(account)}, {"spec", std::move(spec)}});
 }
 
 Review read_review(const Access& access, std::string_view kind, Request& request) {
@@ -66,9 +64,7 @@ Result<std::vector<Review>> review(Client& client, const ServiceAccount* account
         Question question{asking, path_of(resource, "", ""), "POST", review_body(access, account)};
         requests.push_back(std::make_unique<Request>(client, std::move(question), deadline));
     }
-    TRY(client.loop().run(
-        [&] { return std::all_of(requests.begin(), requests.end(), [](const auto& one) { return one->done(); }); },
-        Deadline::never()));
+    TRY(client.loop().run([&] { return std::ranges::all_of(requests, &Request::done); }, Deadline::never()));
     std::vector<Review> reviews;
     for (size_t i = 0; i < accesses.size(); i++)
         reviews.push_back(read_review(accesses[i], kind_for(account), *requests[i]));
@@ -78,15 +74,7 @@ Result<std::vector<Review>> review(Client& client, const ServiceAccount* account
 }  // namespace
 
 std::string_view permission_name(Permission permission) {
-    switch (permission) {
-        case Permission::allowed:
-            return "allowed";
-        case Permission::denied:
-            return "denied";
-        case Permission::unknown:
-            break;
-    }
-    return "unknown";
+    return permission == Permission::allowed ? "allowed" : permission == Permission::denied ? "denied" : "unknown";
 }
 
 Result<std::vector<Review>> review_access(Client& client, const std::vector<Access>& accesses, Deadline deadline) {

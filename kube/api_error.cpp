@@ -7,6 +7,8 @@
 
 #include <fmt/core.h>
 
+#include <utility>
+
 namespace redisctl::kube {
 
 namespace {
@@ -54,59 +56,44 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
     const std::optional<Status> status = parse_status(body);
     const std::string said = status ? printable(status->message) : std::string();
     const std::string what = access.name.empty() ? access.resource : fmt::format("{} {}", access.resource, access.name);
-    switch (http_status) {
-        case 401:
-            return {ErrorCode::unauthenticated, "the API server does not accept the credentials", said,
-                    "check whether the token or certificate has expired: " + Hint::kubectl("auth whoami"),
-                    "UNAUTHORIZED"};
-        case 403: {
-            // RBAC's words are `User "jane" cannot …`; quotas, admission and a namespace on its way say 403 too.
-            if (status && said.find(" cannot") == said.npos)
-                return {ErrorCode::forbidden,
-                        fmt::format("the cluster refuses to {} {}{}", access.verb, what, where(access)),
-                        said,
-                        {},
-                        "REFUSED"};
-            if (!status)
-                return {ErrorCode::forbidden,
-                        fmt::format("a proxy or gateway in front of the API server refuses to {} {}{}", access.verb,
-                                    access.resource, where(access)),
-                        body.empty() ? "status 403 without a body, which the API server never sends"
-                                     : printable(body.substr(0, 200)),
-                        "check that the gateway or proxy in between allows WebSockets", "FORBIDDEN"};
-            Access missing = access;
-            missing.verb = missing_verb(said, access.verb);
-            return {ErrorCode::forbidden,
-                    fmt::format("not permitted to {} {}{}", missing.verb, access.resource, where(access)), said,
-                    fmt::format("add this rule to your {}: {}", access.ns.empty() ? "ClusterRole" : "Role",
-                                rbac_rule(missing)),
-                    "FORBIDDEN"};
-        }
-        case 404:
-            // Without a Status nothing of Kubernetes has answered, save the kubelet, whose 404 is plain text.
-            if (!status && !access.resource.starts_with("pods/"))
-                return {ErrorCode::protocol, "the server answered 404 and is not a Kubernetes API server",
-                        printable(body.substr(0, 80)), "check the cluster's server in the kubeconfig",
-                        reasons::not_kubernetes};
-            return {ErrorCode::not_found, fmt::format("no {}{}", what, where(access)), said, {}, {}};
-        case 409:
-            return {ErrorCode::conflict, fmt::format("{} was changed by another client", what), said, {}, {}};
-        case 422:
-            if (access.verb != "patch" || !status || !patch_did_not_apply(*status)) break;
-            return {ErrorCode::conflict,
-                    fmt::format("{} has changed since it was read", what),
-                    said,
-                    {},
-                    reasons::patch_test};
-        case 429:
-            // API Priority and Fairness answers in plain text.
-            return {ErrorCode::server, fmt::format("the API server answered 429 to {} {}", access.verb, what),
-                    status ? said : printable(trim(body.substr(0, 200))),
-                    "the API server or its gateway limits the rate of requests: try again later",
-                    std::string(throttled)};
-        default:
-            break;
+    const auto error = [&](ErrorCode code, std::string message, std::string reason = {}, std::string hint = {}) {
+        // API Priority and Fairness, and the kubelet, answer in plain text.
+        return Error{code, std::move(message), status ? said : printable(trim(body.substr(0, 200))), std::move(hint),
+                     std::move(reason)};
+    };
+    if (http_status == 401)
+        return {ErrorCode::unauthenticated, "the API server does not accept the credentials", said,
+                "check whether the token or certificate has expired: " + Hint::kubectl("auth whoami"), "UNAUTHORIZED"};
+    if (http_status == 403 && !status)
+        return {ErrorCode::forbidden,
+                fmt::format("a proxy or gateway in front of the API server refuses to {} {}{}", access.verb,
+                            access.resource, where(access)),
+                body.empty() ? "status 403 without a body, which the API server never sends"
+                             : printable(body.substr(0, 200)),
+                "check that the gateway or proxy in between allows WebSockets", "FORBIDDEN"};
+    // RBAC's words are `User "jane" cannot …`; quotas, admission and a namespace on its way say 403 too.
+    if (http_status == 403 && said.find(" cannot") == said.npos)
+        return error(ErrorCode::forbidden,
+                     fmt::format("the cluster refuses to {} {}{}", access.verb, what, where(access)), "REFUSED");
+    if (http_status == 403) {
+        Access missing = access;
+        missing.verb = missing_verb(said, access.verb);
+        return error(ErrorCode::forbidden,
+                     fmt::format("not permitted to {} {}{}", missing.verb, access.resource, where(access)), "FORBIDDEN",
+                     fmt::format("add this rule to your {}: {}", access.ns.empty() ? "ClusterRole" : "Role",
+                                 rbac_rule(missing)));
     }
+    // Without a Status nothing of Kubernetes has answered, save the kubelet, whose 404 is plain text.
+    if (http_status == 404 && (status || access.resource.starts_with("pods/")))
+        return {ErrorCode::not_found, fmt::format("no {}{}", what, where(access)), said, {}, {}};
+    if (http_status == 409)
+        return {ErrorCode::conflict, fmt::format("{} was changed by another client", what), said, {}, {}};
+    if (http_status == 422 && access.verb == "patch" && status && patch_did_not_apply(*status))
+        return error(ErrorCode::conflict, fmt::format("{} has changed since it was read", what), reasons::patch_test);
+    if (http_status == 429)
+        return error(ErrorCode::server, fmt::format("the API server answered 429 to {} {}", access.verb, what),
+                     std::string(throttled),
+                     "the API server or its gateway limits the rate of requests: try again later");
     if (said.find("Upgrade request required") != said.npos)
         return {ErrorCode::unreachable, "the WebSocket connection to the API server failed",
                 "a gateway or proxy in between removed its Upgrade header: " + said,
@@ -115,12 +102,8 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
         return {ErrorCode::protocol,
                 fmt::format("the server answered {} and is not a Kubernetes API server", http_status),
                 printable(body.substr(0, 80)), "check the cluster's server in the kubeconfig", reasons::not_kubernetes};
-    const std::string cause = status ? said : printable(trim(body.substr(0, 200)));
-    return {ErrorCode::server,
-            fmt::format("the API server answered {} to {} {}", http_status, access.verb, what),
-            cause,
-            {},
-            status ? status->reason : std::string()};
+    return error(ErrorCode::server, fmt::format("the API server answered {} to {} {}", http_status, access.verb, what),
+                 status ? status->reason : "");
 }
 
 }  // namespace redisctl::kube

@@ -15,9 +15,6 @@ namespace {
 
 using nlohmann::json;
 
-// Who managedFields says it was.
-constexpr std::string_view as_redisctl = "?fieldManager=redisctl";
-
 // 0 would not wait for the kubelet's word: two processes could share the pod's name.
 constexpr int64_t shortest_grace = 1;
 
@@ -44,14 +41,7 @@ std::string json_pointer(const std::vector<std::string_view>& steps) {
     std::string pointer;
     for (const std::string_view step : steps) {
         pointer += '/';
-        for (const char c : step) {
-            if (c == '~')
-                pointer += "~0";
-            else if (c == '/')
-                pointer += "~1";
-            else
-                pointer += c;
-        }
+        for (const char c : step) pointer += c == '~' ? "~0" : c == '/' ? "~1" : std::string(1, c);
     }
     return pointer;
 }
@@ -61,35 +51,20 @@ std::string json_text(std::string_view text) {
 }
 
 std::string json_object(const Labels& labels) {
-    json object = json::object();
-    for (const auto& [key, value] : labels) object[key] = value;
-    return dumped(object);
+    return dumped(labels);
 }
 
 Result<Meta> guarded_patch(Client& client, const Resource& resource, const std::string& ns, const std::string& name,
                            const std::vector<PatchOp>& ops, Deadline deadline) {
-    Question question;
-    question.access = access_to("patch", resource, ns, name);
-    question.path = path_of(resource, ns, name).append(as_redisctl);
-    question.method = "PATCH";
-    TRY_ASSIGN(question.body, patch_body(ops));
-    question.content_type = "application/json-patch+json";
-    question.only_reads = false;
-    TRY_ASSIGN(const std::string body, ask(client, std::move(question), deadline));
-    return parse_meta(body);
+    TRY_ASSIGN(std::string body, patch_body(ops));
+    return ask(client, write_question("patch", resource, ns, name, std::move(body)), deadline).and_then(parse_meta);
 }
 
 Result<void> delete_pod(Client& client, const std::string& ns, const std::string& name, const std::string& uid,
                         Deadline deadline, Grace grace) {
     json options{{"apiVersion", "v1"}, {"kind", "DeleteOptions"}, {"preconditions", {{"uid", uid}}}};
     if (grace == Grace::shortest) options["gracePeriodSeconds"] = shortest_grace;
-    Question question;
-    question.access = access_to("delete", resource::pods, ns, name);
-    question.path = path_of(resource::pods, ns, name);
-    question.method = "DELETE";
-    question.body = dumped(options);
-    question.only_reads = false;
-    TRY(ask(client, std::move(question), deadline));
+    TRY(ask(client, write_question("delete", resource::pods, ns, name, dumped(options)), deadline));
     return {};
 }
 

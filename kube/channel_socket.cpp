@@ -10,12 +10,6 @@
 
 namespace redisctl::kube {
 
-namespace {
-
-constexpr size_t max_refusal = 64u << 10;
-
-}  // namespace
-
 ChannelSocket::ChannelSocket(Client& client, ChannelRequest request, Deadline connect_deadline)
     : client_(client), request_(std::move(request)), connect_deadline_(connect_deadline) {
     dial();
@@ -74,6 +68,7 @@ Result<void> ChannelSocket::upgrade(bool closed) {
         return {};
     }
     // The refusal's body says why: wait for all of it, within reason.
+    constexpr size_t max_refusal = 64u << 10;
     const std::string_view body = std::string_view(from_server_).substr(head->size);
     const std::optional<int64_t> length = parse_int(head->header("content-length"));
     const bool whole = closed || (length && body.size() >= static_cast<size_t>(std::max<int64_t>(0, *length))) ||
@@ -109,12 +104,9 @@ Result<void> ChannelSocket::pump() {
         from_server_.clear();
     }
     if (!below && !upgraded_) return below;
-    if (!below || socket_.closed()) {
-        Error closed{ErrorCode::unreachable, fmt::format("{} was closed", request_.what), {}, {}, reasons::closed};
-        if (!below) closed.cause = below.error().message;
-        return fail(std::move(closed));
-    }
-    return {};
+    if (below && !socket_.closed()) return {};
+    return fail(Error{ErrorCode::unreachable, fmt::format("{} was closed", request_.what),
+                      below ? "" : below.error().message, "", reasons::closed});
 }
 
 }  // namespace redisctl::kube

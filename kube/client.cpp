@@ -1,21 +1,14 @@
 #include "kube/client.h"
 
+#include "kube/reads.h"
 #include "kube/request.h"
 #include "kube/resource.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <iterator>
 
 namespace redisctl::kube {
-
-namespace {
-
-constexpr int max_restarts = 5;
-constexpr int page_size = 500;  // as kubectl's --chunk-size
-
-}  // namespace
 
 Client::Client(net::Loop& loop, ClusterConfig config, Millis request_timeout)
     : loop_(loop), config_(std::move(config)), credentials_(config_), request_timeout_(request_timeout) {
@@ -125,6 +118,7 @@ void Fetch::finish(Result<void> result) {
 }
 
 void Fetch::advance() {
+    constexpr int max_restarts = 5;
     if (done_ || !request_->done()) return;
     if (!request_->result()) {
         if (request_->status() != 410 || next_.empty() || restarts_++ == max_restarts)
@@ -135,58 +129,34 @@ void Fetch::advance() {
     }
     Result<std::string> next = consume_(request_->body());
     if (!next) {
-        Error error = std::move(next).error();
-        if (error.hint.empty())
-            error.hint = "check that the cluster's server in the kubeconfig is a Kubernetes API server";
-        return finish(fail(std::move(error)));
+        if (next.error().hint.empty())
+            next.error().hint = "check that the cluster's server in the kubeconfig is a Kubernetes API server";
+        return finish(fail(std::move(next).error()));
     }
     if (next->empty()) return finish({});
     next_ = std::move(*next);
     start();
 }
 
-namespace {
-
-template <class T>
-std::unique_ptr<Listing<T>> list(Client& client, const Resource& resource, const std::string& ns,
-                                 const std::string& selector, Result<Page<T>> (*parse)(std::string_view),
-                                 bool (*keep)(const T&) = nullptr) {
-    auto listing = std::make_unique<Listing<T>>();
-    std::string path = fmt::format("{}?limit={}", path_of(resource, ns, ""), page_size);
-    if (!selector.empty()) path += "&labelSelector=" + url_escaped(selector);
-    auto consume = [items = &listing->items, parse, keep](std::string_view body) -> Result<std::string> {
-        TRY_ASSIGN(Page<T> page, parse(body));
-        for (T& item : page.items)
-            if (keep == nullptr || keep(item)) items->push_back(std::move(item));
-        return std::move(page.next);
-    };
-    auto restart = [items = &listing->items] { items->clear(); };
-    listing->fetch = std::make_unique<Fetch>(client, std::move(path), access_to("list", resource, ns, ""),
-                                             std::move(consume), std::move(restart));
-    return listing;
-}
-
-}  // namespace
-
 std::unique_ptr<Listing<Pod>> list_pods(Client& client, const std::string& ns, const std::string& selector,
                                         bool (*keep)(const Pod&)) {
-    return list<Pod>(client, resource::pods, ns, selector, parse_pods, keep);
+    return list_objects(client, resource::pods, ns, parse_pods, selector, keep);
 }
 
 std::unique_ptr<Listing<Service>> list_services(Client& client, const std::string& ns) {
-    return list<Service>(client, resource::services, ns, "", parse_services);
+    return list_objects(client, resource::services, ns, parse_services);
 }
 
 std::unique_ptr<Listing<EndpointSlice>> list_endpoint_slices(Client& client, const std::string& ns) {
-    return list<EndpointSlice>(client, resource::endpoint_slices, ns, "", parse_endpoint_slices);
+    return list_objects(client, resource::endpoint_slices, ns, parse_endpoint_slices);
 }
 
 std::unique_ptr<Listing<DisruptionBudget>> list_disruption_budgets(Client& client, const std::string& ns) {
-    return list<DisruptionBudget>(client, resource::disruption_budgets, ns, "", parse_disruption_budgets);
+    return list_objects(client, resource::disruption_budgets, ns, parse_disruption_budgets);
 }
 
 std::unique_ptr<Listing<NetworkPolicy>> list_network_policies(Client& client, const std::string& ns) {
-    return list<NetworkPolicy>(client, resource::network_policies, ns, "", parse_network_policies);
+    return list_objects(client, resource::network_policies, ns, parse_network_policies);
 }
 
 }  // namespace redisctl::kube

@@ -1,17 +1,13 @@
 #include "kube/collection_watch.h"
 
-#include "kube/object_event.h"
+#include "kube/json_fields.h"
+#include "kube/list_reader.h"
+
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
 namespace redisctl::kube {
-
-namespace {
-
-// Of one watch. Servers choose 30 to 60 minutes by themselves; a line that broke in silence is to be found out sooner.
-constexpr Millis one_watch{60'000};
-
-}  // namespace
 
 CollectionWatch::CollectionWatch(Client& client, const Resource& resource, std::string ns, const std::string& selector,
                                  Millis again_after)
@@ -73,15 +69,17 @@ void CollectionWatch::on_version() {
 }
 
 void CollectionWatch::watch() {
+    // Servers end a watch after 30 to 60 minutes; a connection that broke silently must be noticed sooner.
+    constexpr Millis one_watch{60'000};
     watch_ = std::make_unique<WatchStream>(client_, path_, access_, version_, one_watch, *this);
 }
 
 bool CollectionWatch::take_in(std::string_view line) {
-    Result<ObjectEvent> event = parse_object_event(line);
-    if (!event || event->type == "ERROR") return false;
-    if (!event->meta.resource_version.empty()) version_ = event->meta.resource_version;
-    if (event->type == "BOOKMARK") return true;
-    changes_.push_back({std::move(event->type), std::move(event->meta), SteadyClock::now()});
+    const Result<nlohmann::json> event = read_object(line, "");
+    if (!event || text_at(*event, "type") == "ERROR") return false;
+    Change change{text_at(*event, "type"), meta_of(member(*event, "object")), SteadyClock::now()};
+    if (!change.meta.resource_version.empty()) version_ = change.meta.resource_version;
+    if (change.type != "BOOKMARK") changes_.push_back(std::move(change));
     return true;
 }
 

@@ -8,14 +8,13 @@
 
 namespace redisctl::kube {
 
-Result<ConfigMapTexts> parse_config_map(std::string_view text) {
-    TRY_ASSIGN(const nlohmann::json object, read_object(text, "ConfigMap"));
-    return texts_by_name_at(object, "data");
-}
-
 Reading<ConfigMapTexts> read_config_map(Client& client, const std::string& ns, const std::string& name,
                                         Deadline deadline) {
-    return read_one(client, resource::config_maps, ns, name, deadline, parse_config_map);
+    return read_one<ConfigMapTexts>(client, resource::config_maps, ns, name, deadline, [](std::string_view text) {
+        return read_object(text, "ConfigMap").map([](const nlohmann::json& in) {
+            return texts_by_name_at(in, "data");
+        });
+    });
 }
 
 }  // namespace redisctl::kube

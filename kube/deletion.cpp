@@ -13,24 +13,16 @@ namespace redisctl::kube {
 
 namespace {
 
-Question listing(const Resource& resource, const std::string& ns) {
-    return {access_to("list", resource, ns, ""), path_of(resource, ns, "")};
-}
-
-// Of the owners that are known; another kind of owner (a Helm operator's, a backup tool's) stays.
-const Belongings::Owner* find(const std::vector<Belongings::Owner>& owners, const std::string& ns,
-                              const OwnerReference& wanted) {
-    const auto found = std::ranges::find_if(owners, [&](const Belongings::Owner& one) {
-        return one.kind == wanted.kind && one.meta.name == wanted.name && one.meta.ns == ns;
-    });
-    return found == owners.end() ? nullptr : &*found;
-}
-
+// One of the object's owners, if all of them are deleted. An owner of another kind (a Helm operator's, a backup
+// tool's) stays.
 const Belongings::Owner* taker(const std::vector<Belongings::Owner>& owners, const Meta& meta) {
     const Belongings::Owner* last = nullptr;
-    for (const OwnerReference& reference : meta.owners) {
-        last = find(owners, meta.ns, reference);
-        if (last == nullptr || !last->goes) return nullptr;
+    for (const OwnerReference& wanted : meta.owners) {
+        const auto found = std::ranges::find_if(owners, [&](const Belongings::Owner& one) {
+            return one.kind == wanted.kind && one.meta.name == wanted.name && one.meta.ns == meta.ns;
+        });
+        if (found == owners.end() || !found->goes) return nullptr;
+        last = &*found;
     }
     return last;
 }
@@ -52,9 +44,9 @@ std::string Belongings::taken_by(const Meta& claim) const {
 
 Result<Belongings> read_belongings(Client& client, const std::string& ns, Deadline deadline) {
     // All three are under way at once.
-    Request claims(client, listing(resource::volume_claims, ns), deadline);
-    Request sets(client, listing(resource::stateful_sets, ns), deadline);
-    Request failovers(client, listing(resource::redis_failovers, ns), deadline);
+    Request claims(client, list_question(resource::volume_claims, ns), deadline);
+    Request sets(client, list_question(resource::stateful_sets, ns), deadline);
+    Request failovers(client, list_question(resource::redis_failovers, ns), deadline);
     TRY(client.loop().run([&] { return claims.done() && sets.done() && failovers.done(); }, deadline));
     Belongings found;
     for (auto& [request, name] : {std::pair(&failovers, "RedisFailover"), std::pair(&sets, "StatefulSet")}) {

@@ -3,42 +3,24 @@
 #include "base/text.h"
 #include "kube/reads.h"
 #include "kube/request.h"
-#include "kube/resource.h"
 #include "kube/watch_stream.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <memory>
-#include <optional>
 #include <utility>
 
 namespace redisctl::kube {
 
-namespace {
-
-// Between two lists, so that a server (or a proxy) that ends every watch at once is not flooded.
-constexpr Millis list_again_after{200};
-
-}  // namespace
-
-EndpointsWatch::EndpointsWatch(Client& client, std::string ns, std::string service, Deadline deadline)
-    : client_(client), ns_(std::move(ns)), service_(std::move(service)), deadline_(deadline) {
+EndpointsWatch::EndpointsWatch(Client& client, const std::string& ns, const std::string& service, Deadline deadline)
+    : client_(client), question_(slices_question(ns, service)), deadline_(deadline) {
     client_.loop().add(*this);
     list();
 }
 
 EndpointsWatch::~EndpointsWatch() {
     client_.loop().remove(*this);
-}
-
-Access EndpointsWatch::access() const {
-    return access_to("list", resource::endpoint_slices, ns_, "");
-}
-
-std::string EndpointsWatch::path() const {
-    return path_of(resource::endpoint_slices, ns_, "") + slices_of_service(service_);
 }
 
 void EndpointsWatch::advance() {
@@ -50,10 +32,12 @@ void EndpointsWatch::advance() {
 
 void EndpointsWatch::list() {
     list_again_at_ = Deadline::never();
-    list_ = std::make_unique<Request>(client_, Question{access(), path()}, deadline_, this);
+    list_ = std::make_unique<Request>(client_, question_, deadline_, this);
 }
 
 void EndpointsWatch::list_later() {
+    // So that a server (or a proxy) that ends every watch at once is not flooded.
+    constexpr Millis list_again_after{200};
     list_again_at_ = Deadline::after(std::max(list_again_after, watch_ ? watch_->retry_after() : Millis(0)));
     watch_.reset();
     list_.reset();
@@ -78,20 +62,16 @@ void EndpointsWatch::on_list() {
     }
     slices_ = std::move(page->items);
     changed_ = true;
-    watch_ = std::make_unique<WatchStream>(client_, path(), access(), page->resource_version, deadline_.left(), *this);
+    watch_ = std::make_unique<WatchStream>(client_, question_.path, question_.access, page->resource_version,
+                                           deadline_.left(), *this);
 }
 
 void EndpointsWatch::on_watch() {
-    switch (watch_->move([this](std::string_view line) { return on_event(line); })) {
-        case WatchStream::State::open:
-            return;
-        case WatchStream::State::failed:
-            error_ = watch_->error();
-            return;
-        case WatchStream::State::ended:
-        case WatchStream::State::forgotten:
-            list_later();
-    }
+    const WatchStream::State state = watch_->move([this](std::string_view line) { return on_event(line); });
+    if (state == WatchStream::State::failed)
+        error_ = watch_->error();
+    else if (state != WatchStream::State::open)
+        list_later();
 }
 
 // False when the watch is of no more use.
@@ -101,9 +81,7 @@ bool EndpointsWatch::on_event(std::string_view line) {
     if (event->type == "BOOKMARK") return true;
     changed_ = true;
     std::vector<EndpointSlice>& slices = *slices_;
-    const auto same = std::find_if(slices.begin(), slices.end(), [&](const EndpointSlice& slice) {
-        return slice.meta.name == event->slice.meta.name;
-    });
+    const auto same = std::ranges::find(slices, event->slice.meta.name, [](const auto& one) { return one.meta.name; });
     if (event->type == "DELETED") {
         if (same != slices.end()) slices.erase(same);
     } else if (same != slices.end()) {

@@ -23,7 +23,7 @@ namespace redisctl::kube {
 // The slices of one Service as the server last told them. Ends with an error only where asking again would not help.
 class EndpointsWatch final : public net::Task {
   public:
-    EndpointsWatch(Client& client, std::string ns, std::string service, Deadline deadline);
+    EndpointsWatch(Client& client, const std::string& ns, const std::string& service, Deadline deadline);
     ~EndpointsWatch() override;
 
     // nullopt before the first list.
@@ -42,11 +42,9 @@ class EndpointsWatch final : public net::Task {
     void on_list();
     void on_watch();
     bool on_event(std::string_view line);
-    Access access() const;
-    std::string path() const;
 
     Client& client_;
-    std::string ns_, service_;
+    Question question_;
     Deadline deadline_;
     Deadline list_again_at_ = Deadline::never();
     std::unique_ptr<Request> list_;

@@ -46,8 +46,7 @@ void restrict_privileges(json& spec, bool keeps_user) {
 }  // namespace
 
 ModelPod read_model_pod(Client& client, const Pod& pod, std::string container) {
-    const Question question{access_to("get", resource::pods, pod.meta.ns, pod.meta.name),
-                            path_of(resource::pods, pod.meta.ns, pod.meta.name)};
+    const Question question = get_question(resource::pods, pod.meta.ns, pod.meta.name);
     return {ask(client, question, Deadline::after(model_pod_timeout)).value_or(""), std::move(container)};
 }
 

@@ -8,8 +8,7 @@ using nlohmann::json;
 
 const json& member(const json& value, const char* name) {
     static const json null;
-    if (!value.is_object()) return null;
-    auto found = value.find(name);
+    const auto found = value.find(name);  // end() if it is not an object
     return found == value.end() ? null : *found;
 }
 

@@ -97,10 +97,7 @@ bool holds(const json& live, const json& wanted) {
             return one.value().is_null() || holds(member(live, one.key().c_str()), one.value());
         });
     if (!wanted.is_array()) return live == wanted;
-    if (!live.is_array() || live.size() != wanted.size()) return false;
-    for (size_t i = 0; i < wanted.size(); i++)
-        if (!holds(live[i], wanted[i])) return false;
-    return true;
+    return live.is_array() && std::equal(live.begin(), live.end(), wanted.begin(), wanted.end(), holds);
 }
 
 }  // namespace
@@ -159,10 +156,8 @@ Result<std::vector<std::optional<Error>>> try_manifests(Client& client, const st
         const std::string where = one.ns.empty() ? ns : one.ns;
         // What others own is taken over, as Helm and a plain kubectl apply do.
         Question question{access_to("patch", resource, where, one.name),
-                          path_of(resource, where, one.name) + "?dryRun=All&force=true&fieldManager=redisctl"};
-        question.method = "PATCH";
-        question.body = one.text;
-        question.content_type = "application/apply-patch+yaml";
+                          path_of(resource, where, one.name) + "?dryRun=All&force=true&fieldManager=redisctl", "PATCH",
+                          one.text, "application/apply-patch+yaml"};
         requests[i] = std::make_unique<Request>(client, std::move(question), deadline);
     }
     const auto answered = [](const auto& request) { return !request || request->done(); };
@@ -173,10 +168,8 @@ Result<std::vector<std::optional<Error>>> try_manifests(Client& client, const st
 }
 
 std::string changed_for_ever(Client& client, const Manifest& manifest, const std::string& ns, Deadline deadline) {
-    const Resource& sets = resource::stateful_sets;
     const std::string& where = manifest.ns.empty() ? ns : manifest.ns;
-    const auto answer =
-        ask(client, {access_to("get", sets, where, manifest.name), path_of(sets, where, manifest.name)}, deadline);
+    const auto answer = ask(client, get_question(resource::stateful_sets, where, manifest.name), deadline);
     if (!answer) return {};
     const json live = json::parse(*answer, nullptr, false), wanted = json::parse(manifest.json, nullptr, false);
     std::vector<std::string> changed;

@@ -28,9 +28,7 @@ PolicyRule rule(const json& in) {
             out.ports.push_back({"", -1, 0});
             continue;
         }
-        const json& number = member(port, "port");
-        out.ports.push_back({number.is_string() ? number.get<std::string>() : std::string(),
-                             number.is_number_integer() ? number.get<int64_t>() : 0, integer_at(port, "endPort")});
+        out.ports.push_back({text_at(port, "port"), integer_at(port, "port"), integer_at(port, "endPort")});
     }
     return out;
 }
@@ -41,29 +39,27 @@ NetworkPolicy policy(const json& in) {
     out.meta = meta_of(in);
     out.pods = label_selector(member(spec, "podSelector"));
     const std::vector<std::string> types = texts_at(spec, "policyTypes");
-    out.ingress = types.empty() || std::find(types.begin(), types.end(), "Ingress") != types.end();
+    out.ingress = types.empty() || std::ranges::count(types, "Ingress") > 0;
     for (const json& one : list_at(spec, "ingress")) out.rules.push_back(rule(one));
     return out;
 }
 
 bool is_port(const PolicyPort& allowed, const Pod& to, uint16_t port) {
     if (!allowed.name.empty())
-        return std::any_of(to.containers.begin(), to.containers.end(), [&](const Container& container) {
-            return std::any_of(container.ports.begin(), container.ports.end(),
-                               [&](const ContainerPort& one) { return one.name == allowed.name && one.port == port; });
+        return std::ranges::any_of(to.containers, [&](const Container& container) {
+            return std::ranges::any_of(container.ports,
+                                       [&](const auto& one) { return one.name == allowed.name && one.port == port; });
         });
     if (allowed.port == 0) return true;
     return port >= allowed.port && port <= std::max(allowed.port, allowed.end_port);
 }
 
 Reach reach_by(const PolicyRule& rule, const Pod& from, const Pod& to, uint16_t port) {
-    if (!rule.ports.empty() && std::none_of(rule.ports.begin(), rule.ports.end(),
-                                            [&](const PolicyPort& one) { return is_port(one, to, port); }))
+    if (!rule.ports.empty() &&
+        std::ranges::none_of(rule.ports, [&](const auto& one) { return is_port(one, to, port); }))
         return Reach::denied;
-    if (rule.from_anywhere || std::any_of(rule.pods.begin(), rule.pods.end(), [&](const LabelSelector& selector) {
-            return selector.selects(from.meta.labels);
-        }))
-        return Reach::allowed;
+    const auto selects_source = [&](const LabelSelector& selector) { return selector.selects(from.meta.labels); };
+    if (rule.from_anywhere || std::ranges::any_of(rule.pods, selects_source)) return Reach::allowed;
     return rule.from_elsewhere ? Reach::unknown : Reach::denied;
 }
 

@@ -15,10 +15,6 @@ namespace {
 
 using nlohmann::json;
 
-Status status(const json& in) {
-    return {static_cast<int>(integer_at(in, "code")), text_at(in, "reason"), text_at(in, "message")};
-}
-
 // Larger ones are no Status: a proxy's page, a log.
 constexpr size_t kMaxStatusBytes = 1 << 20;
 
@@ -50,8 +46,7 @@ Service service(const json& in) {
 EndpointSlice endpoint_slice(const json& in) {
     EndpointSlice out;
     out.meta = meta_of(in);
-    if (auto name = out.meta.labels.find("kubernetes.io/service-name"); name != out.meta.labels.end())
-        out.service = name->second;
+    out.service = label(out.meta, "kubernetes.io/service-name");
     for (const json& endpoint : list_at(in, "endpoints")) {
         // All addresses of one endpoint are the same pod, and clients take the first (discovery/v1 types.go).
         auto addresses = texts_at(endpoint, "addresses");
@@ -70,8 +65,7 @@ Result<Page<Service>> parse_services(std::string_view text) {
 }
 
 Result<Service> parse_service(std::string_view text) {
-    TRY_ASSIGN(json object, read_object(text, "Service"));
-    return service(object);
+    return read_object(text, "Service").map(service);
 }
 
 Result<Page<EndpointSlice>> parse_endpoint_slices(std::string_view text) {
@@ -80,19 +74,11 @@ Result<Page<EndpointSlice>> parse_endpoint_slices(std::string_view text) {
 
 Result<SliceEvent> parse_slice_event(std::string_view text) {
     TRY_ASSIGN(json event, read_object(text, ""));
-    const json& object = member(event, "object");
-    SliceEvent out;
-    out.type = text_at(event, "type");
-    if (out.type == "ERROR")
-        out.error = status(object);
-    else
-        out.slice = endpoint_slice(object);
-    return out;
+    return SliceEvent{text_at(event, "type"), endpoint_slice(member(event, "object"))};
 }
 
 Result<Meta> parse_meta(std::string_view text) {
-    TRY_ASSIGN(json object, read_object(text, ""));
-    return meta_of(object);
+    return read_object(text, "").map(meta_of);
 }
 
 Result<SecretObject> parse_secret(std::string_view text) {
@@ -117,7 +103,7 @@ std::optional<Status> parse_status(std::string_view text) {
     if (text.size() > kMaxStatusBytes) return std::nullopt;
     json object = json::parse(text.begin(), text.end(), nullptr, false);
     if (text_at(object, "kind") != "Status") return std::nullopt;
-    return status(object);
+    return Status{static_cast<int>(integer_at(object, "code")), text_at(object, "reason"), text_at(object, "message")};
 }
 
 const Pod* pod_named(const std::vector<const Pod*>& pods, std::string_view name) {

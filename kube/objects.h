@@ -225,11 +225,10 @@ Result<SecretObject> parse_secret(std::string_view json);
 // What every object has, whatever its kind.
 Result<Meta> parse_meta(std::string_view json);
 
-// One line of a watch of EndpointSlices. A BOOKMARK has only slice.meta.resource_version, an ERROR only the status.
+// One line of a watch of EndpointSlices. A BOOKMARK has only slice.meta.resource_version, an ERROR no slice.
 struct SliceEvent {
     std::string type;  // ADDED | MODIFIED | DELETED | BOOKMARK | ERROR
     EndpointSlice slice;
-    Status error;
 };
 Result<SliceEvent> parse_slice_event(std::string_view line);
 

@@ -86,8 +86,7 @@ std::optional<Owner> custom_owner_of(const Pod& pod) {
 Result<Workload> read_workload(Client& client, const std::string& ns, const OwnerReference& workload) {
     const Resource& kind = workload.kind == "Deployment" ? resource::deployments : resource::stateful_sets;
     TRY_ASSIGN(const std::string text,
-               ask(client, {access_to("get", kind, ns, workload.name), path_of(kind, ns, workload.name)},
-                   Deadline::after(workload_timeout)));
+               ask(client, get_question(kind, ns, workload.name), Deadline::after(workload_timeout)));
     TRY_ASSIGN(const nlohmann::json object, read_object(text, "", true));
     const nlohmann::json& spec = member(object, "spec");
     const std::string owned = workload.kind + " " + workload.name;
@@ -127,8 +126,7 @@ Ownership read_ownership(Client& client, const std::vector<const Pod*>& pods) {
 
 Result<std::vector<std::string>> autoscalers_of(Client& client, const std::string& ns, const OwnerReference& workload) {
     TRY_ASSIGN(const std::string list,
-               ask(client, {access_to("list", pod_autoscalers, ns, ""), path_of(pod_autoscalers, ns, "")},
-                   Deadline::after(workload_timeout)));
+               ask(client, list_question(pod_autoscalers, ns), Deadline::after(workload_timeout)));
     std::vector<std::string> names;
     TRY(read_list(list, "", [&](const nlohmann::json& item) {
         const nlohmann::json& target = member(member(item, "spec"), "scaleTargetRef");

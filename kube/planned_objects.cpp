@@ -43,10 +43,6 @@ void add_pods(const json& set, const std::string& ns, std::vector<Pod>& into) {
     }
 }
 
-bool selects(const Labels& selector, const Labels& labels) {
-    return !selector.empty() && LabelSelector{true, selector, {}}.selects(labels);
-}
-
 }  // namespace
 
 PlannedObjects planned_objects(const std::vector<Manifest>& manifests, const std::string& ns) {
@@ -64,13 +60,13 @@ PlannedObjects planned_objects(const std::vector<Manifest>& manifests, const std
             out.scalers.push_back({one.name, where, text_at(member(member(object, "spec"), "scaleTargetRef"), "name")});
     }
     for (const Service& service : out.services) {
-        EndpointSlice slice;
+        const LabelSelector selector{!service.selector.empty(), service.selector, {}};
+        EndpointSlice& slice = out.slices.emplace_back();
         slice.meta.ns = service.meta.ns;
         slice.meta.name = slice.service = service.meta.name;
         for (const Pod& pod : out.pods)
-            if (pod.meta.ns == service.meta.ns && selects(service.selector, pod.meta.labels))
+            if (pod.meta.ns == service.meta.ns && selector.selects(pod.meta.labels))
                 slice.endpoints.push_back({pod.ip, pod.meta.name, true});
-        out.slices.push_back(std::move(slice));
     }
     if (auto page = parse_network_policies(json{{"kind", "NetworkPolicyList"}, {"items", policies}}.dump()))
         out.policies = std::move(page->items);

@@ -34,15 +34,6 @@ std::optional<int64_t> memory_limit_of(const json& spec) {
     return parse_quantity(text_at(member(member(spec, "resources"), "limits"), "memory"));
 }
 
-ContainerCondition container_condition(const json& spec) {
-    ContainerCondition out;
-    out.name = text_at(spec, "name");
-    out.memory_limit = memory_limit_of(spec);
-    for (const json& mount : list_at(spec, "volumeMounts"))
-        out.mounts.emplace(text_at(mount, "mountPath"), text_at(mount, "name"));
-    return out;
-}
-
 void add_status(ContainerCondition& out, const json& status) {
     out.restarts = integer_at(status, "restartCount");
     const json& ended = member(member(status, "lastState"), "terminated");
@@ -72,13 +63,17 @@ Result<PodCondition> parse_pod_condition(std::string_view text) {
     const json& spec = member(object, "spec");
     PodCondition out;
     out.name = text_at(member(object, "metadata"), "name");
-    for (const json& one : list_at(spec, "containers")) out.containers.push_back(container_condition(one));
-    // PodLevelResources: a limit of all containers together is each one's.
-    for (ContainerCondition& one : out.containers)
+    for (const json& container : list_at(spec, "containers")) {
+        ContainerCondition& one = out.containers.emplace_back();
+        one.name = text_at(container, "name");
+        one.memory_limit = memory_limit_of(container);
+        // PodLevelResources: a limit of all containers together is each one's.
         if (!one.memory_limit) one.memory_limit = memory_limit_of(spec);
-    for (const json& status : list_at(member(object, "status"), "containerStatuses"))
-        for (ContainerCondition& one : out.containers)
+        for (const json& mount : list_at(container, "volumeMounts"))
+            one.mounts.emplace(text_at(mount, "mountPath"), text_at(mount, "name"));
+        for (const json& status : list_at(member(object, "status"), "containerStatuses"))
             if (one.name == text_at(status, "name")) add_status(one, status);
+    }
     for (const json& volume : list_at(spec, "volumes"))
         for (const auto& [kind, value] : volume.items())
             if (kind != "name") out.volumes[text_at(volume, "name")] = kind;

@@ -82,11 +82,9 @@ void PodExec::advance() {
     if (ended()) return;
     if (!connected()) {
         if (connect_deadline_.passed())
-            finish(fail(Error{ErrorCode::timeout,
-                              fmt::format("pod {} did not answer in time", question_.pod),
-                              fmt::format("{} did not answer the upgrade request", client_.host_header()),
-                              "raise --request-timeout",
-                              {}}));
+            finish(fail(ErrorCode::timeout, fmt::format("pod {} did not answer in time", question_.pod),
+                        fmt::format("{} did not answer the upgrade request", client_.host_header()),
+                        "raise --request-timeout"));
         return;
     }
     if (close_by_.passed()) return finish(read_exec_status(status_));
@@ -130,29 +128,20 @@ void PodExec::pump() {
 
 Result<void> PodExec::take_messages() {
     while (const std::optional<ChannelSocket::Message> message = socket_.receive()) {
-        switch (message->channel) {
-            case output_channel:
-                out_ += message->payload;
-                break;
-            case error_channel:
-                err_ += message->payload;
-                break;
-            case status_channel:
-                status_ += message->payload;
-                if (!message->payload.empty()) close_by_ = Deadline::after(to_close);
-                break;
-            case close_channel:
-                break;
-            default:
-                return fail(ErrorCode::protocol,
-                            fmt::format("the server sent data on channel {}, which is not open", message->channel));
+        const auto& [channel, payload] = *message;
+        if (channel == output_channel) {
+            out_ += payload;
+        } else if (channel == error_channel) {
+            err_ += payload;
+        } else if (channel == status_channel) {
+            status_ += payload;
+            if (!payload.empty()) close_by_ = Deadline::after(to_close);
+        } else if (channel != close_channel) {
+            return fail(ErrorCode::protocol,
+                        fmt::format("the server sent data on channel {}, which is not open", channel));
         }
     }
     return {};
-}
-
-void PodExec::finish(Result<int> result) {
-    result_ = std::move(result);
 }
 
 }  // namespace redisctl::kube

@@ -62,7 +62,7 @@ class PodExec final : public net::Task {
 
     void pump();
     Result<void> take_messages();
-    void finish(Result<int> result);
+    void finish(Result<int> result) { result_ = std::move(result); }
 
     Client& client_;
     ExecQuestion question_;

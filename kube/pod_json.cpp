@@ -79,13 +79,8 @@ Volume volume(const json& in) {
 
 ContainerStatus container_status(const json& in) {
     const json& state = member(in, "state");
-    ContainerStatus out;
-    out.name = text_at(in, "name");
-    out.waiting_reason = text_at(member(state, "waiting"), "reason");
-    out.ready = flag_at(in, "ready");
-    out.running = member(state, "running").is_object();
-    out.restarts = integer_at(in, "restartCount");
-    return out;
+    return {text_at(in, "name"), text_at(member(state, "waiting"), "reason"), flag_at(in, "ready"),
+            member(state, "running").is_object(), integer_at(in, "restartCount")};
 }
 
 PodStart::Init init_status(const json& in) {
@@ -134,8 +129,7 @@ Result<Page<Pod>> parse_pods(std::string_view text) {
 }
 
 Result<Pod> parse_pod(std::string_view text) {
-    TRY_ASSIGN(json object, read_object(text, "Pod"));
-    return pod(object);
+    return read_object(text, "Pod").map(pod);
 }
 
 }  // namespace redisctl::kube

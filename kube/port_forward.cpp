@@ -41,10 +41,7 @@ Result<void> PortForward::take_messages(std::string& in) {
                         fmt::format("the port-forward sent data on channel {}, which is not open", channel));
         if (!port_seen_[channel]) {
             port_seen_[channel] = true;
-            const auto byte = [&text = payload](size_t i) {
-                return static_cast<unsigned>(static_cast<unsigned char>(text[i]));
-            };
-            if (payload.size() != 2 || (byte(0) | byte(1) << 8) != port_)
+            if (payload != std::string{static_cast<char>(port_ & 0xff), static_cast<char>(port_ >> 8)})
                 return fail(ErrorCode::protocol,
                             fmt::format("the port-forward answered for another port than {}", port_));
             continue;

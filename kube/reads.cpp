@@ -28,18 +28,14 @@ Reading<K8sNode> read_k8s_node(Client& client, const std::string& name, Deadline
     return read_one(client, resource::k8s_nodes, "", name, deadline, parse_k8s_node);
 }
 
-std::string slices_of_service(const std::string& service) {
-    return "?labelSelector=" + url_escaped("kubernetes.io/service-name=" + service);
+Question slices_question(const std::string& ns, const std::string& service) {
+    return list_question(resource::endpoint_slices, ns,
+                         "?labelSelector=" + url_escaped("kubernetes.io/service-name=" + service));
 }
 
 Reading<Page<EndpointSlice>> read_endpoint_slices_of(Client& client, const std::string& ns, const std::string& service,
                                                      Deadline deadline) {
-    const Resource& slices = resource::endpoint_slices;
-    return {
-        std::make_unique<Request>(
-            client, Question{access_to("list", slices, ns, ""), path_of(slices, ns, "") + slices_of_service(service)},
-            deadline),
-        parse_endpoint_slices};
+    return {std::make_unique<Request>(client, slices_question(ns, service), deadline), parse_endpoint_slices};
 }
 
 }  // namespace redisctl::kube

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace redisctl::kube {
@@ -33,9 +34,32 @@ struct Reading {
 template <class T>
 Reading<T> read_one(Client& client, const Resource& resource, const std::string& ns, const std::string& name,
                     Deadline deadline, Result<T> (*parse)(std::string_view)) {
-    return {std::make_unique<Request>(
-                client, Question{access_to("get", resource, ns, name), path_of(resource, ns, name)}, deadline),
-            parse};
+    return {std::make_unique<Request>(client, get_question(resource, ns, name), deadline), parse};
+}
+
+// Starts a read and waits for it: `read_now(client, deadline, read_pod, ns, name)`.
+template <class Read, class... Names>
+auto read_now(Client& client, Deadline deadline, Read read, const Names&... names) {
+    return await(client, read(client, names..., deadline), deadline);
+}
+
+// All pages of a collection. `selector` and `keep`: as for list_pods().
+template <class T>
+std::unique_ptr<Listing<T>> list_objects(Client& client, const Resource& resource, const std::string& ns,
+                                         Result<Page<T>> (*parse)(std::string_view), const std::string& selector = {},
+                                         bool (*keep)(const T&) = nullptr) {
+    auto listing = std::make_unique<Listing<T>>();
+    Question question = list_question(resource, ns, "?limit=500");  // as kubectl's --chunk-size
+    if (!selector.empty()) question.path += "&labelSelector=" + url_escaped(selector);
+    auto consume = [items = &listing->items, parse, keep](std::string_view body) -> Result<std::string> {
+        TRY_ASSIGN(Page<T> page, parse(body));
+        for (T& item : page.items)
+            if (keep == nullptr || keep(item)) items->push_back(std::move(item));
+        return std::move(page.next);
+    };
+    listing->fetch = std::make_unique<Fetch>(client, std::move(question.path), std::move(question.access),
+                                             std::move(consume), [items = &listing->items] { items->clear(); });
+    return listing;
 }
 
 Reading<Pod> read_pod(Client& client, const std::string& ns, const std::string& name, Deadline deadline);
@@ -49,8 +73,7 @@ Reading<K8sNode> read_k8s_node(Client& client, const std::string& name, Deadline
 // All EndpointSlices of one Service.
 Reading<Page<EndpointSlice>> read_endpoint_slices_of(Client& client, const std::string& ns, const std::string& service,
                                                      Deadline deadline);
-
-// "?labelSelector=kubernetes.io/service-name=NAME", escaped.
-std::string slices_of_service(const std::string& service);
+// The request for them.
+Question slices_question(const std::string& ns, const std::string& service);
 
 }  // namespace redisctl::kube

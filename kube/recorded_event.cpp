@@ -2,11 +2,11 @@
 
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
+#include "kube/reads.h"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <iterator>
 
 namespace redisctl::kube {
 
@@ -37,22 +37,10 @@ RecordedEvent recorded_event(const json& in) {
 
 }  // namespace
 
-Result<Page<RecordedEvent>> parse_recorded_events(std::string_view text) {
-    return read_page(text, "EventList", recorded_event);
-}
-
 std::unique_ptr<Listing<RecordedEvent>> list_events(Client& client, const std::string& ns) {
-    auto listing = std::make_unique<Listing<RecordedEvent>>();
-    std::vector<RecordedEvent>* items = &listing->items;
-    auto consume = [items](std::string_view body) -> Result<std::string> {
-        TRY_ASSIGN(Page<RecordedEvent> page, parse_recorded_events(body));
-        std::move(page.items.begin(), page.items.end(), std::back_inserter(*items));
-        return std::move(page.next);
-    };
-    listing->fetch = std::make_unique<Fetch>(client, path_of(resource::events, ns, "") + "?limit=500",
-                                             access_to("list", resource::events, ns, ""), std::move(consume),
-                                             [items] { items->clear(); });
-    return listing;
+    return list_objects<RecordedEvent>(client, resource::events, ns, [](std::string_view text) {
+        return read_page(text, "EventList", recorded_event);
+    });
 }
 
 }  // namespace redisctl::kube

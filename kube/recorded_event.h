@@ -29,7 +29,6 @@ struct RecordedEvent {
     int64_t count = 1;
 };
 
-Result<Page<RecordedEvent>> parse_recorded_events(std::string_view json);
 // ns empty: all namespaces.
 std::unique_ptr<Listing<RecordedEvent>> list_events(Client& client, const std::string& ns);
 

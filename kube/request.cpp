@@ -1,12 +1,14 @@
 #include "kube/request.h"
 
 #include "base/interrupt.h"
+#include "base/text.h"
 #include "kube/throttling.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <random>
 #include <utility>
 
@@ -29,6 +31,26 @@ Deadline within(const Client& client, Deadline deadline) {
 }
 
 }  // namespace
+
+Question get_question(const Resource& resource, const std::string& ns, const std::string& name) {
+    return {access_to("get", resource, ns, name), path_of(resource, ns, name)};
+}
+
+Question list_question(const Resource& resource, const std::string& ns, const std::string& query) {
+    return {access_to("list", resource, ns, ""), path_of(resource, ns, "") + query};
+}
+
+Question write_question(std::string_view verb, const Resource& resource, const std::string& ns, const std::string& name,
+                        std::string body) {
+    return {access_to(verb, resource, ns, name),
+            path_of(resource, ns, verb == "create" ? "" : name) + (verb == "delete" ? "" : "?fieldManager=redisctl"),
+            verb == "create"   ? "POST"
+            : verb == "update" ? "PUT"
+                               : upper(verb),
+            std::move(body),
+            verb == "patch" ? "application/json-patch+json" : "application/json",
+            false};
+}
 
 Request::Request(Client& client, Question question, Deadline deadline, net::Task* owner)
     : client_(client),
@@ -137,17 +159,13 @@ void Request::advance() {
 }
 
 Result<std::string> ask(Client& client, Question question, Deadline deadline) {
-    net::Loop& loop = client.loop();
-    if (question.only_reads) {
-        Request request(client, std::move(question), deadline);
-        TRY(loop.run([&] { return request.done(); }, Deadline::never()));
-        TRY(request.result());
-        return std::move(request.body());
+    std::optional<interrupt::Patience> until_answered;
+    if (!question.only_reads) {
+        if (interrupt::wanted()) return fail(ErrorCode::interrupted, "interrupted");
+        until_answered.emplace(std::numeric_limits<int>::max());
     }
-    if (interrupt::wanted()) return fail(ErrorCode::interrupted, "interrupted");
-    const interrupt::Patience until_answered(std::numeric_limits<int>::max());
     Request request(client, std::move(question), deadline);
-    TRY(loop.run([&] { return request.done(); }, Deadline::never()));
+    TRY(client.loop().run([&] { return request.done(); }, Deadline::never()));
     TRY(request.result());
     return std::move(request.body());
 }

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "kube/api_error.h"
 #include "kube/client.h"
+#include "kube/resource.h"
 #include "net/curl.h"
 #include "net/loop.h"
 
@@ -28,6 +29,13 @@ struct Question {
     std::string content_type = "application/json";
     bool only_reads = true;  // may be sent twice: a GET, or a POST that changes nothing (access reviews)
 };
+
+Question get_question(const Resource& resource, const std::string& ns, const std::string& name);
+// `query`: empty, or with its "?".
+Question list_question(const Resource& resource, const std::string& ns, const std::string& query = {});
+// `verb`: create, update, patch (`body` is a JSON patch) or delete. managedFields names redisctl as the writer.
+Question write_question(std::string_view verb, const Resource& resource, const std::string& ns, const std::string& name,
+                        std::string body);
 
 // Runs on the loop from its making; done() says when result() counts. 401 refreshes the credentials once; 429 and 5xx
 // are tried again after Retry-After, when they name one (a change: 429 only). Errors: those of api_error, of

@@ -38,8 +38,7 @@ Result<std::vector<PatchOp>> change_of(const Rollout& rollout, const std::string
 }  // namespace
 
 const Container* Rollout::find(std::string_view container) const {
-    const auto found = std::find_if(containers.begin(), containers.end(),
-                                    [&](const Container& one) { return one.name == container; });
+    const auto found = std::ranges::find(containers, container, &Container::name);
     return found == containers.end() ? nullptr : &*found;
 }
 
@@ -50,12 +49,11 @@ Result<Rollout> parse_rollout(std::string_view text) {
     const json& spec = member(object, "spec");
     const json& pod = member(member(spec, "template"), "spec");
     for (const json& one : list_at(pod, "containers")) {
-        Container container;
+        Container& container = out.containers.emplace_back();
         container.name = text_at(one, "name");
         container.image = text_at(one, "image");
         for (const json& port : list_at(one, "ports"))
             container.ports.push_back({text_at(port, "name"), port_at(port, "containerPort").value_or(0)});
-        out.containers.push_back(std::move(container));
     }
     out.strategy = dumped(member(spec, "updateStrategy"));
     const json& annotations = member(member(object, "metadata"), "annotations");

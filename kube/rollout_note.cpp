@@ -15,16 +15,10 @@ nlohmann::ordered_json to_json(const PreviousSet& previous) {
 }
 
 PreviousSet previous_set(const std::string& set, const nlohmann::ordered_json& json) {
-    PreviousSet previous;
-    previous.set = set;
-    previous.operation = json.at("operation");
-    previous.container = json.at("container");
-    previous.image = json.at("image");
     if (!json.at("strategy").is_object()) throw std::invalid_argument("no strategy");
-    previous.strategy = json.at("strategy").dump();
-    previous.server = json.at("server");
-    previous.version = json.at("version");
-    return previous;
+    const auto text = [&](const char* name) { return json.at(name).get<std::string>(); };
+    return {text("operation"), set, text("container"), text("image"), json.at("strategy").dump(), text("server"),
+            text("version")};
 }
 
 std::string note_of(const PreviousSet& previous) {

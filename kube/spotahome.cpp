@@ -54,9 +54,7 @@ Reading<FailoverSpec> read_failover_spec(Client& client, const std::string& ns, 
 Reading<Page<Deployment>> read_operator_deployments(Client& client, Deadline deadline) {
     const std::string selector =
         "?labelSelector=" + url_escaped("app.kubernetes.io/name in (redis-operator,redisoperator)");
-    const Resource& resource = resource::deployments;
-    return {std::make_unique<Request>(
-                client, Question{access_to("list", resource, "", ""), path_of(resource, "", "") + selector}, deadline),
+    return {std::make_unique<Request>(client, list_question(resource::deployments, "", selector), deadline),
             parse_deployments};
 }
 

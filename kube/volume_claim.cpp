@@ -32,21 +32,8 @@ VolumeClaim volume_claim(const json& object) {
     out.requested = text_at(member(member(spec, "resources"), "requests"), "storage");
     out.capacity = text_at(member(status, "capacity"), "storage");
     for (const char* name : kProvisioners)
-        if (const auto found = out.meta.annotations.find(name); found != out.meta.annotations.end())
-            if (out.provisioner.empty()) out.provisioner = found->second;
+        if (out.provisioner.empty()) out.provisioner = text_at(member(member(object, "metadata"), "annotations"), name);
     return out;
-}
-
-}  // namespace
-
-Result<VolumeClaim> parse_volume_claim(std::string_view text) {
-    // Whole: a list leaves out the resources.
-    TRY_ASSIGN(const json object, read_object(text, "PersistentVolumeClaim", true));
-    return volume_claim(object);
-}
-
-Result<Page<VolumeClaim>> parse_volume_claims(std::string_view text) {
-    return read_page(text, "PersistentVolumeClaimList", volume_claim);
 }
 
 Result<PersistentVolume> parse_persistent_volume(std::string_view text) {
@@ -61,9 +48,17 @@ Result<PersistentVolume> parse_persistent_volume(std::string_view text) {
     return out;
 }
 
+}  // namespace
+
+Result<Page<VolumeClaim>> parse_volume_claims(std::string_view text) {
+    return read_page(text, "PersistentVolumeClaimList", volume_claim);
+}
+
 Reading<VolumeClaim> read_volume_claim(Client& client, const std::string& ns, const std::string& name,
                                        Deadline deadline) {
-    return read_one(client, resource::volume_claims, ns, name, deadline, parse_volume_claim);
+    return read_one<VolumeClaim>(client, resource::volume_claims, ns, name, deadline, [](std::string_view text) {
+        return read_object(text, "PersistentVolumeClaim", true).map(volume_claim);  // whole, for its resources
+    });
 }
 
 Reading<PersistentVolume> read_persistent_volume(Client& client, const std::string& name, Deadline deadline) {

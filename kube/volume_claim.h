@@ -28,10 +28,7 @@ struct PersistentVolume {
     std::string reclaim_policy;  // Retain | Delete, once its claim is gone
 };
 
-// Errors: as parse_pod.
-Result<VolumeClaim> parse_volume_claim(std::string_view json);
-Result<PersistentVolume> parse_persistent_volume(std::string_view json);
-// In a list `requested` is left out.
+// In a list `requested` is left out. Errors: as parse_pods.
 Result<Page<VolumeClaim>> parse_volume_claims(std::string_view json);
 
 Reading<VolumeClaim> read_volume_claim(Client& client, const std::string& ns, const std::string& name,

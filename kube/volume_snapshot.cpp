@@ -5,10 +5,7 @@
 #include "kube/list_reader.h"
 #include "kube/own_objects.h"
 
-#include <fmt/core.h>
 #include <nlohmann/json.hpp>
-
-#include <iterator>
 
 namespace redisctl::kube {
 
@@ -21,58 +18,26 @@ constexpr const char* default_annotation = "snapshot.storage.kubernetes.io/is-de
 VolumeSnapshot volume_snapshot(const json& in) {
     const json& spec = member(in, "spec");
     const json& status = member(in, "status");
-    VolumeSnapshot out;
-    out.meta = meta_of(in);
-    out.created = text_at(member(in, "metadata"), "creationTimestamp");
-    out.claim = text_at(member(spec, "source"), "persistentVolumeClaimName");
-    out.snapshot_class = text_at(spec, "volumeSnapshotClassName");
-    out.ready = flag_at(status, "readyToUse");
-    out.restore_size = text_at(status, "restoreSize");
-    out.taken = text_at(status, "creationTime");
-    out.error = text_at(member(status, "error"), "message");
-    return out;
+    return {.meta = meta_of(in),
+            .created = text_at(member(in, "metadata"), "creationTimestamp"),
+            .claim = text_at(member(spec, "source"), "persistentVolumeClaimName"),
+            .snapshot_class = text_at(spec, "volumeSnapshotClassName"),
+            .ready = flag_at(status, "readyToUse"),
+            .restore_size = text_at(status, "restoreSize"),
+            .taken = text_at(status, "creationTime"),
+            .error = text_at(member(status, "error"), "message")};
 }
 
 SnapshotClass snapshot_class(const json& in) {
-    SnapshotClass out;
-    out.meta = meta_of(in);
-    out.driver = text_at(in, "driver");
-    out.deletion_policy = text_at(in, "deletionPolicy");
-    const auto found = out.meta.annotations.find(default_annotation);
-    out.is_default = found != out.meta.annotations.end() && found->second == "true";
-    return out;
+    return {meta_of(in), text_at(in, "driver"), text_at(in, "deletionPolicy"),
+            text_at(member(member(in, "metadata"), "annotations"), default_annotation) == "true"};
 }
 
-template <class T>
-std::unique_ptr<Listing<T>> list(Client& client, const Resource& resource, const std::string& ns,
-                                 Result<Page<T>> (*parse)(std::string_view)) {
-    auto listing = std::make_unique<Listing<T>>();
-    std::vector<T>* items = &listing->items;
-    auto consume = [items, parse](std::string_view body) -> Result<std::string> {
-        TRY_ASSIGN(Page<T> page, parse(body));
-        std::move(page.items.begin(), page.items.end(), std::back_inserter(*items));
-        return std::move(page.next);
-    };
-    listing->fetch =
-        std::make_unique<Fetch>(client, path_of(resource, ns, "") + "?limit=500", access_to("list", resource, ns, ""),
-                                std::move(consume), [items] { items->clear(); });
-    return listing;
+Result<VolumeSnapshot> parse_volume_snapshot(std::string_view text) {
+    return read_object(text, "VolumeSnapshot").map(volume_snapshot);
 }
 
 }  // namespace
-
-Result<VolumeSnapshot> parse_volume_snapshot(std::string_view text) {
-    TRY_ASSIGN(const json object, read_object(text, "VolumeSnapshot"));
-    return volume_snapshot(object);
-}
-
-Result<Page<VolumeSnapshot>> parse_volume_snapshots(std::string_view text) {
-    return read_page(text, "VolumeSnapshotList", volume_snapshot);
-}
-
-Result<Page<SnapshotClass>> parse_snapshot_classes(std::string_view text) {
-    return read_page(text, "VolumeSnapshotClassList", snapshot_class);
-}
 
 Reading<VolumeSnapshot> read_volume_snapshot(Client& client, const std::string& ns, const std::string& name,
                                              Deadline deadline) {
@@ -80,11 +45,15 @@ Reading<VolumeSnapshot> read_volume_snapshot(Client& client, const std::string& 
 }
 
 std::unique_ptr<Listing<VolumeSnapshot>> list_volume_snapshots(Client& client, const std::string& ns) {
-    return list<VolumeSnapshot>(client, resource::volume_snapshots, ns, parse_volume_snapshots);
+    return list_objects<VolumeSnapshot>(client, resource::volume_snapshots, ns, [](std::string_view text) {
+        return read_page(text, "VolumeSnapshotList", volume_snapshot);
+    });
 }
 
 std::unique_ptr<Listing<SnapshotClass>> list_snapshot_classes(Client& client) {
-    return list<SnapshotClass>(client, resource::snapshot_classes, "", parse_snapshot_classes);
+    return list_objects<SnapshotClass>(client, resource::snapshot_classes, "", [](std::string_view text) {
+        return read_page(text, "VolumeSnapshotClassList", snapshot_class);
+    });
 }
 
 Error snapshot_api_error(Error error) {
@@ -108,8 +77,7 @@ Result<VolumeSnapshot> create_volume_snapshot(Client& client, const NewSnapshot&
                      {{"source", {{"persistentVolumeClaimName", wanted.claim}}},
                       {"volumeSnapshotClassName", wanted.snapshot_class}}}};
     Result<std::string> made =
-        create_object(client, resource::volume_snapshots, wanted.ns, wanted.name,
-                      body.dump(-1, ' ', false, json::error_handler_t::replace), deadline);
+        create_object(client, resource::volume_snapshots, wanted.ns, wanted.name, dumped(body), deadline);
     if (!made) return fail(snapshot_api_error(std::move(made).error()));
     return parse_volume_snapshot(*made);
 }

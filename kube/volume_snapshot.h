@@ -38,11 +38,6 @@ struct SnapshotClass {
     bool is_default = false;      // snapshot.storage.kubernetes.io/is-default-class
 };
 
-// Errors: as parse_pod.
-Result<VolumeSnapshot> parse_volume_snapshot(std::string_view json);
-Result<Page<VolumeSnapshot>> parse_volume_snapshots(std::string_view json);
-Result<Page<SnapshotClass>> parse_snapshot_classes(std::string_view json);
-
 Reading<VolumeSnapshot> read_volume_snapshot(Client& client, const std::string& ns, const std::string& name,
                                              Deadline deadline);
 // ns empty: all namespaces.

@@ -15,20 +15,15 @@ using nlohmann::json;
 
 DisruptionBudget disruption_budget(const json& in) {
     const json& status = member(in, "status");
-    DisruptionBudget out;
-    out.meta = meta_of(in);
-    out.selector = label_selector(member(member(in, "spec"), "selector"));
-    out.disruptions_allowed = integer_at(status, "disruptionsAllowed");
-    out.current_healthy = integer_at(status, "currentHealthy");
-    out.desired_healthy = integer_at(status, "desiredHealthy");
-    return out;
+    return {meta_of(in), label_selector(member(member(in, "spec"), "selector")),
+            integer_at(status, "disruptionsAllowed"), integer_at(status, "currentHealthy"),
+            integer_at(status, "desiredHealthy")};
 }
 
 bool meets(const Labels& labels, const LabelSelector::Requirement& requirement) {
     const auto found = labels.find(requirement.key);
     const bool has = found != labels.end();
-    const bool among = has && std::find(requirement.values.begin(), requirement.values.end(), found->second) !=
-                                  requirement.values.end();
+    const bool among = has && std::ranges::count(requirement.values, found->second) > 0;
     if (requirement.op == "In") return among;
     if (requirement.op == "NotIn") return !among;
     if (requirement.op == "Exists") return has;
@@ -50,8 +45,7 @@ bool LabelSelector::selects(const Labels& labels) const {
     if (!present) return false;
     for (const auto& [key, value] : match)
         if (const auto found = labels.find(key); found == labels.end() || found->second != value) return false;
-    return std::all_of(requirements.begin(), requirements.end(),
-                       [&](const Requirement& requirement) { return meets(labels, requirement); });
+    return std::ranges::all_of(requirements, [&](const Requirement& one) { return meets(labels, one); });
 }
 
 bool StatefulSet::settled() const {

@@ -48,43 +48,30 @@ std::vector<std::string> environment(const std::vector<std::pair<std::string, st
     return out;
 }
 
-// posix_spawn's attributes and file actions, freed on every path.
-class SpawnPlan {
-  public:
-    SpawnPlan() {
-        posix_spawn_file_actions_init(&actions_);
-        posix_spawnattr_init(&attributes_);
-    }
-    SpawnPlan(const SpawnPlan&) = delete;
-    SpawnPlan& operator=(const SpawnPlan&) = delete;
-    ~SpawnPlan() {
-        posix_spawn_file_actions_destroy(&actions_);
-        posix_spawnattr_destroy(&attributes_);
-    }
-
-    int spawn(const Child& child, int out, pid_t& pid) {
-        if (!child.inherit_stdin) posix_spawn_file_actions_addopen(&actions_, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-        posix_spawn_file_actions_adddup2(&actions_, out, STDOUT_FILENO);
-        // Signals that we ignore or block would stay so in the child.
-        sigset_t defaults, none;
-        sigemptyset(&none);
-        sigemptyset(&defaults);
-        for (int number : {SIGPIPE, SIGINT, SIGTERM}) sigaddset(&defaults, number);
-        posix_spawnattr_setsigdefault(&attributes_, &defaults);
-        posix_spawnattr_setsigmask(&attributes_, &none);
-        posix_spawnattr_setflags(&attributes_, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
-
-        std::vector<std::string> words{child.command};
-        words.insert(words.end(), child.args.begin(), child.args.end());
-        std::vector<std::string> env = environment(child.env);
-        return posix_spawnp(&pid, child.command.c_str(), &actions_, &attributes_, pointers(words).data(),
-                            pointers(env).data());
-    }
-
-  private:
-    posix_spawn_file_actions_t actions_;
-    posix_spawnattr_t attributes_;
-};
+// Returns 0, or an errno.
+int spawn_child(const Child& child, int out, pid_t& pid) {
+    std::vector<std::string> words{child.command}, env = environment(child.env);
+    words.insert(words.end(), child.args.begin(), child.args.end());
+    posix_spawn_file_actions_t actions;
+    posix_spawn_file_actions_init(&actions);
+    if (!child.inherit_stdin) posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO);
+    // Signals that we ignore or block would stay so in the child.
+    sigset_t defaults, none;
+    sigemptyset(&none);
+    sigemptyset(&defaults);
+    for (int number : {SIGPIPE, SIGINT, SIGTERM}) sigaddset(&defaults, number);
+    posix_spawnattr_t attributes;
+    posix_spawnattr_init(&attributes);
+    posix_spawnattr_setsigdefault(&attributes, &defaults);
+    posix_spawnattr_setsigmask(&attributes, &none);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
+    const int error =
+        posix_spawnp(&pid, child.command.c_str(), &actions, &attributes, pointers(words).data(), pointers(env).data());
+    posix_spawn_file_actions_destroy(&actions);
+    posix_spawnattr_destroy(&attributes);
+    return error;
+}
 
 // The child from its start to its end: ended when this is left before.
 class Running {
@@ -127,10 +114,9 @@ Result<ChildResult> run_child(const Child& child, size_t max_bytes, Deadline dea
     ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK);
 
     pid_t pid = -1;
-    if (int number = SpawnPlan().spawn(child, write_end.get(), pid); number != 0) {
-        Error error{ErrorCode::io, fmt::format("{} cannot be started", name), std::strerror(number), {}, {}};
-        return fail(number == ENOENT ? std::move(error).with_reason(reasons::missing) : std::move(error));
-    }
+    if (const int number = spawn_child(child, write_end.get(), pid); number != 0)
+        return fail({ErrorCode::io, fmt::format("{} cannot be started", name), std::strerror(number), "",
+                     number == ENOENT ? reasons::missing : ""});
     write_end.reset();
     Running running(pid);
 

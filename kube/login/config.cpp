@@ -39,8 +39,7 @@ Result<Found> find_kubeconfig(const ConfigFlags& flags, const ConfigSources& sou
         found.tried = {flags.kubeconfig};
     } else if (std::string list = env_or_empty(sources, "KUBECONFIG"); !list.empty()) {
         for (std::string_view path : split(list, ':'))
-            if (!path.empty() && std::find(found.tried.begin(), found.tried.end(), path) == found.tried.end())
-                found.tried.emplace_back(path);
+            if (!path.empty() && std::ranges::count(found.tried, path) == 0) found.tried.emplace_back(path);
     } else if (std::string home = env_or_empty(sources, "HOME"); !home.empty()) {
         found.tried = {home + "/.kube/config"};
     }
@@ -79,13 +78,10 @@ Result<const Entry*> pick(const Entries<Entry>& entries, const std::string& name
                           std::string_view flag) {
     if (auto entry = entries.find(name); entry != entries.end()) return &entry->second;
     std::vector<std::string> there = names(entries);
-    Error error{ErrorCode::usage,
-                fmt::format("{} does not exist", subject),
+    const auto near = nearest(name, there);
+    return fail(ErrorCode::usage, fmt::format("{} does not exist", subject),
                 there.empty() ? "the kubeconfig has none" : "there are: " + joined(there),
-                {},
-                {}};
-    if (auto near = nearest(name, there)) error.hint = fmt::format("did you mean {}{}?", flag, printable(*near));
-    return fail(std::move(error));
+                near ? fmt::format("did you mean {}{}?", flag, printable(*near)) : "");
 }
 
 // A DNS label (RFC 1123), which every namespace is; anything else would only end up in a URL.

@@ -21,42 +21,19 @@ using nlohmann::json;
 
 constexpr size_t kMaxAnswerBytes = 1 << 20;
 
-Result<bool> wants_stdin(const ExecPlugin& plugin) {
-    const bool terminal = ::isatty(STDIN_FILENO) != 0;
-    if (plugin.interactive_mode == "Always" && !terminal)
-        return fail(ErrorCode::unauthenticated,
-                    fmt::format("credential plugin {} needs a terminal", printable(plugin.command)),
-                    "its interactiveMode is Always, but stdin is not a terminal");
-    return terminal && plugin.interactive_mode != "Never";
-}
-
-// The same error, in the words of the plugin's caller.
-Error explain(Error error, const ExecPlugin& plugin) {
-    const std::string name = printable(plugin.command);
-    if (error.code == ErrorCode::interrupted) return error;
+// An error of run_child(), as an error of the plugin.
+tl::unexpected<Error> plugin_failure(const Error& error, const ExecPlugin& plugin) {
+    constexpr ErrorCode code = ErrorCode::unauthenticated;
+    const std::string name = printable(plugin.command), install = printable(plugin.install_hint);
+    if (error.code == ErrorCode::interrupted) return fail(error);
     if (error.reason == reasons::missing)
-        return Error{ErrorCode::unauthenticated,
-                     fmt::format("credential plugin {} was not found", name),
-                     std::move(error.cause),
-                     printable(plugin.install_hint),
-                     {}};
+        return fail(code, fmt::format("credential plugin {} was not found", name), error.cause, install);
     if (error.code == ErrorCode::timeout)
-        return Error{ErrorCode::unauthenticated,
-                     fmt::format("credential plugin {} did not end in time", name),
-                     "it was stopped",
-                     "to see its messages, run: " + Hint::kubectl("get pods"),
-                     {}};
+        return fail(code, fmt::format("credential plugin {} did not end in time", name), "it was stopped",
+                    "to see its messages, run: " + Hint::kubectl("get pods"));
     if (error.code == ErrorCode::protocol)
-        return Error{ErrorCode::unauthenticated,
-                     fmt::format("credential plugin {} did not return an ExecCredential", name),
-                     std::move(error.message),
-                     {},
-                     {}};
-    return Error{ErrorCode::unauthenticated,
-                 fmt::format("credential plugin {} cannot be started", name),
-                 std::move(error.cause),
-                 printable(plugin.install_hint),
-                 {}};
+        return fail(code, fmt::format("credential plugin {} did not return an ExecCredential", name), error.message);
+    return fail(code, fmt::format("credential plugin {} cannot be started", name), error.cause, install);
 }
 
 }  // namespace
@@ -75,8 +52,7 @@ std::string exec_info(const ClusterConfig& config, bool interactive) {
         if (!extension.is_discarded()) cluster["config"] = std::move(extension);
         spec["cluster"] = std::move(cluster);
     }
-    json info{{"apiVersion", plugin.api_version}, {"kind", "ExecCredential"}, {"spec", std::move(spec)}};
-    return info.dump(-1, ' ', false, json::error_handler_t::replace);
+    return dumped({{"apiVersion", plugin.api_version}, {"kind", "ExecCredential"}, {"spec", std::move(spec)}});
 }
 
 Result<ExecCredential> parse_exec_credential(std::string_view text, std::string_view api_version,
@@ -105,21 +81,23 @@ Result<ExecCredential> parse_exec_credential(std::string_view text, std::string_
         return wrong("it has only one of client certificate and key");
     if (credential.token.empty() && credential.client_cert_pem.empty())
         return wrong("it has neither a token nor a client certificate");
-    if (const json& expires = member(status, "expirationTimestamp"); !expires.is_null()) {
-        credential.expires_at =
-            expires.is_string() ? parse_rfc3339(expires.get_ref<const std::string&>()) : std::nullopt;
-        if (!credential.expires_at) return wrong("its expirationTimestamp is not a valid time");
-    }
+    credential.expires_at = parse_rfc3339(text_at(status, "expirationTimestamp"));
+    if (!credential.expires_at && !member(status, "expirationTimestamp").is_null())
+        return wrong("its expirationTimestamp is not a valid time");
     return credential;
 }
 
 Result<ExecCredential> run_exec_plugin(const ClusterConfig& config, Deadline deadline, int interrupt_fd) {
     const ExecPlugin& plugin = *config.user.exec;
-    TRY_ASSIGN(bool interactive, wants_stdin(plugin));
+    const bool interactive = ::isatty(STDIN_FILENO) != 0 && plugin.interactive_mode != "Never";
+    if (plugin.interactive_mode == "Always" && !interactive)
+        return fail(ErrorCode::unauthenticated,
+                    fmt::format("credential plugin {} needs a terminal", printable(plugin.command)),
+                    "its interactiveMode is Always, but stdin is not a terminal");
     Child child{plugin.command, plugin.args, plugin.env, interactive};
     child.env.emplace_back("KUBERNETES_EXEC_INFO", exec_info(config, interactive));
     auto ran = run_child(child, kMaxAnswerBytes, deadline, interrupt_fd);
-    if (!ran) return fail(explain(std::move(ran).error(), plugin));
+    if (!ran) return plugin_failure(ran.error(), plugin);
     if (ran->exit_code != 0)
         return fail(ErrorCode::unauthenticated, fmt::format("credential plugin {} failed", printable(plugin.command)),
                     fmt::format("exit code {}", ran->exit_code), "sign in again, as the message of the plugin says");

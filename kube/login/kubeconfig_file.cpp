@@ -1,6 +1,7 @@
 #include "kube/login/kubeconfig_file.h"
 
 #include "base/text.h"
+#include "kube/json_fields.h"
 #include "kube/login/long_runs.h"
 
 #include <fmt/format.h>
@@ -144,8 +145,7 @@ class Reader {
             if (key == "name") name = text(value, key);
             if (key == "extension") body.reset(value);
         });
-        if (name != "client.authentication.k8s.io/exec") return;
-        out.exec_extension_json = to_json(body, 0).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+        if (name == "client.authentication.k8s.io/exec") out.exec_extension_json = dumped(to_json(body, 0));
     }
 
     void user(const YAML::Node& node, UserEntry& out) {
@@ -181,12 +181,11 @@ class Reader {
             if (key == "provideClusterInfo") out.provide_cluster_info = flag(value, key);
             if (key == "env")
                 items(value, key, [&](const YAML::Node& item) {
-                    auto& [name, content] = out.env.emplace_back();
-                    fields(item, "env",
-                           [&, &name = name, &content = content](const std::string& part, const YAML::Node& word) {
-                               if (part == "name") name = text(word, part);
-                               if (part == "value") content = text(word, part);
-                           });
+                    auto& variable = out.env.emplace_back();
+                    fields(item, "env", [&](const std::string& part, const YAML::Node& word) {
+                        if (part == "name") variable.first = text(word, part);
+                        if (part == "value") variable.second = text(word, part);
+                    });
                 });
         });
     }
@@ -244,11 +243,8 @@ class Reader {
     }
 
     void spend(size_t amount) {
-        if (amount <= budget_) {
-            budget_ -= amount;
-            return;
-        }
-        refuse("is not a usable kubeconfig", "its aliases expand to many times its size");
+        if (amount > budget_) return refuse("is not a usable kubeconfig", "its aliases expand to many times its size");
+        budget_ -= amount;
     }
 
     void wrong(const YAML::Node& node, std::string_view name, std::string_view what) {
@@ -303,7 +299,7 @@ std::optional<std::string> json_of_yaml(std::string_view text) {
         Reader reader("its answer", runs, text.size());
         const nlohmann::json json = reader.document(YAML::Load(runs.shortened()));
         if (reader.error()) return std::nullopt;
-        return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+        return dumped(json);
     } catch (const std::exception&) {
         return std::nullopt;
     }

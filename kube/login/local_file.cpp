@@ -37,8 +37,7 @@ Result<std::string> read_local_file(const std::string& path, size_t max_bytes) {
 }
 
 Result<std::string> read_local_text(const std::string& path, size_t max_bytes) {
-    TRY_ASSIGN(std::string text, read_local_file(path, max_bytes));
-    return as_utf8(std::move(text));
+    return read_local_file(path, max_bytes).map(as_utf8);
 }
 
 }  // namespace redisctl::kube

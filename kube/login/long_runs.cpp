@@ -14,13 +14,12 @@ constexpr std::string_view kWord = "redisctlLongRun";
 constexpr size_t kDigits = 6;
 constexpr size_t kWorthIt = 128;
 
-constexpr std::array<bool, 256> make_in_run() {
+constexpr std::array<bool, 256> kInRun = [] {
     std::array<bool, 256> in_run{};
     for (char c : std::string_view("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=-_."))
         in_run[static_cast<unsigned char>(c)] = true;
     return in_run;
-}
-constexpr std::array<bool, 256> kInRun = make_in_run();
+}();
 
 }  // namespace
 

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
+#include <ctime>
 #include <filesystem>
 #include <utility>
 
@@ -20,8 +20,7 @@ std::string named(std::string_view kind, const std::string& name) {
 }
 
 bool holds_control(std::string_view text) {
-    return std::any_of(text.begin(), text.end(),
-                       [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
+    return std::ranges::any_of(text, [](unsigned char c) { return c < 0x20 || c == 0x7f; });
 }
 
 // Relative to the folder of the kubeconfig that names it.
@@ -35,18 +34,17 @@ std::string beside(const std::string& path, const std::string& kubeconfig) {
 Result<std::string> read_pem(std::string_view data, const std::string& file, const std::string& kubeconfig,
                              const std::string& owner, std::string_view field) {
     std::string pem;
+    if (trim(data).empty() && file.empty()) return pem;
     if (!trim(data).empty()) {
         auto decoded = base64_decode(data);
         if (!decoded) return fail(ErrorCode::usage, fmt::format("{}-data of {} is not valid base64", field, owner));
         pem = std::move(*decoded);
-    } else if (!file.empty()) {
+    } else {
         auto read = read_local_text(beside(file, kubeconfig), kMaxPemBytes);
         if (!read)
             return fail(ErrorCode::usage, fmt::format("{} of {} cannot be read", field, owner),
                         fmt::format("{}: {}", printable(beside(file, kubeconfig)), read.error().cause));
         pem = std::move(*read);
-    } else {
-        return pem;
     }
     if (pem.find("-----BEGIN ") == std::string::npos)
         return fail(ErrorCode::usage, fmt::format("{} of {} contains no PEM block", field, owner));
@@ -100,9 +98,7 @@ Result<Secret> auth_provider_token(const UserEntry& entry, const std::string& ow
                         "its auth-provider is oidc, and redisctl does not fetch such tokens",
                         "use the exec plugin kubelogin (kubectl oidc-login)");
         auto expires = jwt_expiry(trim(entry.id_token.reveal()));
-        auto now = std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch())
-                       .count();
-        if (!expires || *expires <= now + 10)
+        if (!expires || *expires <= std::time(nullptr) + 10)
             return fail(ErrorCode::usage, fmt::format("the id-token of {} has expired", owner),
                         "its auth-provider is oidc, and redisctl does not refresh such tokens",
                         fmt::format("run {}, which refreshes it, or use the exec plugin kubelogin (kubectl oidc-login)",
@@ -210,11 +206,9 @@ Result<void> resolve_impersonation(const ConfigFlags& flags, UserConfig& out) {
     if (as.user.empty() && (!as.uid.empty() || !as.groups.empty() || !as.extra.empty()))
         return fail(ErrorCode::usage, "a group, uid or extra field can be impersonated only with a user", {},
                     "add --as USER");
-    bool unsafe =
-        holds_control(as.user) || holds_control(as.uid) ||
-        std::any_of(as.groups.begin(), as.groups.end(), holds_control) ||
-        std::any_of(as.extra.begin(), as.extra.end(), [](const auto& extra) { return holds_control(extra.second); });
-    if (unsafe) return fail(ErrorCode::usage, "the name to impersonate contains control characters");
+    if (holds_control(as.user) || holds_control(as.uid) || std::ranges::any_of(as.groups, holds_control) ||
+        std::ranges::any_of(as.extra, [](const auto& extra) { return holds_control(extra.second); }))
+        return fail(ErrorCode::usage, "the name to impersonate contains control characters");
     return {};
 }
 
