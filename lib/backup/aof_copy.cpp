@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <utility>
 
 namespace redisctl::backup {
 

@@ -26,36 +26,36 @@ constexpr const char *base_name = "appendonly.aof.1.base.rdb", *incr_name = "app
 
 // How many clients the node has hung up on because they read too slowly; nullopt: it does not count them (Redis 7.0).
 std::optional<int64_t> hung_up_on(Context& context, const fleet::Node& node) {
-    const std::vector<fleet::Call> call{{&node, {{"INFO", "stats"}}}};
-    const fleet::Outcome outcome = std::move(context.ask(call).front());
-    if (!outcome.replies) return std::nullopt;
-    const auto stats = redis::read_info(outcome.replies->front(), "stats");
+    const fleet::Call call{&node, {{"INFO", "stats"}}};
+    const auto replies = context.ask({&call, 1}).front().replies;
+    const auto stats = replies ? redis::read_info(replies->front(), "stats") : fail(replies.error());
     return stats ? redis::count_of(*stats, "client_output_buffer_limit_disconnections") : std::nullopt;
 }
 
 class AofSaving {
   public:
-    AofSaving(Context& context, const fleet::Instance& instance, const topology::Picture& picture,
-              const BackupSource& source, std::optional<Millis> lasting, backup::BackupWriter& into)
+    AofSaving(Context& context, const fleet::Node& master, const BackupSource& source, std::optional<Millis> lasting,
+              backup::BackupWriter& into)
         : context_(context),
-          instance_(instance),
-          picture_(picture),
+          master_(master),
           source_(source),
           lasting_(lasting),
           into_(into),
           manifest_(into.manifest()),
           hung_up_before_(hung_up_on(context, *source.node)) {}
 
-    Result<void> run(const fleet::Waiting& waiting) {
+    Result<std::optional<Error>> run(const fleet::Waiting& waiting) {
         const storage::Encoding& encoding = into_.data_encoding();
         const std::string incr_file = in_own_folder(incr_name) + encoding.ending();
         TRY_ASSIGN(storage::FileWriter * rdb, into_.create_rdb(in_own_folder(base_name)));
         measure_data(context_, source_, manifest_);
         fleet::Snapshot snapshot = context_.fleet().snapshot(*source_.node, waiting);
-        TRY_ASSIGN(const redis::RdbFacts base, save_base(snapshot, *rdb));
+        const auto base =
+            receive_rdb(context_, source_, snapshot, fleet::SnapshotOf::rdb_and_commands, *rdb, manifest_);
+        if (!base) return fail(with_buffer_limit(explained(context_, base.error(), source_)));
         TRY_ASSIGN(storage::FileWriter * file, into_.create(incr_file, encoding));
         const auto number = [&](const char* note) {
-            return base.notes.contains(note) ? parse_int(base.notes.at(note)) : std::nullopt;
+            return base->notes.contains(note) ? parse_int(base->notes.at(note)) : std::nullopt;
         };
         const int64_t database = std::max<int64_t>(number("repl-stream-db").value_or(0), 0), now = std::time(nullptr);
         // A server clock that is ahead must not hide the first annotations.
@@ -65,10 +65,11 @@ class AofSaving {
                       manifest_.offset, static_cast<uint64_t>(database),
                       lasting_ ? std::optional(base_time) : std::nullopt);
         manifest_.aof.emplace();
+        std::optional<Error> ended_early;
         if (Result<void> followed = follow(snapshot, incr); !followed) {
             // A file that cannot be written is not whole up to any place.
-            if (followed.error().code == ErrorCode::io) return followed;
-            broke_ = too_early(std::move(followed).error(), incr);
+            if (followed.error().code == ErrorCode::io) return fail(followed.error());
+            ended_early = too_early(std::move(followed).error(), incr);
         }
         const interrupt::Patience until_second_signal(2);
         TRY_ASSIGN(const storage::Digest stored, incr.finish());
@@ -76,22 +77,11 @@ class AofSaving {
         manifest_.aof->commands = incr.commands();
         manifest_.aof->time = rfc3339_now();
         add_part(backup::aof_incr, incr_file, stored, manifest_.encrypted);
-        return write_list();
+        TRY(write_list());
+        return ended_early;
     }
-
-    std::optional<Error> broke() const { return broke_; }
 
   private:
-    Result<redis::RdbFacts> save_base(fleet::Snapshot& snapshot, storage::FileWriter& base) {
-        auto facts = receive_rdb(context_, source_, snapshot, fleet::SnapshotOf::rdb_and_commands, base, manifest_);
-        if (!facts) {
-            Error error = explained(context_, std::move(facts).error(), source_);
-            if (was_too_slow(error)) error.cause += "; " + too_slow();
-            return fail(std::move(error));
-        }
-        return facts;
-    }
-
     Result<void> follow(fleet::Snapshot& snapshot, IncrFile& incr) {
         std::optional<int64_t> target;
         std::optional<Error> of_master;
@@ -121,11 +111,8 @@ class AofSaving {
 
     // The offset of the master, or, where that does not tell, of the node that is followed: then why stands beside it.
     Result<int64_t> written_by_now(std::optional<Error>& of_master) {
-        const auto named = std::find_if(instance_.nodes.begin(), instance_.nodes.end(),
-                                        [&](const fleet::Node& node) { return node.name == picture_.master; });
-        const fleet::Node* master = named == instance_.nodes.end() ? source_.node : &*named;
-        auto offset = offset_of(*master);
-        if (offset || master == source_.node || offset.error().code == ErrorCode::interrupted) return offset;
+        auto offset = offset_of(master_);
+        if (offset || &master_ == source_.node || offset.error().code == ErrorCode::interrupted) return offset;
         of_master = offset.error();
         return offset_of(*source_.node);
     }
@@ -144,7 +131,7 @@ class AofSaving {
         manifest_.aof->ended = error.code == ErrorCode::interrupted ? "interrupted" : "broken";
         const std::string now = what_became_of(context_, error, source_);
         if (!now.empty()) error.cause += (error.cause.empty() ? "" : "; ") + now;
-        if (was_too_slow(error)) error.cause += "; " + too_slow();
+        error = with_buffer_limit(std::move(error));
         error.message = fmt::format("the AOF of {} ends early: {}", source_.node->name, error.message);
         error.cause +=
             fmt::format("{}the AOF is complete up to offset {}", error.cause.empty() ? "" : "; ", incr.offset());
@@ -153,15 +140,14 @@ class AofSaving {
         return error;
     }
 
-    bool was_too_slow(const Error& error) {
-        if (error.code != ErrorCode::unreachable || !hung_up_before_) return false;
-        const std::optional<int64_t> now = hung_up_on(context_, *source_.node);
-        return now && *now > *hung_up_before_;
-    }
-
-    static std::string too_slow() {
-        return "it closed the connection because the client read too slowly: client-output-buffer-limit for replicas "
-               "is too small for this connection";
+    // Adds the output buffer limit to the cause, if the node has closed a connection for it meanwhile.
+    Error with_buffer_limit(Error error) {
+        if (error.code == ErrorCode::unreachable && hung_up_before_ &&
+            hung_up_on(context_, *source_.node) > hung_up_before_)
+            error.cause +=
+                "; it closed the connection because the client read too slowly: client-output-buffer-limit for "
+                "replicas is too small for this connection";
+        return error;
     }
 
     std::string in_own_folder(const char* name) const { return backup::aof_folder_name(manifest_) + "/" + name; }
@@ -181,14 +167,12 @@ class AofSaving {
     }
 
     Context& context_;
-    const fleet::Instance& instance_;
-    const topology::Picture& picture_;
+    const fleet::Node& master_;  // the source, if the master is unknown
     const BackupSource& source_;
     const std::optional<Millis> lasting_;
     backup::BackupWriter& into_;
     Manifest& manifest_;
     const std::optional<int64_t> hung_up_before_;
-    std::optional<Error> broke_;
 };
 
 }  // namespace
@@ -198,9 +182,9 @@ Result<std::optional<Error>> add_aof(Context& context, const fleet::Instance& in
                                      const fleet::Waiting& waiting, std::optional<Millis> lasting,
                                      backup::BackupWriter& into) {
     note_of_source(context, instance, source);
-    AofSaving saving(context, instance, picture, source, lasting, into);
-    TRY(saving.run(waiting));
-    return saving.broke();
+    const auto master = std::ranges::find(instance.nodes, picture.master, &fleet::Node::name);
+    return AofSaving(context, master == instance.nodes.end() ? *source.node : *master, source, lasting, into)
+        .run(waiting);
 }
 
 }  // namespace redisctl

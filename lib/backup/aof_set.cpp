@@ -1,7 +1,6 @@
 #include "backup/aof_set.h"
 
 #include "backup/check.h"
-#include "base/shell_words.h"
 #include "base/text.h"
 #include "storage/stage.h"
 
@@ -21,11 +20,6 @@ constexpr std::string_view list_ending = ".manifest", rdb_ending = ".rdb";
 constexpr const char* aof_folder = "appendonlydir";
 constexpr uint64_t longest_list = 1u << 20;
 
-std::string without_slash(std::string path) {
-    while (path.size() > 1 && path.ends_with('/')) path.pop_back();
-    return path;
-}
-
 // The lists of files in a folder: one, where a server has written it.
 Result<std::vector<std::string>> lists_in(const std::string& folder) {
     std::vector<std::string> found;
@@ -36,9 +30,9 @@ Result<std::vector<std::string>> lists_in(const std::string& folder) {
     return found;
 }
 
-Error no_set(const std::string& path, std::string cause, std::string hint) {
-    return {
-        ErrorCode::not_found, fmt::format("{} is not an AOF", printable(path)), std::move(cause), std::move(hint), {}};
+tl::unexpected<Error> no_set(const std::string& path, std::string cause, std::string hint = {}) {
+    return fail(ErrorCode::not_found, fmt::format("{} is not an AOF", printable(path)), std::move(cause),
+                std::move(hint));
 }
 
 // "file appendonly.aof.1.base.rdb seq 1 type b": later versions write more behind it. A name with blanks is quoted,
@@ -51,12 +45,11 @@ Result<void> read_list(const std::string& text, AofSet& set) {
         for (size_t i = 0; i + 1 < words.size(); i += 2) pairs[words[i]] = words[i + 1];
         const std::string_view file = pairs["file"], type = pairs["type"];
         if (file.empty() || file.front() == '"' || file.find('/') != std::string_view::npos || type.size() != 1)
-            return fail(no_set(
-                set.path, fmt::format("its manifest has an unknown line: {}", printable(line.substr(0, 200))), ""));
-        if (type == "h") continue;
-        set.files.emplace_back(file);
+            return no_set(set.path,
+                          fmt::format("its manifest has an unknown line: {}", printable(line.substr(0, 200))));
+        if (type != "h") set.files.emplace_back(file);
     }
-    return set.files.empty() ? Result<void>(fail(no_set(set.path, "its manifest names no file", ""))) : Result<void>{};
+    return set.files.empty() ? no_set(set.path, "its manifest names no file") : Result<void>{};
 }
 
 Result<void> measure(AofSet& set) {
@@ -70,8 +63,9 @@ Result<void> measure(AofSet& set) {
 }
 
 Result<AofSet> set_of_folder(std::string folder) {
+    while (folder.size() > 1 && folder.ends_with('/')) folder.pop_back();
     AofSet set;
-    set.path = without_slash(std::move(folder));
+    set.path = std::move(folder);
     TRY_ASSIGN(std::vector<std::string> lists, lists_in(set.path));
     std::error_code error;
     if (lists.empty() && fs::is_directory(set.path + "/" + aof_folder, error)) {
@@ -79,12 +73,12 @@ Result<AofSet> set_of_folder(std::string folder) {
         set.path += std::string("/") + aof_folder;
         TRY_ASSIGN(lists, lists_in(set.path));
     }
-    if (lists.size() != 1)
-        return fail(no_set(set.path,
-                           lists.empty() ? "it has no manifest (appendonly.aof.manifest)"
-                                         : fmt::format("it has {} manifests", lists.size()),
-                           lists.empty() ? "name the folder of the AOF, or the single AOF file of a server before 7.0"
-                                         : "copy the files of one AOF into a folder of its own"));
+    if (lists.empty())
+        return no_set(set.path, "it has no manifest (appendonly.aof.manifest)",
+                      "name the folder of the AOF, or the single AOF file of a server before 7.0");
+    if (lists.size() > 1)
+        return no_set(set.path, fmt::format("it has {} manifests", lists.size()),
+                      "copy the files of one AOF into a folder of its own");
     TRY_ASSIGN(const std::string text, set.source.store->read_text(lists.front(), longest_list));
     TRY(read_list(text, set));
     TRY(measure(set));
@@ -106,7 +100,7 @@ Result<AofSet> set_of_file(const std::string& path) {
     const std::initializer_list<std::string_view> magics{
         "REDIS", "VALKEY", "*", "#", storage::zstd_magic, storage::gzip_magic, storage::sealed_magic};
     if (std::ranges::any_of(magics, [&](std::string_view magic) { return head.starts_with(magic); })) return set;
-    return fail(no_set(path, set.bytes == 0 ? "it is empty" : "it begins neither with an RDB nor with a command", ""));
+    return no_set(path, set.bytes == 0 ? "it is empty" : "it begins neither with an RDB nor with a command");
 }
 
 AofSet set_of_backup(const Named& named) {

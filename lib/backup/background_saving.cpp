@@ -1,11 +1,11 @@
 #include "backup/background_saving.h"
 
-#include "base/text.h"
 #include "redis/reply_error.h"
 #include "session/info_fields.h"
 
 #include <fmt/core.h>
 
+#include <array>
 #include <string>
 
 namespace redisctl {
@@ -34,21 +34,9 @@ bool waits(const SavingKind& kind, const Saving& saving, const InfoFields& info)
 }  // namespace
 
 std::string_view name_of(SavingState state) {
-    switch (state) {
-        case SavingState::started:
-            return "started";
-        case SavingState::scheduled:
-            return "scheduled";
-        case SavingState::joined:
-            return "joined";
-        case SavingState::done:
-            return "done";
-        case SavingState::failed:
-            return "failed";
-        case SavingState::unknown:
-            break;
-    }
-    return "unknown";
+    static constexpr std::array<std::string_view, 6> names{"unknown", "started", "scheduled",
+                                                           "joined",  "done",    "failed"};
+    return names.at(static_cast<size_t>(state));
 }
 
 bool Saving::under_way() const {
@@ -89,8 +77,7 @@ void look_at(const SavingKind& kind, Saving& saving, const Result<std::vector<re
     const Result<InfoFields> info = info_of(replies, {"persistence"});
     // A server that forks may be silent for a moment; one that is gone has not saved.
     if (!info) {
-        if (++saving.silent < 10 && info.error().code == ErrorCode::timeout) return;
-        saving.error = info.error();
+        if (++saving.silent >= 10 || info.error().code != ErrorCode::timeout) saving.error = info.error();
         return;
     }
     saving.silent = 0;
@@ -105,11 +92,8 @@ void look_at(const SavingKind& kind, Saving& saving, const Result<std::vector<re
     if (saving.begin_again) return;
     saving.seconds = redis::count_of(*info, kind.seconds);
     saving.bytes = redis::count_of(*info, kind.bytes);
-    if (good) {
-        saving.state = SavingState::done;
-        return;
-    }
-    saving.state = SavingState::failed;
+    saving.state = good ? SavingState::done : SavingState::failed;
+    if (good) return;
     saving.error = Error{ErrorCode::server, fmt::format("{} failed", kind.what),
                          fmt::format("the server reports {}: {}", kind.status, redis::text_of(*info, kind.status)),
                          "see its log for the reason (disk, or memory to fork): " + Hint("logs"), "SAVE_FAILED"};

@@ -3,7 +3,6 @@
 #include "backup/reapply.h"
 #include "backup/redact_objects.h"
 #include "base/text.h"
-#include "kube/config_map.h"
 #include "kube/json_fields.h"
 #include "kube/ownership.h"
 #include "kube/request.h"
@@ -99,13 +98,10 @@ class Adding {
         for (const std::string& name : references_.secrets) want(kube::resource::secrets, name);
         TRY(read_wanted());
         if (!references_.service_accounts.empty()) TRY(add_rights());
-        if (lists_.empty())
-            return fail(first_.value_or(Error{ErrorCode::not_found,
-                                              fmt::format("{} has no objects to save", instance_.full_name()),
-                                              "its pods have no workload, and no Service routes to them",
-                                              {},
-                                              {}}));
-        return write();
+        if (!lists_.empty()) return write();
+        if (first_) return fail(*first_);
+        return fail(ErrorCode::not_found, fmt::format("{} has no objects to save", instance_.full_name()),
+                    "its pods have no workload, and no Service routes to them");
     }
 
   private:
@@ -117,17 +113,14 @@ class Adding {
 
     void want(const Resource& resource, const std::string& name) {
         if (!known_.emplace(resource.plural, name).second) return;
-        kube::Question question{kube::access_to("get", resource, instance_.ns, name),
-                                kube::path_of(resource, instance_.ns, name)};
+        kube::Question question = kube::get_question(resource, instance_.ns, name);
         wanted_.push_back({&resource, name, std::make_unique<kube::Request>(client_, std::move(question), deadline_)});
     }
 
     // What the pods' accounts may do, as the sidecar that labels the master: their bindings, and the Roles of those.
     Result<void> add_rights() {
         const kube::Resource& bindings = kube::resource::role_bindings;
-        const Result<std::string> listed = kube::ask(
-            client_, {kube::access_to("list", bindings, instance_.ns, ""), kube::path_of(bindings, instance_.ns, "")},
-            deadline_);
+        const Result<std::string> listed = kube::ask(client_, kube::list_question(bindings, instance_.ns), deadline_);
         Result<std::vector<json>> theirs =
             listed ? kube::role_bindings_of(*listed, instance_.ns, references_.service_accounts) : fail(listed.error());
         if (!theirs) return miss(bindings, "", theirs.error());

@@ -29,9 +29,8 @@ void note_of_source(Context& context, const fleet::Instance& instance, const Bac
 
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {
     const fleet::Call call{source.node, {{"INFO"}}};
-    const auto info = context.ask({&call, 1}).front().replies.and_then([](const std::vector<redis::Value>& replies) {
-        return redis::read_info(replies.front(), "server");
-    });
+    const auto replies = context.ask({&call, 1}).front().replies;
+    const auto info = replies ? redis::read_info(replies->front(), "server") : fail(replies.error());
     if (!info) return;
     manifest.dataset_bytes = redis::count_of(*info, "used_memory_dataset");
     manifest.keys.emplace();

@@ -17,13 +17,6 @@ namespace {
 
 constexpr std::string_view settings_part = "config", sentinel_kind = "sentinel";
 
-std::vector<std::string> users_of(const redis::Value& reply) {
-    std::vector<std::string> users;
-    for (const redis::Value& line : reply.elements)
-        if (const auto text = line.as_text()) users.emplace_back(*text);
-    return users;
-}
-
 template <class Picture>
 std::string head_of(const Picture& picture, std::string_view of, const backup::Manifest& manifest,
                     redis::Passwords passwords) {
@@ -48,11 +41,13 @@ class AddingSettings {
         if (users.is_error())
             if (const Error error = redis::reply_error(users, "ACL"); error.reason != reasons::unknown_command)
                 into_.miss(settings_part, picture.name + " users", error);
-        TRY(into_.add(settings_part, picture.name, ".conf",
-                      head_of(picture, "CONFIG GET * and ACL LIST", into_.manifest(), passwords_) +
-                          redis::config_file(*parameters, users_of(users), passwords_)));
+        std::vector<std::string> rules;
+        for (const redis::Value& line : users.elements)
+            if (const auto text = line.as_text()) rules.emplace_back(*text);
         done_++;
-        return {};
+        return into_.add(settings_part, picture.name, ".conf",
+                         head_of(picture, "CONFIG GET * and ACL LIST", into_.manifest(), passwords_) +
+                             redis::config_file(*parameters, rules, passwords_));
     }
 
     Result<void> add_sentinel(const topology::SentinelPicture& picture,
@@ -70,9 +65,8 @@ class AddingSettings {
         text += fmt::format("# Sentinels do not report these settings, so they are missing here: {}.\n",
                             fmt::join(untold, ", "));
         text += redis::sentinel_file(*settings, passwords_);
-        TRY(into_.add(sentinel_kind, picture.name, ".sentinel.conf", text, untold));
         done_++;
-        return {};
+        return into_.add(sentinel_kind, picture.name, ".sentinel.conf", text, untold);
     }
 
     Result<void> miss(std::string_view kind, const std::string& node, const Error& error) {
@@ -83,7 +77,7 @@ class AddingSettings {
 
     Result<void> result() const {
         if (done_ > 0) return {};
-        return fail(first_.value_or(Error{ErrorCode::not_found, "none of the named nodes exists", {}, {}, {}}));
+        return first_ ? fail(*first_) : fail(ErrorCode::not_found, "none of the named nodes exists");
     }
 
   private:
@@ -93,11 +87,6 @@ class AddingSettings {
     std::optional<Error> first_;
 };
 
-template <class Picture>
-Error silence_of(const Picture& picture) {
-    return picture.error.value_or(Error{ErrorCode::unreachable, "it did not answer", {}, {}, {}});
-}
-
 // Those of them that are wanted and answered, and what they are asked; the others are noted.
 template <class Picture>
 Result<void> ask_for(const std::vector<Picture>& pictures, const std::vector<fleet::Node>& nodes,
@@ -106,7 +95,8 @@ Result<void> ask_for(const std::vector<Picture>& pictures, const std::vector<fle
     for (const Picture& picture : pictures) {
         if (!wanted.has(picture.name)) continue;
         if (!picture.view) {
-            TRY(adding.miss(kind, picture.name, silence_of(picture)));
+            TRY(adding.miss(kind, picture.name,
+                            picture.error.value_or(Error{ErrorCode::unreachable, "it did not answer", "", "", ""})));
             continue;
         }
         for (const fleet::Node& node : nodes)

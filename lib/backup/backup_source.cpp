@@ -45,14 +45,12 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
         passed_over += !is_master && !why.empty();
         if (!is_master && why.empty()) replicas.push_back(&node);
     }
-    if (!named && (masters.size() > 1 || picture.traits().is_cluster())) {
-        const bool cluster = picture.traits().is_cluster();
+    if (const bool cluster = picture.traits().is_cluster(); !named && (masters.size() > 1 || cluster))
         return fail(Error{ErrorCode::refused,
                           fmt::format("it is unclear which data of {} to back up", picture.full_name()),
                           cluster ? "it is a Redis Cluster, and each master has a part of the data"
                                   : fmt::format("{} masters have their own data", masters.size()),
                           Hint::again("--node", masters.empty() ? "NAME" : masters.front()->name), "NO_MASTER"});
-    }
     std::erase_if(masters, [&](const NodePicture* node) { return !wanted.has(node->name); });
 
     const NodePicture* chosen = nullptr;
@@ -64,19 +62,13 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
         chosen = masters.front();
         why = from == BackupFrom::master ? "as requested" : why_this(*chosen, 0, passed_over);
     }
+    const char* role = from == BackupFrom::best ? "node" : from == BackupFrom::replica ? "replica" : "master";
     if (!chosen)
-        return fail(
-            Error{ErrorCode::unreachable,
-                  fmt::format("no {} of {} can be backed up",
-                              from == BackupFrom::best      ? "node"
-                              : from == BackupFrom::replica ? "replica"
-                                                            : "master",
-                              picture.full_name()),
-                  unfit.empty() ? "there is none" : unfit,
-                  from == BackupFrom::replica && !masters.empty() ? Hint::again("--from", "master") : Hint("status"),
-                  "NO_SOURCE"});
-    const auto node = std::find_if(instance.nodes.begin(), instance.nodes.end(),
-                                   [&](const fleet::Node& each) { return each.name == chosen->name; });
+        return fail({ErrorCode::unreachable, fmt::format("no {} of {} can be backed up", role, picture.full_name()),
+                     unfit.empty() ? "there is none" : unfit,
+                     from == BackupFrom::replica && !masters.empty() ? Hint::again("--from", "master") : Hint("status"),
+                     "NO_SOURCE"});
+    const auto node = std::ranges::find(instance.nodes, chosen->name, &fleet::Node::name);
     if (node == instance.nodes.end())
         return fail(ErrorCode::internal, fmt::format("{} is missing in the inventory", chosen->name));
     return BackupSource{&*node, chosen, named ? "as requested" : why};

@@ -34,7 +34,7 @@ class BackupWriter {
 
     // A file that the caller writes and finishes. It lives as long as this object.
     Result<storage::FileWriter*> create(const std::string& name, const storage::Encoding& encoding);
-    // The same for the RDB, which it enters into the manifest. The ending of its encoding is appended to `name`.
+    // Creates the RDB file, named `name` plus the ending of its encoding, and records both in the manifest.
     Result<storage::FileWriter*> create_rdb(const std::string& name);
     // One more part, in the file <stem>.<name><ending>.
     Result<void> add(std::string_view kind, std::string_view name, std::string_view ending, std::string_view text,

@@ -24,14 +24,18 @@ std::string key_counts_text(const std::map<uint64_t, redis::RdbDatabase>& databa
     return text.empty() ? "no keys" : text;
 }
 
+// Compares a value of the file with that of its manifest.
+Check manifest_check(const char* name, bool same, const std::string& found, const std::string& expected) {
+    return {name, changes::verdict_if(same), "",
+            same ? found : fmt::format("{}, but the manifest says {}", found, expected)};
+}
+
 Check keys_check(const redis::RdbFacts& facts, const std::optional<Manifest>& manifest) {
     if (!facts.not_counted.empty()) return {"keys", changes::Verdict::unknown, "", "not counted: " + facts.not_counted};
     const std::string now = key_counts_text(facts.databases);
     if (!manifest) return {"keys", changes::Verdict::unknown, "", now + "; there is no manifest to compare with"};
     if (!manifest->keys) return {"keys", changes::Verdict::unknown, "", now + "; the manifest has no count"};
-    const bool same = *manifest->keys == facts.databases;
-    return {"keys", changes::verdict_if(same), "",
-            same ? now : fmt::format("{}, but the manifest says {}", now, key_counts_text(*manifest->keys))};
+    return manifest_check("keys", *manifest->keys == facts.databases, now, key_counts_text(*manifest->keys));
 }
 
 // Whole commands, as many as the manifest says, and every transaction to its end.
@@ -47,9 +51,8 @@ class Counted final : private redis::CommandVisitor {
             return {"commands", changes::Verdict::block, "", "it ends in the middle of a command"};
         if (in_transaction_) return {"commands", changes::Verdict::block, "", "it ends in the middle of a transaction"};
         const uint64_t wanted = manifest.aof ? manifest.aof->commands : commands_;
-        return {"commands", changes::verdict_if(commands_ == wanted), "",
-                commands_ == wanted ? fmt::format("{}, all complete", commands_)
-                                    : fmt::format("{}, but the manifest says {}", commands_, wanted)};
+        if (commands_ == wanted) return {"commands", changes::Verdict::ok, "", fmt::format("{}, all complete", wanted)};
+        return manifest_check("commands", false, std::to_string(commands_), std::to_string(wanted));
     }
 
   private:
@@ -111,7 +114,7 @@ std::string why_not_restorable(const redis::RdbFacts& facts) {
 }
 
 bool Checked::whole() const {
-    return std::none_of(checks.begin(), checks.end(), [](const Check& check) { return check.has_failed(); });
+    return std::ranges::none_of(checks, &Check::has_failed);
 }
 
 Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const storage::Consumer& copy) {
@@ -136,15 +139,10 @@ Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const
     checked.sha256 = file.stored.sha256;
     std::vector<Check>& checks = checked.checks;
     if (manifest) {
-        const bool same_size = checked.bytes == manifest->bytes;
-        checks.push_back({"size", changes::verdict_if(same_size), "",
-                          same_size
-                              ? fmt::format("{} bytes", checked.bytes)
-                              : fmt::format("{} bytes, but the manifest says {}", checked.bytes, manifest->bytes)});
-        const bool same_sum = checked.sha256 == manifest->sha256;
-        checks.push_back({"sha256", changes::verdict_if(same_sum), "",
-                          same_sum ? checked.sha256
-                                   : fmt::format("{}, but the manifest says {}", checked.sha256, manifest->sha256)});
+        checks.push_back(manifest_check("size", checked.bytes == manifest->bytes,
+                                        fmt::format("{} bytes", checked.bytes), std::to_string(manifest->bytes)));
+        checks.push_back(
+            manifest_check("sha256", checked.sha256 == manifest->sha256, checked.sha256, manifest->sha256));
     } else {
         checks.push_back(
             {"sha256", changes::Verdict::unknown, "", checked.sha256 + "; there is no manifest to compare with"});

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 
+#include <algorithm>
 #include <array>
 #include <set>
 #include <string>
@@ -53,9 +54,7 @@ Origin compare_origin(const Manifest& a, const Manifest& b) {
     if (!a.run_id.empty() && a.run_id == b.run_id) return Origin::same;
     const std::set<std::string> of_a = identity_in(a), of_b = identity_in(b);
     if (of_a.empty() || of_b.empty()) return a.context == b.context ? Origin::unknown : Origin::other;
-    for (const std::string& entry : of_a)
-        if (of_b.contains(entry)) return Origin::same;
-    return Origin::other;
+    return std::ranges::find_first_of(of_a, of_b) == of_a.end() ? Origin::other : Origin::same;
 }
 
 }  // namespace redisctl::backup

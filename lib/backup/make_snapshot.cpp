@@ -3,7 +3,7 @@
 #include "backup/manifest.h"
 #include "base/reasons.h"
 #include "base/text.h"
-#include "kube/pod_condition.h"
+#include "kube/reads.h"
 #include "kube/request.h"
 #include "session/node_names.h"
 
@@ -21,34 +21,16 @@ namespace {
 constexpr Millis create_round{10'000};
 constexpr Millis snapshot_poll_interval{500}, snapshot_read_timeout{5'000}, api_outage_limit{30'000};
 
-Result<void> choose_node(const Context& context, const std::vector<std::string>& wanted_node, SnapshotPlan& plan) {
-    const bool named = !wanted_node.empty() || !context.globals().nodes.empty();
-    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(plan.seen.found, wanted_node, context.globals().nodes));
-    TRY_ASSIGN(plan.source, choose_source(plan.instance(), plan.picture(), wanted, named, BackupFrom::best));
-    return {};
-}
-
-Result<void> find_volume(Context& context, SnapshotPlan& plan) {
-    kube::Client& client = *context.client();
-    const Deadline until = Deadline::after(create_round);
-    TRY_ASSIGN(
-        const kube::PodCondition condition,
-        kube::await(client, kube::read_pod_condition(client, plan.instance().ns, plan.source.node->pod, until), until));
-    TRY_ASSIGN(plan.volume, volume_of(plan.instance(), *plan.source.node, plan.disk.directory, condition));
-    return {};
-}
-
 Result<void> look_at_claim(Context& context, const std::string& snapshot_class, SnapshotPlan& plan) {
     kube::Client& client = *context.client();
     const Deadline until = Deadline::after(create_round);
-    TRY_ASSIGN(
-        plan.claim,
-        kube::await(client, kube::read_volume_claim(client, plan.instance().ns, plan.volume.claim, until), until));
+    TRY_ASSIGN(plan.claim,
+               kube::read_now(client, until, kube::read_volume_claim, plan.instance().ns, plan.volume.claim));
     if (plan.claim.phase != "Bound" || plan.claim.volume.empty())
         return fail(Error{ErrorCode::refused, fmt::format("PersistentVolumeClaim {} is not bound", plan.volume.claim),
                           fmt::format("its phase is {}", plan.claim.phase.empty() ? "unknown" : plan.claim.phase),
                           Hint::kubectl("describe pvc", plan.volume.claim, "-n", plan.instance().ns), "NOT_BOUND"});
-    const auto volume = kube::await(client, kube::read_persistent_volume(client, plan.claim.volume, until), until);
+    const auto volume = kube::read_now(client, until, kube::read_persistent_volume, plan.claim.volume);
     if (!volume && volume.error().code == ErrorCode::interrupted) return fail(volume.error());
     if (volume && volume->csi_driver.empty())
         return fail(Error{ErrorCode::refused, fmt::format("the volume of {} has no CSI driver", plan.volume.claim),
@@ -94,12 +76,9 @@ Result<kube::VolumeSnapshot> create(Context& context, const SnapshotPlan& plan, 
                                               labels_of(made_of), annotations_of(made_of)},
                                              until);
     if (made || made.error().reason != reasons::unknown_outcome) return made;
-    const Deadline again = Deadline::after(create_round);
-    auto found = kube::await(client, kube::read_volume_snapshot(client, plan.instance().ns, plan.name(), again), again);
-    if (found) return found;
-    Error error = made.error();
-    error.hint = plan.removal();
-    return fail(std::move(error));
+    auto found = kube::read_now(client, Deadline::after(create_round), kube::read_volume_snapshot, plan.instance().ns,
+                                plan.name());
+    return found ? found : fail(std::move(made).error().with_hint(plan.removal()));
 }
 
 // The controller goes on trying, for as long as a driver may need (external-snapshotter VolumeSnapshotStatus.Error),
@@ -139,7 +118,7 @@ Result<void> wait_until_ready(Context& context, kube::VolumeSnapshot& snapshot, 
         const Result<void> paused = context.loop().pause(Deadline::after(snapshot_poll_interval).earlier(deadline));
         if (!paused) return interrupted(paused.error());
         const Deadline until = Deadline::after(snapshot_read_timeout);
-        auto now = kube::await(client, kube::read_volume_snapshot(client, meta.ns, meta.name, until), until);
+        auto now = kube::read_now(client, until, kube::read_volume_snapshot, meta.ns, meta.name);
         if (now ? now->meta.uid != meta.uid : now.error().code == ErrorCode::not_found)
             return fail(Error{ErrorCode::conflict, fmt::format("VolumeSnapshot {} is gone", meta.name),
                               "it was deleted", "run the command again", reasons::gone});
@@ -203,9 +182,12 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
     if (!context.in_kubernetes())
         return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
                           "they are copies of Kubernetes volumes", Hint("backup rdb"), "NO_POD"});
-    TRY(choose_node(context, node, plan));
+    const bool named = !node.empty() || !context.globals().nodes.empty();
+    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(plan.seen.found, node, context.globals().nodes));
+    TRY_ASSIGN(plan.source, choose_source(plan.instance(), plan.picture(), wanted, named, BackupFrom::best));
     TRY_ASSIGN(plan.disk, ask_disk(context, *plan.source.node));
-    TRY(find_volume(context, plan));
+    TRY_ASSIGN(plan.volume,
+               read_node_volume(*context.client(), plan.instance(), *plan.source.node, plan.disk.directory));
     TRY(look_at_claim(context, snapshot_class, plan));
     TRY(choose(context, snapshot_class, plan));
     return plan;

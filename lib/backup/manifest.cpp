@@ -81,14 +81,10 @@ std::string safe(std::string name) {
     return name;
 }
 
-bool is_plain(std::string_view file) {
-    return !file.empty() && file.find('/') == std::string::npos && !file.starts_with('.');
-}
-
 bool in_same_folder(const Manifest& manifest, std::string_view file) {
     const std::string own = aof_folder_name(manifest) + "/";
     if (manifest.aof && file.starts_with(own)) file.remove_prefix(own.size());
-    return is_plain(file);
+    return !file.empty() && file.find('/') == std::string::npos && !file.starts_with('.');
 }
 
 void read_rdb(const Json& json, Manifest& manifest) {
@@ -202,9 +198,8 @@ Result<Manifest> parse_manifest(std::string_view text) {
         manifest.safety = json.value("safety", false);
         if (!json.at("file").is_null()) read_rdb(json, manifest);
         read_parts(json, manifest);
-        const bool here = std::ranges::all_of(
-            manifest.parts, [&](const Part& part) { return in_same_folder(manifest, part.file); });
-        if (!here || (manifest.has_rdb() && !in_same_folder(manifest, manifest.file)))
+        if (!std::ranges::all_of(manifest.files(),
+                                 [&](const Part& part) { return in_same_folder(manifest, part.file); }))
             return fail(ErrorCode::io, "its file is not in the same folder");
         if (!manifest.has_rdb() && manifest.parts.empty()) return fail(ErrorCode::io, "it names no file");
         return manifest;

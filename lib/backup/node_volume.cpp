@@ -1,42 +1,32 @@
 #include "backup/node_volume.h"
 
+#include "kube/pod_condition.h"
+#include "kube/reads.h"
 #include "session/node_container.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <string_view>
 
 namespace redisctl {
 
-namespace {
-
-constexpr const char* usual_directory = "/data";
-
-std::string without_a_volume() {
-    return "a backup without a volume: " + Hint("backup rdb");
-}
-
-std::string_view without_slash(std::string_view path) {
-    while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
-    return path;
-}
-
-}  // namespace
-
-Result<NodeVolume> volume_of(const fleet::Instance& instance, const fleet::Node& node, const std::string& directory,
-                             const kube::PodCondition& condition) {
+Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::Instance& instance, const fleet::Node& node,
+                                    const std::string& directory) {
+    TRY_ASSIGN(const kube::PodCondition condition, kube::read_now(client, Deadline::after(Millis(10'000)),
+                                                                  kube::read_pod_condition, instance.ns, node.pod));
+    const std::string alternative = "a backup without a volume: " + Hint("backup rdb");
     NodeVolume out;
     out.pod = pod_of(instance, node);
     if (out.pod == nullptr)
         return fail(Error{ErrorCode::refused, fmt::format("{} is not a pod", node.name),
-                          "VolumeSnapshots exist only for volumes of Kubernetes", without_a_volume(), "NO_POD"});
+                          "VolumeSnapshots exist only for volumes of Kubernetes", alternative, "NO_POD"});
     out.container = container_of(*out.pod, node);
     const auto container = std::ranges::find(out.pod->containers, out.container, &kube::Container::name);
     if (container == out.pod->containers.end())
         return fail(ErrorCode::internal, fmt::format("pod {} has no container for {}", out.pod->meta.name, node.name));
     out.image = container->image;
-    out.directory = without_slash(directory.empty() ? usual_directory : directory);
+    out.directory = directory.empty() ? "/data" : directory;
+    while (out.directory.size() > 1 && out.directory.ends_with('/')) out.directory.pop_back();
     out.why = directory.empty()
                   ? "the default folder, because the node does not report it (CONFIG is renamed or denied)"
                   : "as reported by CONFIG GET dir";
@@ -46,7 +36,7 @@ Result<NodeVolume> volume_of(const fleet::Instance& instance, const fleet::Node&
             Error{ErrorCode::refused, fmt::format("the data of {} is not on a volume", node.name),
                   fmt::format("no volume is mounted at {} in container {} ({}), so the data is lost when it ends",
                               out.directory, out.container, out.why),
-                  without_a_volume(), "NO_VOLUME"});
+                  alternative, "NO_VOLUME"});
     out.mount_path = mount->path;
     out.sub_path = mount->sub_path;
     const auto volume = std::ranges::find(out.pod->volumes, mount->volume, &kube::Volume::name);
@@ -59,7 +49,7 @@ Result<NodeVolume> volume_of(const fleet::Instance& instance, const fleet::Node&
     return fail(Error{ErrorCode::refused, fmt::format("the volume of {} has no PersistentVolumeClaim", node.name),
                       fmt::format("the volume at {} is of type {}{}", out.mount_path, type,
                                   type == "emptyDir" ? ", which is deleted with the pod" : ""),
-                      without_a_volume(), "NO_CLAIM"});
+                      alternative, "NO_CLAIM"});
 }
 
 }  // namespace redisctl

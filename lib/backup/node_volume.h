@@ -3,8 +3,8 @@
 
 #include "base/result.h"
 #include "fleet/node.h"
+#include "kube/client.h"
 #include "kube/objects.h"
-#include "kube/pod_condition.h"
 
 #include <string>
 
@@ -19,10 +19,9 @@ struct NodeVolume {
     std::string why;                   // "as CONFIG GET dir says"
 };
 
-// condition: of the node's pod. directory: as the node says it; empty: it does not, and then it is what is mounted at
-// /data. Errors: refused (NO_POD; NO_VOLUME: nothing is mounted there; NO_CLAIM: what is mounted there is no
-// PersistentVolumeClaim).
-Result<NodeVolume> volume_of(const fleet::Instance& instance, const fleet::Node& node, const std::string& directory,
-                             const kube::PodCondition& condition);
+// Reads the node's pod. directory: as the node reports it; empty: it does not, and /data is assumed. Errors: refused
+// (NO_POD; NO_VOLUME: nothing is mounted there; NO_CLAIM: that is not a PersistentVolumeClaim); those of the API.
+Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::Instance& instance, const fleet::Node& node,
+                                    const std::string& directory);
 
 }  // namespace redisctl

@@ -42,6 +42,15 @@ void add_name(const json& object, const char* holder, const char* key, std::set<
     if (const std::string name = text_at(member(object, holder), key); !name.empty()) names.insert(name);
 }
 
+void replace_all(json& value, const std::string& from, const std::string& to) {
+    if (value.is_string()) {
+        auto& text = value.get_ref<std::string&>();
+        for (size_t at = 0; (at = text.find(from, at)) != text.npos; at += to.size()) text.replace(at, from.size(), to);
+    }
+    if (value.is_structured())
+        for (json& one : value) replace_all(one, from, to);
+}
+
 }  // namespace
 
 Result<json> reappliable(std::string_view text) {
@@ -96,19 +105,6 @@ Result<std::vector<json>> role_bindings_of(std::string_view list, const std::str
     }
     return found;
 }
-
-namespace {
-
-void replace_all(json& value, const std::string& from, const std::string& to) {
-    if (value.is_string()) {
-        auto& text = value.get_ref<std::string&>();
-        for (size_t at = 0; (at = text.find(from, at)) != text.npos; at += to.size()) text.replace(at, from.size(), to);
-    }
-    if (value.is_structured())
-        for (json& one : value) replace_all(one, from, to);
-}
-
-}  // namespace
 
 void move_to_namespace(json& object, const std::string& from, const std::string& to) {
     if (object.contains("metadata")) object["metadata"]["namespace"] = to;

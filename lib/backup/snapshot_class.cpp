@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace redisctl {
 
@@ -17,19 +18,8 @@ std::string names_of(const std::vector<const SnapshotClass*>& classes) {
     return names;
 }
 
-Result<ChosenClass> named(const std::vector<const SnapshotClass*>& all, const std::string& driver,
-                          const std::string& wanted) {
-    const auto found =
-        std::ranges::find_if(all, [&](const SnapshotClass* one) { return one->meta.name == wanted; });
-    if (found == all.end())
-        return fail(ErrorCode::not_found, fmt::format("VolumeSnapshotClass {} does not exist", wanted),
-                    all.empty() ? "the cluster has none" : "the classes are: " + names_of(all),
-                    Hint::kubectl("get volumesnapshotclass"));
-    if (!driver.empty() && (*found)->driver != driver)
-        return fail({ErrorCode::refused, fmt::format("VolumeSnapshotClass {} is for another driver", wanted),
-                     fmt::format("it is for {}, but the volume uses {}", (*found)->driver, driver),
-                     Hint::kubectl("get volumesnapshotclass"), "OTHER_DRIVER"});
-    return ChosenClass{wanted, (*found)->deletion_policy, "as requested"};
+ChosenClass chosen_class(const SnapshotClass& one, std::string why) {
+    return {one.meta.name, one.deletion_policy, std::move(why)};
 }
 
 }  // namespace
@@ -43,18 +33,24 @@ Result<ChosenClass> choose_class(const std::vector<SnapshotClass>& classes, cons
         fit.push_back(&one);
         if (one.is_default) defaults.push_back(&one);
     }
-    if (!wanted.empty()) return named(all, driver, wanted);
+    if (!wanted.empty()) {
+        const auto found = std::ranges::find(classes, wanted, [](const SnapshotClass& one) { return one.meta.name; });
+        if (found == classes.end())
+            return fail(ErrorCode::not_found, fmt::format("VolumeSnapshotClass {} does not exist", wanted),
+                        all.empty() ? "the cluster has none" : "the classes are: " + names_of(all),
+                        Hint::kubectl("get volumesnapshotclass"));
+        if (driver.empty() || found->driver == driver) return chosen_class(*found, "as requested");
+        return fail({ErrorCode::refused, fmt::format("VolumeSnapshotClass {} is for another driver", wanted),
+                     fmt::format("it is for {}, but the volume uses {}", found->driver, driver),
+                     Hint::kubectl("get volumesnapshotclass"), "OTHER_DRIVER"});
+    }
     if (fit.empty())
         return fail({ErrorCode::refused, fmt::format("no VolumeSnapshotClass is for the driver {}", driver),
                      all.empty() ? "the cluster has no VolumeSnapshotClass" : "the classes are: " + names_of(all),
                      "an administrator creates one with the driver; without one use " + Hint("backup rdb"),
                      "NO_CLASS"});
-    if (defaults.size() == 1)
-        return ChosenClass{defaults.front()->meta.name, defaults.front()->deletion_policy,
-                           fmt::format("the default for {}", driver)};
-    if (fit.size() == 1)
-        return ChosenClass{fit.front()->meta.name, fit.front()->deletion_policy,
-                           fmt::format("the only one for {}", driver)};
+    if (defaults.size() == 1) return chosen_class(*defaults.front(), fmt::format("the default for {}", driver));
+    if (fit.size() == 1) return chosen_class(*fit.front(), fmt::format("the only one for {}", driver));
     return fail(
         {ErrorCode::refused, fmt::format("{} VolumeSnapshotClasses are for the driver {}", fit.size(), driver),
          fmt::format("{}: {}", defaults.empty() ? "none is the default" : "several are the default", names_of(fit)),

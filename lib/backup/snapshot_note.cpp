@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <utility>
 
 namespace redisctl {
@@ -36,9 +37,7 @@ constexpr const char *offset_name = "redisctl.io/offset", *keys_name = "redisctl
 // Apimachinery's validation.IsValidLabelValue.
 bool is_label_value(const std::string& text) {
     constexpr size_t longest = 63;
-    const auto plain = [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    };
+    const auto plain = [](unsigned char c) { return c < 0x80 && std::isalnum(c) != 0; };
     return !text.empty() && text.size() <= longest && plain(text.front()) && plain(text.back()) &&
            std::ranges::all_of(text, [&](char c) { return plain(c) || c == '-' || c == '_' || c == '.'; });
 }
@@ -88,9 +87,7 @@ SnapshotNote note_of(const kube::VolumeSnapshot& snapshot) {
     };
     SnapshotNote note;
     for (const auto& [name, member] : kTexts) note.*member = text(name).value_or("");
-    if (note.instance.empty())
-        if (const auto label = snapshot.meta.labels.find(instance_label); label != snapshot.meta.labels.end())
-            note.instance = label->second;
+    if (note.instance.empty()) note.instance = kube::label(snapshot.meta, instance_label);
     if (const auto offset = text(offset_name)) note.offset = parse_int(*offset);
     if (const auto keys = text(keys_name)) note.keys = read_keys(*keys);
     if (const auto aof = text(aof_name)) note.aof = *aof == "yes";

@@ -9,13 +9,8 @@
 
 namespace redisctl {
 
-namespace {
-
-constexpr Millis between_lines{200};
-
-}  // namespace
-
 void TransferProgress::show(uint64_t bytes, uint64_t keys) {
+    constexpr Millis between_lines{200};
     const TimePoint now = SteadyClock::now();
     if (now < next_) return;
     next_ = now + between_lines;

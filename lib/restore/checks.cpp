@@ -19,8 +19,8 @@ using changes::Verdict;
 class RestoreJudge {
   public:
     RestoreJudge(const RestoreFile& file, const RestoreTarget& target, const topology::Picture& picture,
-                 RestoreMode mode, const std::optional<GoingOn>& going_on)
-        : file_(file), target_(target), picture_(picture), mode_(mode), going_on_(going_on) {}
+                 RestoreMode mode, std::optional<uint64_t> resumed_at)
+        : file_(file), target_(target), picture_(picture), mode_(mode), resumed_at_(resumed_at) {}
 
     std::vector<Check> all() {
         file();
@@ -41,8 +41,10 @@ class RestoreJudge {
     }
 
   private:
-    void add(const char* name, Verdict verdict, std::string value, std::string limit, std::string hint = {}) {
-        checks_.push_back({name, verdict, picture_.master, std::move(value), std::move(limit), std::move(hint)});
+    void add(const char* name, Verdict verdict, std::string value, std::string limit, std::string hint = {},
+             bool overridable = false) {
+        checks_.push_back(
+            {name, verdict, picture_.master, std::move(value), std::move(limit), std::move(hint), overridable});
     }
 
     void file() {
@@ -58,10 +60,10 @@ class RestoreJudge {
         if (!file_.manifest) return;
         const backup::Manifest& manifest = *file_.manifest;
         const bool same = manifest.instance == picture_.name && manifest.ns == picture_.ns && !file_.is_of_namesake;
-        checks_.push_back({"origin", same ? Verdict::ok : Verdict::warn, picture_.master,
-                           fmt::format("of {}{}, {}", file_.is_of_namesake ? "another " : "",
-                                       printable(manifest.full_name()), manifest.time),
-                           "of " + picture_.full_name(), same ? "" : "check that it is the right file"});
+        add("origin", same ? Verdict::ok : Verdict::warn,
+            fmt::format("of {}{}, {}", file_.is_of_namesake ? "another " : "", printable(manifest.full_name()),
+                        manifest.time),
+            "of " + picture_.full_name(), same ? "" : "check that it is the right file");
     }
 
     void commands() {
@@ -76,8 +78,8 @@ class RestoreJudge {
 
     void keys() {
         const int64_t there = sum_of(target_.keys);
-        const bool refused = !going_on_ && mode_ == RestoreMode::into_empty && there != 0;
-        const char* limit = going_on_                           ? "any: an interrupted restore continues"
+        const bool refused = !resumed_at_ && mode_ == RestoreMode::into_empty && there != 0;
+        const char* limit = resumed_at_                         ? "any: an interrupted restore continues"
                             : mode_ == RestoreMode::merge       ? "any: --merge"
                             : mode_ == RestoreMode::replace_all ? "any: --replace-all deletes them"
                                                                 : "0 keys";
@@ -108,11 +110,9 @@ class RestoreJudge {
     }
 
     std::string saved_by() const {
-        const auto note = file_.facts.notes.find("redis-ver");
-        const auto valkey = file_.facts.notes.find("valkey-ver");
-        if (valkey != file_.facts.notes.end()) return fmt::format(" (valkey {})", printable(valkey->second));
-        if (note != file_.facts.notes.end()) return fmt::format(" ({})", printable(note->second));
-        return {};
+        const auto& notes = file_.facts.notes;
+        if (notes.contains("valkey-ver")) return fmt::format(" (valkey {})", printable(notes.at("valkey-ver")));
+        return notes.contains("redis-ver") ? fmt::format(" ({})", printable(notes.at("redis-ver"))) : "";
     }
 
     void databases() {
@@ -142,11 +142,8 @@ class RestoreJudge {
 
     // The server that saved it says what the data took in its memory; without that the file's size is the least.
     void memory() {
-        if (!target_.maxmemory || !target_.used_memory) {
-            add("memory", Verdict::unknown, "unknown", "enough for the data", Hint("memory"));
-            checks_.back().overridable = true;
-            return;
-        }
+        if (!target_.maxmemory || !target_.used_memory)
+            return add("memory", Verdict::unknown, "unknown", "enough for the data", Hint("memory"), true);
         if (*target_.maxmemory == 0) return add("memory", Verdict::ok, "no maxmemory", "enough for the data");
         const auto note = file_.facts.notes.find("used-mem");
         const std::optional<int64_t> told = note == file_.facts.notes.end() ? std::nullopt : parse_int(note->second);
@@ -163,18 +160,18 @@ class RestoreJudge {
         add("memory", fits ? Verdict::ok : Verdict::block, value, limit,
             fits     ? ""
             : evicts ? "raise maxmemory: otherwise keys are evicted during the restore"
-                     : "raise maxmemory: otherwise the server refuses the rest");
-        checks_.back().overridable = true;
+                     : "raise maxmemory: otherwise the server refuses the rest",
+            true);
     }
 
-    bool empties() const { return mode_ == RestoreMode::replace_all && !going_on_; }
+    bool empties() const { return mode_ == RestoreMode::replace_all && !resumed_at_; }
 
     // The share of the file that is not there yet: by its place, or, where the keys that are there are its own, by
     // their number, since another master has most of what was sent to the one before.
     double still_to_come() const {
         const auto all = static_cast<double>(file_.facts.keys());
-        if (!going_on_ || all == 0) return 1;
-        auto there = static_cast<double>(going_on_->behind);
+        if (!resumed_at_ || all == 0) return 1;
+        auto there = static_cast<double>(*resumed_at_);
         if (mode_ != RestoreMode::merge) there = std::max(there, static_cast<double>(sum_of(target_.keys)));
         return std::clamp(1 - there / all, 0.0, 1.0);
     }
@@ -186,7 +183,7 @@ class RestoreJudge {
             return add("functions", Verdict::block, value + ", but the server does not know FUNCTION", "FUNCTION",
                        "restore to Redis 7.0 or later");
         const bool some = target_.functions && !target_.functions->empty();
-        add("functions", some && !empties() && !going_on_ ? Verdict::warn : Verdict::ok,
+        add("functions", some && !empties() && !resumed_at_ ? Verdict::warn : Verdict::ok,
             some ? fmt::format("{}; on the server: {}", value, fmt::join(*target_.functions, ", ")) : value,
             "libraries with the same name are replaced");
     }
@@ -212,9 +209,8 @@ class RestoreJudge {
         size_t good = 0;
         for (const topology::NodePicture& node : picture_.nodes) {
             if (node.name == picture_.master) continue;
-            const bool linked = node.view && node.view->role == redis::Role::replica && node.view->link_up == true &&
-                                node.master_node == picture_.master;
-            if (linked)
+            if (node.view && node.view->role == redis::Role::replica && node.view->link_up == true &&
+                node.master_node == picture_.master)
                 good++;
             else
                 bad.push_back(node.name);
@@ -248,7 +244,7 @@ class RestoreJudge {
     const RestoreTarget& target_;
     const topology::Picture& picture_;
     RestoreMode mode_;
-    const std::optional<GoingOn>& going_on_;
+    std::optional<uint64_t> resumed_at_;
     std::vector<Check> checks_;
 };
 
@@ -256,12 +252,11 @@ class RestoreJudge {
 
 Result<std::vector<Check>> restore_checks(const RestoreFile& file, const RestoreTarget& target,
                                           const topology::Picture& picture, RestoreMode mode,
-                                          const std::optional<GoingOn>& going_on,
+                                          std::optional<uint64_t> resumed_at,
                                           const std::vector<std::string>& overrides) {
-    std::vector<Check> checks = RestoreJudge(file, target, picture, mode, going_on).all();
+    std::vector<Check> checks = RestoreJudge(file, target, picture, mode, resumed_at).all();
     for (const std::string& name : overrides) {
-        const auto check =
-            std::find_if(checks.begin(), checks.end(), [&](const Check& one) { return one.name == name; });
+        const auto check = std::ranges::find(checks, name, &Check::name);
         if (check == checks.end() || !check->overridable)
             return fail(ErrorCode::usage, fmt::format("--override: '{}' cannot be overridden", printable(name)),
                         "only memory can be overridden", Hint::again("--override", "memory"));

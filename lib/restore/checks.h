@@ -21,15 +21,11 @@ enum class RestoreMode {
     replace_all,  // what the file does not have is removed
 };
 
-// A restore that was stopped goes on behind so many of the file's keys, and empties nothing any more.
-struct GoingOn {
-    uint64_t behind = 0;
-};
-
+// resumed_at: an interrupted restore continues after so many keys of the file, and deletes nothing.
 // overrides: names of checks. Errors: usage, for a name that no check has, or that cannot be overridden.
 Result<std::vector<changes::Check>> restore_checks(const RestoreFile& file, const RestoreTarget& target,
                                                    const topology::Picture& picture, RestoreMode mode,
-                                                   const std::optional<GoingOn>& going_on,
+                                                   std::optional<uint64_t> resumed_at,
                                                    const std::vector<std::string>& overrides);
 
 }  // namespace redisctl

@@ -25,10 +25,6 @@ using Holds = FlushedNode::Holds;
 constexpr Millis flush_in{300'000};
 constexpr Millis replicas_follow_in{30'000};
 
-std::vector<redis::Request> flush_questions() {
-    return info_requests({"keyspace", "clients"});
-}
-
 Result<Holds> read_holds(const Result<std::vector<redis::Value>>& replies) {
     TRY_ASSIGN(const redis::InfoFields info, info_of(replies, {"keyspace", "clients"}));
     TRY_ASSIGN(const redis::InfoFields keyspace, redis::read_info(replies->at(1), "keyspace"));
@@ -44,7 +40,7 @@ Result<Holds> read_holds(const Result<std::vector<redis::Value>>& replies) {
 std::vector<fleet::Outcome> ask_all(Context& context, const FlushPlan& plan) {
     std::vector<fleet::Call> calls;
     calls.reserve(plan.nodes.size());
-    for (const FlushedNode& node : plan.nodes) calls.push_back({node.node, flush_questions()});
+    for (const FlushedNode& node : plan.nodes) calls.push_back({node.node, info_requests({"keyspace", "clients"})});
     return context.ask(calls);
 }
 
@@ -69,11 +65,9 @@ Result<void> find_nodes(FlushPlan& plan) {
 // Bitnami's charts disable the command; then the server does not even know its name.
 Result<void> see_that_it_can(Context& context, const FlushPlan& plan) {
     const fleet::Call call{plan.nodes.front().node, {redis::command_info_request(plan.command)}};
-    const std::vector<fleet::Outcome> outcomes = context.ask({&call, 1});
-    TRY(outcomes.front().replies);
-    const redis::Value& reply = outcomes.front().replies->front();
-    const bool unknown = !reply.is_error() && reply.elements.size() == 1 && !redis::is_known(reply.elements.front());
-    if (!unknown) return {};
+    TRY_ASSIGN(const std::vector<redis::Value> replies, context.ask({&call, 1}).front().replies);
+    const redis::Value& reply = replies.front();
+    if (reply.is_error() || reply.elements.size() != 1 || redis::is_known(reply.elements.front())) return {};
     return fail(Error{
         ErrorCode::refused, fmt::format("{} does not know the command {}", plan.picture().master, plan.command.front()),
         "rename-command disabled or renamed it, as Bitnami's charts do (disableCommands)",
@@ -91,12 +85,10 @@ Result<std::optional<Error>> send_flush(Context& context, const FlushPlan& plan,
     requests.push_back({"INFO", "replication"});
     // On a connection of its own, because a database is chosen there: the lock is a key of database 0.
     const fleet::Call call{plan.nodes.front().node, requests, {}, true};
-    const std::vector<fleet::Outcome> outcomes = context.fleet().exec({&call, 1}, Deadline::after(flush_in));
-    if (!outcomes.front().replies) {
-        if (!outcomes.front().sent) return fail(outcomes.front().replies.error());
-        return outcomes.front().replies.error();
-    }
-    const std::vector<redis::Value>& replies = *outcomes.front().replies;
+    const fleet::Outcome outcome = context.fleet().exec({&call, 1}, Deadline::after(flush_in)).front();
+    if (!outcome.replies && !outcome.sent) return fail(outcome.replies.error());
+    if (!outcome.replies) return outcome.replies.error();
+    const std::vector<redis::Value>& replies = *outcome.replies;
     for (size_t i = 1; i + 1 < replies.size(); i++)
         if (replies[i].is_error()) {
             Error error = redis::reply_error(replies[i], requests[i].front());
@@ -128,10 +120,9 @@ std::string replica_behind(Context& context, FlushPlan& plan, std::optional<int6
 }  // namespace
 
 std::map<std::string, int64_t> FlushPlan::hit() const {
-    const std::map<std::string, int64_t>& keys = nodes.front().before->keys;
-    if (!database) return keys;
-    const auto found = keys.find(fmt::format("db{}", *database));
-    return found == keys.end() ? std::map<std::string, int64_t>{} : std::map<std::string, int64_t>{*found};
+    std::map<std::string, int64_t> keys = nodes.front().before->keys;
+    if (database) std::erase_if(keys, [&](const auto& one) { return one.first != fmt::format("db{}", *database); });
+    return keys;
 }
 
 Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, bool in_background) {

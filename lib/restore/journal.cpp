@@ -18,19 +18,12 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr std::array<std::pair<RestoreMode, std::string_view>, 3> mode_names{
-    {{RestoreMode::into_empty, "into-empty"},
-     {RestoreMode::merge, "merge"},
-     {RestoreMode::replace_all, "replace-all"}}};
-
-std::string_view name_of(RestoreMode mode) {
-    return std::ranges::find(mode_names, mode, &std::pair<RestoreMode, std::string_view>::first)->second;
-}
+// In the order of RestoreMode.
+constexpr std::array<std::string_view, 3> mode_names{"into-empty", "merge", "replace-all"};
 
 RestoreMode mode_of(const std::string& name) {
-    for (const auto& [mode, known] : mode_names)
-        if (known == name) return mode;
-    return RestoreMode::into_empty;
+    const auto* found = std::ranges::find(mode_names, name);
+    return found == mode_names.end() ? RestoreMode::into_empty : static_cast<RestoreMode>(found - mode_names.begin());
 }
 
 std::optional<int64_t> count_at(const Json& record, const char* key) {
@@ -74,26 +67,13 @@ void read(const Json& record, StoppedRestore& stopped) {
     }
 }
 
-Result<StoppedRestore> read_stopped(const changes::Recorded& recorded) {
-    TRY_ASSIGN(const std::vector<Json> records, changes::read_records(recorded.path));
-    StoppedRestore stopped;
-    stopped.recorded = recorded;
-    for (const Json& record : records) read(record, stopped);
-    return stopped;
-}
-
 // A plain host is called as the user names it, and may be called by another node's address after a failover.
 bool is_of(const changes::Recorded& recorded, const StoppedRestore& stopped, const std::string& kube_context,
            const topology::Picture& picture, const RestoreTarget& target) {
     if (stopped.run_id == target.run_id || stopped.replid == target.replid2) return true;
     if (recorded.plan.ns != picture.ns || recorded.plan.context != kube_context) return false;
     if (recorded.plan.instance == picture.name) return true;
-    return picture.ns.empty() && std::ranges::find(picture.nodes, stopped.master, &topology::NodePicture::name) !=
-                                     picture.nodes.end();
-}
-
-Error nothing(std::string message, std::string cause) {
-    return {ErrorCode::refused, std::move(message), std::move(cause), {}, "NOTHING_TO_RESUME"};
+    return picture.ns.empty() && std::ranges::count(picture.nodes, stopped.master, &topology::NodePicture::name) > 0;
 }
 
 }  // namespace
@@ -101,7 +81,11 @@ Error nothing(std::string message, std::string cause) {
 Result<StoppedRestore> find_stopped(const Environment& environment, const std::string& kube_context,
                                     const topology::Picture& picture, const RestoreFile& file,
                                     const RestoreTarget& target) {
-    const std::string none = fmt::format("no interrupted restore of this file found for {}", picture.full_name());
+    const auto nothing = [&](const std::string& cause) {
+        return fail({ErrorCode::refused,
+                     fmt::format("no interrupted restore of this file found for {}", picture.full_name()), cause, "",
+                     "NOTHING_TO_RESUME"});
+    };
     std::optional<StoppedRestore> other;
     const auto is_wanted = [](const changes::JournalSummary& one) { return changes::restores_keys(one.command); };
     for (const changes::Recorded& recorded : changes::read_journals(environment, changes::all_journals, is_wanted)) {
@@ -109,7 +93,10 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
         if (recorded.unreadable || recorded.continue_command.empty() ||
             (recorded.ended && recorded.outcome == "refused"))
             continue;
-        TRY_ASSIGN(StoppedRestore stopped, read_stopped(recorded));
+        TRY_ASSIGN(const std::vector<Json> records, changes::read_records(recorded.path));
+        StoppedRestore stopped;
+        stopped.recorded = recorded;
+        for (const Json& record : records) read(record, stopped);
         if (stopped.sha256.empty() || !is_of(recorded, stopped, kube_context, picture, target)) continue;
         if (recorded.running)
             return fail(Error{ErrorCode::refused, fmt::format("another restore of {} is running", picture.name),
@@ -120,15 +107,15 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
             continue;
         }
         if (other)
-            return fail(nothing(none, fmt::format("operation {} restored another file later: {}",
-                                                  other->recorded.operation, printable(other->file))));
+            return nothing(fmt::format("operation {} restored another file later: {}", other->recorded.operation,
+                                       printable(other->file)));
         if (!changes::is_left(recorded))
-            return fail(nothing(none, fmt::format("operation {} has ended: {}", recorded.operation, recorded.outcome)));
+            return nothing(fmt::format("operation {} has ended: {}", recorded.operation, recorded.outcome));
         return stopped;
     }
-    if (!other) return fail(nothing(none, "this machine has no journal of one"));
-    return fail(nothing(none, fmt::format("the last one, operation {}, was for another file: {} with SHA-256 {}",
-                                          other->recorded.operation, printable(other->file), other->sha256)));
+    if (!other) return nothing("this machine has no journal of one");
+    return nothing(fmt::format("the last one, operation {}, was for another file: {} with SHA-256 {}",
+                               other->recorded.operation, printable(other->file), other->sha256));
 }
 
 Result<void> note_begin(changes::Journal& journal, const RestoreFile& file, const RestoreTarget& target,
@@ -137,7 +124,7 @@ Result<void> note_begin(changes::Journal& journal, const RestoreFile& file, cons
                          {"file", file.path},
                          {"bytes", file.bytes},
                          {"sha256", file.sha256},
-                         {"mode", name_of(mode)},
+                         {"mode", mode_names.at(static_cast<size_t>(mode))},
                          {"master", master},
                          {"runId", target.run_id},
                          {"replid", target.replid},

@@ -37,7 +37,8 @@ Result<void> wait_for_local_server(Context& ours, const fleet::Node& node, Local
 Result<void> with_loaded_server(Context& context, const AofLoading& loading,
                                 const std::function<Result<void>(Context&, const fleet::Node&)>& use) {
     for (int tried = 1;; tried++) {
-        TRY_ASSIGN(LocalServer server, LocalServer::start(loading.program, loading.folder, loading.truncated));
+        LocalServer server(loading.program, loading.folder);
+        TRY(server.start(loading.truncated));
         Globals globals;
         globals.hosts = {{"127.0.0.1", server.port()}};
         globals.redis.file = server.password_file();

@@ -31,12 +31,9 @@ namespace {
 constexpr const char *config_name = "server.conf", *password_name = "password";
 constexpr size_t lines_shown = 4;
 
-Error cannot(std::string_view what, int number) {
-    return {ErrorCode::io,
-            fmt::format("the local server for loading the AOF cannot be started: {}", what),
-            std::strerror(number),
-            {},
-            {}};
+tl::unexpected<Error> cannot(std::string_view what, int number) {
+    return fail(ErrorCode::io, fmt::format("the local server for loading the AOF cannot be started: {}", what),
+                std::strerror(number));
 }
 
 Result<uint16_t> free_port() {
@@ -47,7 +44,7 @@ Result<uint16_t> free_port() {
     socklen_t length = sizeof address;
     if (!socket || ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), length) != 0 ||
         ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&address), &length) != 0)
-        return fail(cannot("there is no free port on 127.0.0.1", errno));
+        return cannot("there is no free port on 127.0.0.1", errno);
     return ntohs(address.sin_port);
 }
 
@@ -86,41 +83,32 @@ std::string said_in(const std::string& line) {
 
 }  // namespace
 
-LocalServer::LocalServer(LocalServer&& other) noexcept
-    : program_(std::move(other.program_)),
-      log_(std::move(other.log_)),
-      password_file_(std::move(other.password_file_)),
-      port_(other.port_),
-      process_(std::exchange(other.process_, -1)),
-      status_(other.status_) {}
-
-Result<LocalServer> LocalServer::start(const ServerProgram& program, const std::string& folder, bool truncated) {
-    LocalServer server(program, folder);
-    TRY(server.configure(folder, truncated));
-    const Fd log(::open(server.log_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600));
-    if (!log) return fail(cannot(printable(server.log_), errno));
+Result<void> LocalServer::start(bool truncated) {
+    TRY(configure(truncated));
+    const Fd log(::open(log_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600));
+    if (!log) return cannot(printable(log_), errno);
     const pid_t parent = ::getpid();
-    server.process_ = ::fork();
-    if (server.process_ < 0) return fail(cannot("fork", errno));
-    if (server.process_ == 0) become(program.path.c_str(), folder, log.get(), parent);
-    // Whoever of both is first; it is to be there before it is needed.
-    ::setpgid(server.process_, server.process_);
-    return server;
+    process_ = ::fork();
+    if (process_ < 0) return cannot("fork", errno);
+    if (process_ == 0) become(program_.path.c_str(), folder_, log.get(), parent);
+    // Parent and child both set the group, so that it exists before either needs it.
+    ::setpgid(process_, process_);
+    return {};
 }
 
 // It keeps nothing that is not thrown away at once: no RDB of its own, no rewrite, no waiting for the disk. The number
 // of databases is more than any server is seen with, as it would not load what lies in another one.
-Result<void> LocalServer::configure(const std::string& folder, bool truncated) {
+Result<void> LocalServer::configure(bool truncated) {
     TRY_ASSIGN(port_, free_port());
     const Secret password = new_password(24);
-    TRY(storage::write_file(folder, password_name, password.reveal()));
+    TRY(storage::write_file(folder_, password_name, password.reveal()));
     const std::string text = fmt::format(
         "bind 127.0.0.1\nport {}\nprotected-mode yes\nrequirepass {}\ndaemonize no\ndir .\nlogfile \"\"\n"
         "save \"\"\nappendonly yes\nappendfilename appendonly.aof\nappendfsync no\n"
         "auto-aof-rewrite-percentage 0\naof-use-rdb-preamble yes\naof-load-truncated {}\n"
         "repl-diskless-sync yes\nrepl-diskless-sync-delay 0\ndatabases 16384\nmaxmemory 0\n",
         port_, password.reveal(), truncated ? "yes" : "no");
-    return storage::write_file(folder, config_name, text);
+    return storage::write_file(folder_, config_name, text);
 }
 
 bool LocalServer::ended() {
@@ -167,13 +155,12 @@ Error LocalServer::why_it_ended() const {
 
 // What it has written is thrown away, so it need not write anything at its end; a child of its own that is saving goes
 // with it.
-void LocalServer::end() {
+LocalServer::~LocalServer() {
     if (process_ <= 0) return;
     ::kill(-process_, SIGKILL);
     ::kill(process_, SIGKILL);
     while (::waitpid(process_, &status_, 0) < 0 && errno == EINTR) {
     }
-    process_ = -1;
 }
 
 }  // namespace redisctl

@@ -11,17 +11,21 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 namespace redisctl {
 
 class LocalServer {
   public:
-    // `folder`: private, with what copy_for_server() has put there, and empty else. `truncated`: of an AOF that ends in
-    // the middle of a command, take what is before that. Errors: io.
-    static Result<LocalServer> start(const ServerProgram& program, const std::string& folder, bool truncated);
-    LocalServer(LocalServer&& other) noexcept;
-    LocalServer& operator=(LocalServer&&) = delete;
-    ~LocalServer() { end(); }
+    // `folder`: private, and empty except for what copy_for_server() has put there.
+    LocalServer(ServerProgram program, const std::string& folder)
+        : program_(std::move(program)), folder_(folder), log_(folder + "/log"), password_file_(folder + "/password") {}
+    LocalServer(const LocalServer&) = delete;
+    LocalServer& operator=(const LocalServer&) = delete;
+    ~LocalServer();
+
+    // `truncated`: an AOF that ends in the middle of a command is loaded up to there. Errors: io.
+    Result<void> start(bool truncated);
 
     uint16_t port() const { return port_; }
     pid_t process() const { return process_; }
@@ -32,15 +36,12 @@ class LocalServer {
     bool found_port_taken() const;
     // What it said at its end.
     Error why_it_ended() const;
-    void end();
 
   private:
-    LocalServer(ServerProgram program, const std::string& folder)
-        : program_(std::move(program)), log_(folder + "/log"), password_file_(folder + "/password") {}
-    Result<void> configure(const std::string& folder, bool truncated);
+    Result<void> configure(bool truncated);
 
     ServerProgram program_;
-    std::string log_, password_file_;
+    std::string folder_, log_, password_file_;
     uint16_t port_ = 0;
     pid_t process_ = -1;
     int status_ = 0;

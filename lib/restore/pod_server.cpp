@@ -6,6 +6,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/runner/wait.h"
+#include "kube/helper_job.h"
 #include "kube/own_objects.h"
 #include "kube/recorded_event.h"
 #include "kube/request.h"
@@ -93,7 +94,8 @@ Result<void> TemporaryServer::make() {
         objects_.back().uid = meta.uid;
         return {};
     };
-    TRY_ASSIGN(const std::string model, read_pod(model_, until));
+    TRY_ASSIGN(const std::string model,
+               kube::ask(*context_.client(), kube::get_question(kube::resource::pods, wanted_.ns, model_), until));
     TRY_ASSIGN(std::string pod, kube::temporary_pod(wanted_, model));
     TRY(create(kube::resource::pods, std::move(pod)));
     const std::string owner = objects_.front().uid;
@@ -101,14 +103,9 @@ Result<void> TemporaryServer::make() {
     return create(kube::resource::secrets, std::string(kube::temporary_settings(wanted_, owner).reveal()));
 }
 
-Result<std::string> TemporaryServer::read_pod(const std::string& name, Deadline deadline) {
-    const kube::Resource& pods = kube::resource::pods;
-    return kube::ask(*context_.client(),
-                     {kube::access_to("get", pods, wanted_.ns, name), kube::path_of(pods, wanted_.ns, name)}, deadline);
-}
-
 Result<kube::TemporaryState> TemporaryServer::look() {
-    return read_pod(wanted_.name, Deadline::after(server_round)).and_then(kube::parse_temporary_state);
+    const kube::Question question = kube::get_question(kube::resource::pods, wanted_.ns, wanted_.name);
+    return kube::ask(*context_.client(), question, Deadline::after(server_round)).and_then(kube::parse_temporary_state);
 }
 
 Result<void> TemporaryServer::wait_for_pod(Deadline deadline) {
@@ -164,8 +161,7 @@ std::string TemporaryServer::events_of_claim() {
     const auto listing = kube::list_events(*context_.client(), wanted_.ns);
     const auto events = kube::await(*context_.client(), *listing, Deadline::after(server_round));
     if (!events) return {};
-    std::string said;
-    std::string time;
+    std::string said, time;
     for (const kube::RecordedEvent& event : *events)
         if (event.about_kind == "PersistentVolumeClaim" && event.about_name == wanted_.name && event.time >= time) {
             time = event.time;
@@ -199,7 +195,7 @@ void TemporaryServer::remove() {
     if (!error) return;
     error->message = fmt::format("the temporary pod {} may still exist: {}", wanted_.name, error->message);
     error->hint = Hint::kubectl("delete pod,pvc,secret", "-n", wanted_.ns, "-l",
-                                fmt::format("{}={}", kube::operation_label, wanted_.operation));
+                                fmt::format("{}={}", kube::helper_label, wanted_.operation));
     context_.messages().error(*error);
 }
 

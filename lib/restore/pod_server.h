@@ -49,7 +49,6 @@ class TemporaryServer {
     };
 
     Result<void> make();
-    Result<std::string> read_pod(const std::string& name, Deadline deadline);
     Result<void> wait_for_pod(Deadline deadline);
     Result<void> wait_for_data(Deadline deadline);
     Result<kube::TemporaryState> look();

@@ -22,7 +22,7 @@ json metadata_of(const TemporaryServer& server, const std::string& owner_uid) {
                   {"labels",
                    {{"app.kubernetes.io/managed-by", "redisctl"},
                     {temporary_label, "restore"},
-                    {operation_label, server.operation}}},
+                    {helper_label, server.operation}}},
                   {"annotations", {{"redisctl.io/snapshot", server.snapshot}}}};
     if (!owner_uid.empty())
         metadata["ownerReferences"] = json::array(

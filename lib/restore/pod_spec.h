@@ -14,9 +14,6 @@
 
 namespace redisctl::kube {
 
-// What the pods that redisctl makes for a moment are told by. None of a chart's or an operator's selectors knows them.
-inline constexpr const char* operation_label = "redisctl.io/operation";
-
 struct TemporaryServer {
     std::string ns, name, operation;
     std::string snapshot;                             // the VolumeSnapshot

@@ -38,10 +38,9 @@ Result<void> send_once(Context& context, const ReplayTask& task, Replayed& repla
 
 // Is it still the same process, and the master? Errors: conflict; the node does not answer.
 Result<void> same_master(Context& context, const ReplayTask& task) {
-    const std::vector<fleet::Call> call{{task.master, redis::node_view_requests()}};
-    const fleet::Outcome outcome = std::move(context.fleet().exec(call, Deadline::after(Millis(5'000))).front());
-    TRY(outcome.replies);
-    TRY_ASSIGN(const redis::NodeView view, redis::parse_node_view(*outcome.replies));
+    const fleet::Call call{task.master, redis::node_view_requests()};
+    const auto replies = context.fleet().exec({&call, 1}, Deadline::after(Millis(5'000))).front().replies;
+    TRY_ASSIGN(const redis::NodeView view, replies.and_then(redis::parse_node_view));
     if (view.run_id != task.run_id)
         return fail(Error{ErrorCode::conflict, fmt::format("{} was restarted during the restore", task.master->name),
                           "keys that it had received may be lost, or another node may be the master now",
@@ -68,21 +67,17 @@ Result<void> replay(Context& context, const ReplayTask& task, Replayed& replayed
         Result<void> sent = send_once(context, task, replayed);
         if (sent) return {};
         Error error = std::move(sent).error();
-        if (error.reason == reasons::readonly) {
-            TRY(same_master(context, task));
-            return fail(std::move(error));
-        }
+        if (error.reason == reasons::readonly) TRY(same_master(context, task));
         if (!line_broke(error)) return fail(std::move(error));
         tries = replayed.place > before ? 0 : tries + 1;
         if (tries >= tries_without_progress) return fail(std::move(error));
-        TRY(changes::wait_until(context,
-                                {task.master->name + " does not answer", reconnected_in, error.reason, error.hint},
-                                [&]() -> Result<std::string> {
-                                    const Result<void> same = same_master(context, task);
-                                    if (same) return {};
-                                    if (!line_broke(same.error())) return fail(same.error());
-                                    return same.error().message;
-                                }));
+        const changes::WaitOptions wait{task.master->name + " does not answer", reconnected_in, error.reason,
+                                        error.hint};
+        TRY(changes::wait_until(context, wait, [&]() -> Result<std::string> {
+            const Result<void> same = same_master(context, task);
+            if (!same && !line_broke(same.error())) return fail(same.error());
+            return same ? "" : same.error().message;
+        }));
         replayed.reconnected++;
         context.messages().note(
             fmt::format("the connection to {} was interrupted and is back; continuing after {} keys",

@@ -36,9 +36,9 @@ struct ReplayTask {
     int64_t clock_ahead_ms = 0;  // the master's, before this machine's
     const RestoreFile* file = nullptr;
     // Now and then, between two keys. An error ends it: the lock is lost.
-    std::function<Result<void>()> keep_going;
+    std::function<Result<void>()> keep_going = {};
     // Whenever something was acknowledged, often: `replayed` says how far it came by now.
-    std::function<void()> acknowledged;
+    std::function<void()> acknowledged = {};
 };
 
 // From `replayed.place` on; `replayed` is true also when it fails: of what was acknowledged. A line that breaks is made

@@ -2,9 +2,7 @@
 
 #include "backup/identity.h"
 #include "base/reasons.h"
-#include "base/shell_words.h"
 #include "base/text.h"
-#include "changes/plan/journal.h"
 #include "restore/journal.h"
 #include "storage/storage.h"
 #include "topology/system.h"
@@ -77,7 +75,7 @@ Result<void> Restore::load(const backup::Named& source) {
 }
 
 Result<std::vector<changes::Check>> Restore::checks() const {
-    return restore_checks(*file_, *target_, seen_->pictures.front(), mode_, going_on_, options_.overrides);
+    return restore_checks(*file_, *target_, seen_->pictures.front(), mode_, resumed_at_, options_.overrides);
 }
 
 // They work from any directory.
@@ -131,14 +129,14 @@ Result<void> Restore::find_stopped_one() {
     }
     result_.safety_backup = stopped.safety_backup;
     result_.resumed = {result_.replayed.place, same};
-    going_on_ = GoingOn{result_.replayed.place};
+    resumed_at_ = result_.replayed.place;
     return {};
 }
 
 std::string Restore::going_on_text() const {
     if (result_.resumed->same_master)
-        return fmt::format("it continues after {} of {} keys and libraries, which are not sent again",
-                           going_on_->behind, places_in(*file_));
+        return fmt::format("it continues after {} of {} keys and libraries, which are not sent again", *resumed_at_,
+                           places_in(*file_));
     return fmt::format(
         "{} received the first keys, but is not the master any more. The restore starts again with the first key, "
         "without deleting anything and without a new safety backup; newer values of these keys are overwritten",
@@ -150,9 +148,9 @@ changes::Plan Restore::plan() const {
     plan.to = std::exchange(plan.master, {});
     std::erase(plan.others, plan.to);
     plan.notes.emplace_back("No failover and no restart is needed.");
-    if (going_on_)
+    if (resumed_at_)
         plan.notes.push_back(fmt::format("operation {} of {}: {}", change_.id(), stopped_->master, going_on_text()));
-    if (mode_ != RestoreMode::into_empty || going_on_)
+    if (mode_ != RestoreMode::into_empty || resumed_at_)
         plan.notes.emplace_back(
             "Clients can still write during the restore; a key from the backup overwrites their change.");
     return plan;
@@ -160,7 +158,7 @@ changes::Plan Restore::plan() const {
 
 changes::Proposal Restore::proposal() {
     if (!file_) set_lines();
-    const std::string warning = going_on_                           ? going_on_text() + ". "
+    const std::string warning = resumed_at_                         ? going_on_text() + ". "
                                 : mode_ == RestoreMode::replace_all ? "All current keys will be DELETED. "
                                 : mode_ == RestoreMode::merge       ? "Keys that the backup has will be replaced. "
                                                                     : "The keys will be written to it. ";
@@ -175,7 +173,7 @@ void Restore::describe(changes::OperationResult& operation) {
     const auto failed = std::ranges::find_if(operation.report.errors, [&](const Error& error) {
         return error.reason != reasons::refused_keys && operation.new_findings.empty();
     });
-    if (failed != operation.report.errors.end() && (operation.report.changed || going_on_) &&
+    if (failed != operation.report.errors.end() && (operation.report.changed || resumed_at_) &&
         !operation.journal.empty()) {
         // Keys that are missing although all were sent do not come by continuing.
         const bool all_sent = result_.replayed.place == places_in(*file_) && failed->reason == reasons::keys_missing;

@@ -107,7 +107,7 @@ class Restore {
     std::optional<RestoreFile> file_;
     std::optional<RestoreTarget> target_;
     std::optional<StoppedRestore> stopped_;  // the restore that this one continues
-    std::optional<GoingOn> going_on_;        // nullopt: it begins at its first step
+    std::optional<uint64_t> resumed_at_;     // the place in the file; nullopt: it begins at its first step
     std::string continue_command_, again_;   // hints: continue this restore; send the whole file again
     std::string safety_dir_;                 // empty: no safety backup is made
     storage::Encoding safety_encoding_;

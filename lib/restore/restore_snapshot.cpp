@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "changes/plan/plan.h"
 #include "kube/pod_condition.h"
-#include "kube/request.h"
+#include "kube/reads.h"
 #include "kube/volume_claim.h"
 #include "kube/volume_snapshot.h"
 #include "restore/pod_server.h"
@@ -75,10 +75,9 @@ class SnapshotRestore {
     const fleet::Instance& instance() const { return seen_.found.inventory.instances.front(); }
 
     Result<void> find_snapshot() {
-        kube::Client& client = *context_.client();
         const std::string& name = options_.snapshot;
         const Deadline until = Deadline::after(loaded_round);
-        auto read = kube::await(client, kube::read_volume_snapshot(client, instance().ns, name, until), until);
+        auto read = kube::read_now(*context_.client(), until, kube::read_volume_snapshot, instance().ns, name);
         if (!read) {
             Error error = kube::snapshot_api_error(std::move(read).error());
             if (error.code == ErrorCode::not_found) {
@@ -100,9 +99,8 @@ class SnapshotRestore {
     Result<void> look_at_master() {
         TRY_ASSIGN(const RestorePlace place, restore_.find_master(seen_));
         master_ = &place.master;
-        Result<Holding> holding = std::move(ask_holdings(context_, {master_}).front());
-        TRY(holding);
-        keys_now_ = sum_of(holding->keys);
+        TRY_ASSIGN(const Holding holding, ask_holdings(context_, {master_}).front());
+        keys_now_ = sum_of(holding.keys);
         if (keys_now_ == 0 || restore_options_.merge || restore_options_.replace_all) return {};
         return fail({ErrorCode::refused, fmt::format("{} is not empty", master_->name),
                      fmt::format("it has {} keys", keys_now_), "--merge or --replace-all", "NOT_EMPTY"});
@@ -113,9 +111,8 @@ class SnapshotRestore {
         const fleet::Node* model = master_;
         for (const fleet::Node& node : instance().nodes) {
             const kube::Pod* pod = pod_of(instance(), node);
-            const auto has_it = [&](const kube::Volume& volume) { return volume.pvc == snapshot_.claim; };
-            const bool has_claim =
-                pod != nullptr && !snapshot_.claim.empty() && std::ranges::any_of(pod->volumes, has_it);
+            const bool has_claim = pod != nullptr && !snapshot_.claim.empty() &&
+                                   std::ranges::count(pod->volumes, snapshot_.claim, &kube::Volume::pvc) > 0;
             if (note_.node.empty() ? has_claim : node.name == note_.node) model = &node;
         }
         const kube::Pod* pod = pod_of(instance(), *model);
@@ -134,12 +131,8 @@ class SnapshotRestore {
 
     // Others made it: what the server says and has now stands for what it was then.
     Result<void> ask_model(const fleet::Node& model) {
-        kube::Client& client = *context_.client();
         TRY_ASSIGN(const NodeDisk disk, ask_disk(context_, model));
-        const Deadline until = Deadline::after(loaded_round);
-        TRY_ASSIGN(const kube::PodCondition condition,
-                   kube::await(client, kube::read_pod_condition(client, instance().ns, model_pod_, until), until));
-        TRY_ASSIGN(const NodeVolume volume, volume_of(instance(), model, disk.directory, condition));
+        TRY_ASSIGN(const NodeVolume volume, read_node_volume(*context_.client(), instance(), model, disk.directory));
         note_.mount_path = volume.mount_path;
         note_.sub_path = volume.sub_path;
         note_.directory = volume.directory;
@@ -159,8 +152,7 @@ class SnapshotRestore {
         wanted_.storage_class = options_.storage_class;
         if (!snapshot_.claim.empty()) {
             const Deadline until = Deadline::after(loaded_round);
-            const auto claim =
-                kube::await(client, kube::read_volume_claim(client, instance().ns, snapshot_.claim, until), until);
+            const auto claim = kube::read_now(client, until, kube::read_volume_claim, instance().ns, snapshot_.claim);
             if (!claim && claim.error().code != ErrorCode::not_found) return fail(claim.error());
             if (claim) {
                 const std::string& size = claim->capacity.empty() ? claim->requested : claim->capacity;

@@ -8,7 +8,6 @@
 
 #include <array>
 #include <filesystem>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -26,26 +25,6 @@ Error no_server(std::string message, std::string cause) {
             "install redis-server or valkey-server, or name one: --server PATH", "NO_SERVER"};
 }
 
-std::optional<std::string> in_path(const Environment& environment, const std::string& name) {
-    const std::string folders = environment("PATH").value_or("");
-    for (const std::string_view folder : split(folders, ':')) {
-        std::error_code error;
-        const std::filesystem::path path = std::filesystem::path(folder.empty() ? "." : folder) / name;
-        if (std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0)
-            return std::filesystem::absolute(path, error).string();
-    }
-    return std::nullopt;
-}
-
-// "Redis server v=7.0.15 sha=…", "Valkey server v=8.1.1 sha=…"
-std::optional<std::pair<std::string, std::string>> read_version(std::string_view said) {
-    const std::vector<std::string_view> words = split(trim(said), ' ');
-    if (words.size() < 3 || words[1] != "server" || !words[2].starts_with("v=")) return std::nullopt;
-    const std::string product = lower(words[0]);
-    if (product != "redis" && product != "valkey") return std::nullopt;
-    return std::pair{product, std::string(words[2].substr(2))};
-}
-
 std::array<int64_t, 2> major_and_minor(std::string_view version) {
     std::array<int64_t, 2> numbers{};
     const std::vector<std::string_view> parts = split(version, '.');
@@ -54,34 +33,37 @@ std::array<int64_t, 2> major_and_minor(std::string_view version) {
 }
 
 Result<ServerProgram> ask(const std::string& path) {
-    kube::Child child;
-    child.command = path;
-    child.args = {"--version"};
-    child.env = {{"LC_ALL", "C"}};
+    const kube::Child child{path, {"--version"}, {{"LC_ALL", "C"}}};
     const auto said = kube::run_child(child, longest_answer, Deadline::after(answers_in), interrupt::fd());
     if (!said && said.error().code == ErrorCode::interrupted) return fail(said.error());
     if (!said) return fail(no_server(fmt::format("{} cannot be started", printable(path)), said.error().cause));
-    const auto read = read_version(said->out.reveal());
-    if (said->exit_code != 0 || !read)
+    // "Redis server v=7.0.15 sha=…", "Valkey server v=8.1.1 sha=…"
+    const std::string_view output = trim(said->out.reveal());
+    const std::vector<std::string_view> words = split(output, ' ');
+    const bool is_server = words.size() >= 3 && words[1] == "server" && words[2].starts_with("v=");
+    const std::string product = is_server ? lower(words[0]) : "";
+    if (said->exit_code != 0 || (product != "redis" && product != "valkey"))
         return fail(no_server(fmt::format("{} is not a Redis or Valkey server", printable(path)),
-                              fmt::format("its answer to --version is: {}",
-                                          printable(std::string(trim(said->out.reveal())).substr(0, 200)))));
-    return ServerProgram{path, read->first, read->second};
+                              fmt::format("its answer to --version is: {}", printable(output.substr(0, 200)))));
+    return ServerProgram{path, product, std::string(words[2].substr(2))};
 }
 
 }  // namespace
 
 Result<ServerProgram> find_server_program(const Environment& environment, const std::string& given,
                                           std::string_view preferred) {
-    if (given.find('/') != std::string::npos) {
-        std::error_code error;
-        return ask(std::filesystem::absolute(given, error).string());
-    }
+    std::error_code error;
+    if (given.find('/') != std::string::npos) return ask(std::filesystem::absolute(given, error).string());
     std::vector<std::string> names{"redis-server", "valkey-server"};
     if (preferred == "valkey") std::swap(names[0], names[1]);
     if (!given.empty()) names = {given};
+    const std::string directories = environment("PATH").value_or("");
     for (const std::string& name : names)
-        if (const auto path = in_path(environment, name)) return ask(*path);
+        for (const std::string_view directory : split(directories, ':')) {
+            const std::filesystem::path path = std::filesystem::path(directory.empty() ? "." : directory) / name;
+            if (std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0)
+                return ask(std::filesystem::absolute(path, error).string());
+        }
     return fail(no_server("this machine has no server that could load the AOF",
                           given.empty() ? "neither redis-server nor valkey-server is in PATH"
                                         : fmt::format("{} is not in PATH", printable(given))));

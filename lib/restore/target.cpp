@@ -46,10 +46,6 @@ std::vector<std::string> library_names(const redis::Value& reply) {
     return names;
 }
 
-std::optional<Error> error_of(const redis::Value& reply, std::string_view command) {
-    return reply.is_error() ? std::optional(redis::reply_error(reply, command)) : std::nullopt;
-}
-
 // The highest of the default 16 databases, because clients are least likely to start using it.
 std::optional<uint64_t> find_spare_database(Context& context, const fleet::Node& master, const RestoreTarget& target,
                                             const RestoreFile& file) {
@@ -98,11 +94,9 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
         {"RESTORE", name, "0", redis::hollow_payload(file.payload_format()), "REPLACE", "ABSTTL"}};
     TRY_ASSIGN(const Holding holding, std::move(ask_holdings(context, {&master}).front()));
     // On a connection of its own, because a database is chosen there.
-    const std::vector<fleet::Call> calls{{&master, requests, {}, true}};
+    const fleet::Call call{&master, requests, {}, true};
     const int64_t asked = clock_ms();
-    fleet::Outcome outcome = std::move(context.fleet().exec(calls, Deadline::after(one_answer)).front());
-    if (!outcome.replies) return fail(outcome.replies.error());
-    const std::vector<redis::Value>& replies = *outcome.replies;
+    TRY_ASSIGN(const auto replies, context.fleet().exec({&call, 1}, Deadline::after(one_answer)).front().replies);
     const redis::InfoFields& info = holding.info;
     RestoreTarget target;
     target.run_id = holding.view.run_id;
@@ -130,8 +124,9 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
     target.has_functions = has_command(replies[7]);
     if (!replies[8].is_error()) target.functions = library_names(replies[8]);
     if (!replies[9].is_error()) target.modules = replies[9].elements.size();
-    target.select_said = error_of(replies[10], "SELECT");
-    if (replies[11].text.find(would_take) == std::string::npos) target.restore_said = error_of(replies[11], "RESTORE");
+    if (replies[10].is_error()) target.select_said = redis::reply_error(replies[10], "SELECT");
+    if (replies[11].is_error() && replies[11].text.find(would_take) == std::string::npos)
+        target.restore_said = redis::reply_error(replies[11], "RESTORE");
     target.spare_database = find_spare_database(context, master, target, file);
     return target;
 }

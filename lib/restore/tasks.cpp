@@ -1,11 +1,8 @@
 // The steps of a restore: safety backup, deleting the keys, writing those of the backup, and comparing.
 #include "backup/backup_save.h"
 #include "backup/backup_source.h"
-#include "backup/manifest.h"
 #include "base/interrupt.h"
 #include "base/reasons.h"
-#include "base/text.h"
-#include "changes/plan/journal.h"
 #include "changes/runner/task_run.h"
 #include "redis/reply_error.h"
 #include "restore/restore.h"
@@ -21,28 +18,21 @@
 
 namespace redisctl {
 
-namespace {
-
-constexpr Millis flushed_in{30'000}, between_notes{1'000};
-
-}  // namespace
-
 // Before the first step, whichever that is.
 Result<void> Restore::begin(changes::TaskRun& run) {
     if (std::exchange(has_begun_, true)) return {};
-    const bool same_process = going_on_ && stopped_->goes_on_in(*target_);
+    const bool same_process = resumed_at_ && stopped_->goes_on_in(*target_);
     if (run.journal() != nullptr && !same_process)
         TRY(note_begin(*run.journal(), *file_, *target_, mode_, master_->name));
     // The user may have taken long to confirm, so check the master again.
-    Result<Holding> now = std::move(ask_holdings(context_, {master_}).front());
-    TRY(now);
-    if (now->view.run_id != target_->run_id || now->view.role != redis::Role::master)
+    TRY_ASSIGN(const Holding now, ask_holdings(context_, {master_}).front());
+    if (now.view.run_id != target_->run_id || now.view.role != redis::Role::master)
         return fail(Error{ErrorCode::refused, fmt::format("{} has changed", master_->name),
-                          "it was restarted, or is not the master any more", going_on_ ? "" : "run the command again",
+                          "it was restarted, or is not the master any more", resumed_at_ ? "" : "run the command again",
                           "ROLE_CHANGED"});
-    if (!going_on_ && mode_ == RestoreMode::into_empty && sum_of(now->keys) > 0)
+    if (!resumed_at_ && mode_ == RestoreMode::into_empty && sum_of(now.keys) > 0)
         return fail(Error{ErrorCode::refused, fmt::format("{} is not empty any more", master_->name),
-                          fmt::format("it has {} keys now", sum_of(now->keys)), "use --merge or --replace-all",
+                          fmt::format("it has {} keys now", sum_of(now.keys)), "use --merge or --replace-all",
                           "NOT_EMPTY"});
     return {};
 }
@@ -91,8 +81,7 @@ Result<void> Restore::delete_keys(changes::TaskRun& run) {
     // In the same write, so that the master is never empty without the record.
     const std::optional<RestoreRecord> ours = record();
     if (ours) std::ranges::move(restore_record_requests(*ours), std::back_inserter(call.requests));
-    const fleet::Outcome outcome =
-        std::move(context_.fleet().exec(std::span(&call, 1), Deadline::after(flushed_in)).front());
+    const fleet::Outcome outcome = context_.fleet().exec({&call, 1}, Deadline::after(Millis(30'000))).front();
     // It may have arrived.
     if (!outcome.replies) run.mark_changed();
     TRY(outcome.replies);
@@ -112,12 +101,9 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
     const auto note = [&] {
         if (run.journal()) (void)note_place(*run.journal(), *file_, result_.replayed);
     };
-    ReplayTask task;
-    task.master = master_;
-    task.run_id = target_->run_id;
-    task.clock_ahead_ms = target_->clock_ahead_ms;
-    task.file = &*file_;
+    ReplayTask task{master_, target_->run_id, target_->clock_ahead_ms, &*file_};
     task.keep_going = [&] { return run.lock().check(); };
+    constexpr Millis between_notes{1'000};
     Deadline note_at = Deadline::after(between_notes);
     task.acknowledged = [&] {
         if (!note_at.passed()) return;
@@ -134,7 +120,7 @@ Result<void> Restore::send_keys(changes::TaskRun& run) {
         !done && (done.error().code == ErrorCode::unreachable || done.error().code == ErrorCode::timeout);
     const bool has_written = unsure || replayed.place > behind;
     if (has_written) run.mark_changed();
-    if (done || !(has_written || has_emptied_ || going_on_ || target_->record)) remove_record(run);
+    if (done || !(has_written || has_emptied_ || resumed_at_ || target_->record)) remove_record(run);
     if (!done) {
         Error error = done.error();
         if (error.code == ErrorCode::interrupted) error.message = "interrupted before all keys were restored";
@@ -171,7 +157,7 @@ std::vector<std::string> Restore::replay_lines() const {
     for (const auto& [number, database] : file_->databases)
         lines.push_back(
             fmt::format("SELECT {}; RESTORE key ttl value REPLACE ABSTTL, {} times", number, database.live));
-    if (going_on_ && going_on_->behind > 0) lines.push_back(fmt::format("except for the first {}", going_on_->behind));
+    if (resumed_at_ && *resumed_at_ > 0) lines.push_back(fmt::format("except for the first {}", *resumed_at_));
     return lines;
 }
 
@@ -182,9 +168,9 @@ std::vector<changes::Task> Restore::tasks(bool has_keys, const std::string& fold
             return begin(run).and_then([&] { return std::invoke(method, *this, run); });
         };
     };
-    const bool empties = mode_ == RestoreMode::replace_all && !going_on_;
+    const bool empties = mode_ == RestoreMode::replace_all && !resumed_at_;
     std::vector<changes::Task> tasks;
-    if (!safety_dir_.empty() && !going_on_)
+    if (!safety_dir_.empty() && !resumed_at_)
         tasks.push_back({.id = "safety-backup",
                          .why = "Back up the current data, so that it can be restored.",
                          .lines = {"PSYNC ? -1, to " + safety_dir_},

@@ -18,12 +18,9 @@ std::optional<int64_t> since(const std::optional<int64_t>& before, const std::op
 
 void count(const RestoreTarget& before, const Replayed& replayed, RestoreMode mode, Compared& compared) {
     for (const auto& [number, restored] : replayed.restored) {
-        const auto found = compared.after.find(number);
-        const int64_t after = found == compared.after.end() ? 0 : found->second;
-        int64_t least = static_cast<int64_t>(restored);
-        if (mode == RestoreMode::merge)
-            if (const auto old = before.keys.find(number); old != before.keys.end())
-                least = std::max(least, old->second);
+        const int64_t after = compared.after.contains(number) ? compared.after.at(number) : 0;
+        auto least = static_cast<int64_t>(restored);
+        if (mode == RestoreMode::merge && before.keys.contains(number)) least = std::max(least, before.keys.at(number));
         compared.missing += std::max<int64_t>(0, least - after);
     }
     if (mode == RestoreMode::merge) return;
@@ -34,13 +31,12 @@ void count(const RestoreTarget& before, const Replayed& replayed, RestoreMode mo
 std::optional<Error> judge(const fleet::Node& master, const Compared& compared) {
     if (compared.missing <= compared.expired.value_or(0)) return std::nullopt;
     std::string cause = fmt::format("{} keys fewer than restored", compared.missing);
-    if (compared.evicted.value_or(0) > 0)
-        cause += fmt::format("; it evicted {} keys during the restore", *compared.evicted);
-    else
-        cause += "; clients may have deleted them";
+    const int64_t evicted = compared.evicted.value_or(0);
+    cause += evicted > 0 ? fmt::format("; it evicted {} keys during the restore", evicted)
+                         : "; clients may have deleted them";
     if (compared.expired.value_or(0) > 0) cause += fmt::format("; {} expired", *compared.expired);
     return Error{ErrorCode::conflict, fmt::format("{} does not have all restored keys", master.name), std::move(cause),
-                 compared.evicted.value_or(0) > 0 ? "raise maxmemory" : "", reasons::keys_missing};
+                 evicted > 0 ? "raise maxmemory" : "", reasons::keys_missing};
 }
 
 bool has_applied(const Holding& replica, const redis::NodeView& master) {

@@ -22,14 +22,14 @@ struct RestoreCase {
     }
     std::string check(const char* name, RestoreMode mode, const std::vector<std::string>& overrides = {}) const {
         const std::string found =
-            verdict(*restore_checks(file, target, world.facts.picture, mode, going_on, overrides), name);
+            verdict(*restore_checks(file, target, world.facts.picture, mode, resumed_at, overrides), name);
         return found.substr(0, found.find(':'));
     }
 
     FactsWorld world;
     RestoreFile file;
     RestoreTarget target;
-    std::optional<GoingOn> going_on;
+    std::optional<uint64_t> resumed_at;
 };
 
 }  // namespace
@@ -40,7 +40,7 @@ TEST_CASE("A restore into a master with keys needs a mode, unless it continues")
     one.target.keys[3] = 1;
     CHECK(one.check("target-keys", RestoreMode::into_empty) == "block");
     CHECK(one.check("target-keys", RestoreMode::merge) == "ok");
-    one.going_on = GoingOn{1};
+    one.resumed_at = 1;
     CHECK(one.check("target-keys", RestoreMode::into_empty) == "ok");
 }
 
