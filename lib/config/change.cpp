@@ -16,22 +16,6 @@
 
 namespace redisctl {
 
-namespace {
-
-constexpr Millis set_in{5'000};
-
-fleet::Outcome ask(Context& context, const fleet::Node& node, std::vector<redis::Request> requests) {
-    const fleet::Call call{&node, std::move(requests)};
-    return std::move(context.fleet().exec({&call, 1}, Deadline::after(set_in)).front());
-}
-
-bool says_only_at_start(const redis::Value& reply) {
-    return reply.text.find("immutable config") != std::string::npos ||
-           reply.text.find("Unsupported CONFIG parameter") != std::string::npos;
-}
-
-}  // namespace
-
 Result<std::vector<NodeToSet>> nodes_to_set(const Context& context, const Look& seen,
                                             const std::function<bool(const std::string& name)>& wanted) {
     TRY_ASSIGN(const NodeNames names, NodeNames::among(seen.found, {}, context.globals().nodes));
@@ -54,11 +38,8 @@ Result<std::string> setting_of(const redis::Value& reply, const std::string& par
     TRY_ASSIGN(const redis::InfoFields pairs, redis::read_pairs(reply, "CONFIG"));
     const auto found = pairs.find(parameter);
     if (found != pairs.end()) return found->second;
-    return fail(Error{ErrorCode::refused,
-                      fmt::format("unknown parameter {}", printable(parameter)),
-                      {},
-                      "list them all: " + Hint("config get"),
-                      "NO_PARAMETER"});
+    return fail({ErrorCode::refused, fmt::format("unknown parameter {}", printable(parameter)), "",
+                 "list them all: " + Hint("config get"), "NO_PARAMETER"});
 }
 
 bool same_setting(std::string_view written, std::string_view said) {
@@ -68,11 +49,26 @@ bool same_setting(std::string_view written, std::string_view said) {
 
 namespace {
 
+constexpr Millis set_in{5'000};
+
+fleet::Outcome ask(Context& context, const fleet::Node& node, std::vector<redis::Request> requests) {
+    const fleet::Call call{&node, std::move(requests)};
+    return std::move(context.fleet().exec({&call, 1}, Deadline::after(set_in)).front());
+}
+
+fleet::Outcome set_and_get(Context& context, const SettingChange& change, const std::string& value) {
+    return ask(context, *change.node,
+               {{"CONFIG", "SET", change.parameter, value}, {"CONFIG", "GET", change.parameter}});
+}
+
+bool says_only_at_start(const redis::Value& reply) {
+    return reply.text.find("immutable config") != std::string::npos ||
+           reply.text.find("Unsupported CONFIG parameter") != std::string::npos;
+}
+
 // False with an error in the change: the server's or the connection's, or NOT_TAKEN.
 bool apply(Context& context, SettingChange& change) {
-    const auto [replies, took, sent] =
-        ask(context, *change.node,
-            {{"CONFIG", "SET", change.parameter, change.value}, {"CONFIG", "GET", change.parameter}});
+    const auto [replies, took, sent] = set_and_get(context, change, change.value);
     change.set = replies ? !replies->front().is_error() : sent;
     if (!replies) {
         change.error = replies.error();
@@ -87,21 +83,16 @@ bool apply(Context& context, SettingChange& change) {
     const bool ignored = change.after && *change.after == change.before && change.before != change.value &&
                          !same_setting(change.value, change.before);
     if (!change.error && ignored)
-        change.error = Error{ErrorCode::server,
-                             fmt::format("{} did not accept the value", change.node->name),
-                             fmt::format("it still has {}", shown_value(change.parameter, change.before)),
-                             {},
-                             "NOT_TAKEN"};
+        change.error =
+            Error{ErrorCode::server, fmt::format("{} did not accept the value", change.node->name),
+                  fmt::format("it still has {}", shown_value(change.parameter, change.before)), "", "NOT_TAKEN"};
     return !change.error;
 }
 
 // What it was before; false, with NOT_UNDONE where there is no error yet, when the node does not have it again.
 bool take_back(Context& context, SettingChange& change) {
-    const auto replies = ask(context, *change.node,
-                             {{"CONFIG", "SET", change.parameter, change.before}, {"CONFIG", "GET", change.parameter}})
-                             .replies;
-    const Result<std::string> now =
-        replies ? setting_of(replies->back(), change.parameter) : Result<std::string>(fail(replies.error()));
+    const auto replies = set_and_get(context, change, change.before).replies;
+    const Result<std::string> now = replies ? setting_of(replies->back(), change.parameter) : fail(replies.error());
     change.undone = now && *now == change.before;
     if (now) change.after = *now;
     if (!change.undone && !change.error)

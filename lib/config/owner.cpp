@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "kube/failover_wishes.h"
 #include "kube/ownership.h"
-#include "kube/request.h"
+#include "kube/reads.h"
 #include "redis/sensitive.h"
 #include "session/node_container.h"
 #include "session/operators.h"
@@ -32,8 +32,7 @@ std::string patch_of(const fleet::Instance& instance, const std::string& failove
 }
 
 Result<kube::FailoverWishes> wishes_of(kube::Client& client, const std::string& ns, const std::string& failover) {
-    const Deadline deadline = Deadline::after(owner_read_in);
-    return kube::await(client, kube::read_failover_wishes(client, ns, failover, deadline), deadline);
+    return kube::read_now(client, Deadline::after(owner_read_in), kube::read_failover_wishes, ns, failover);
 }
 
 // The Spotahome operator gives each setting of its customConfig anew every 30 s, and no other.
@@ -44,10 +43,9 @@ Result<std::vector<std::string>> operator_notes(Context& context, const fleet::I
     if (name.empty() || context.client() == nullptr) return notes;
     const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), instance.ns, name);
     if (!wishes && wishes.error().code == ErrorCode::interrupted) return fail(wishes.error());
-    if (!wishes) {
-        notes.push_back(fmt::format("unknown whether the operator resets it within 30 s: {}", wishes.error().message));
-        return notes;
-    }
+    if (!wishes)
+        return std::vector{
+            fmt::format("unknown whether the operator resets it within 30 s: {}", wishes.error().message)};
     const bool one = settings.size() == 1;
     size_t reset = 0;
     for (const std::string& line : wishes->redis_config) {

@@ -1,5 +1,6 @@
 #include "upgrade/baseline.h"
 
+#include "base/json_values.h"
 #include "base/text.h"
 #include "redis/info_fields.h"
 
@@ -47,17 +48,15 @@ Result<std::map<std::string, UpgradeState>> read_upgrade_states(const std::strin
     if (!file || !(text << file.rdbuf()))
         return fail(ErrorCode::usage, fmt::format("{} cannot be read", printable(path)), {}, save_state_hint());
     const Json json = Json::parse(text.str(), nullptr, false);
-    if (json.is_discarded() || !json.is_object() || json.value("kind", Json()) != Json("UpgradeCheck") ||
-        !json.contains("items"))
+    if (text_at(json, "kind") != "UpgradeCheck" || !json.contains("items"))
         return fail(ErrorCode::usage,
                     fmt::format("{} is not what `redisctl upgrade check --json` printed", printable(path)), {},
                     save_state_hint());
     std::map<std::string, UpgradeState> states;
     for (const Json& item : json["items"]) {
         TRY_ASSIGN(UpgradeState state, read_upgrade_state(item));
-        const Json ns = item.value("namespace", Json()), name = item.value("instance", Json());
-        states[(ns.is_string() ? ns.get<std::string>() + "/" : "") +
-               (name.is_string() ? name.get<std::string>() : "")] = std::move(state);
+        const std::string ns = text_at(item, "namespace"), name = text_at(item, "instance");
+        states[ns.empty() ? name : fmt::format("{}/{}", ns, name)] = std::move(state);
     }
     return states;
 }

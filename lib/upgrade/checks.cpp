@@ -1,6 +1,5 @@
 #include "upgrade/checks.h"
 
-#include "base/text.h"
 #include "failover/pre_checks_parts.h"
 #include "redis/rdb_version.h"
 #include "topology/home.h"
@@ -23,7 +22,7 @@ std::optional<redis::Release> release_of(const UpgradedSet& set, const std::opti
     };
     if (set.begun && known(set.previous)) return redis::Release{set.previous.server, set.previous.version};
     if (!record) return std::nullopt;
-    const auto found = std::find_if(record->sets.begin(), record->sets.end(), known);
+    const auto found = std::ranges::find_if(record->sets, known);
     if (found == record->sets.end()) return std::nullopt;
     return redis::Release{found->server, found->version};
 }

@@ -2,13 +2,14 @@
 
 #include "base/json_values.h"
 #include "base/text.h"
-#include "topology/findings.h"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <set>
+#include <utility>
 
 namespace redisctl {
 
@@ -21,58 +22,10 @@ Hint hint_for(const topology::Picture& picture, std::string_view command) {
     return picture.ns.empty() ? Hint(command) : Hint(command, "-n", picture.ns, "--instance", picture.name);
 }
 
-changes::Check findings_gate(const topology::Picture& picture) {
-    std::set<std::string> critical;
-    for (const Finding& finding : picture.findings)
-        if (finding.severity == Severity::critical) critical.insert(finding.code);
-    return {findings_check,
-            changes::verdict_if(critical.empty()),
-            "",
-            critical.empty() ? "none" : fmt::format("{}", fmt::join(critical, ", ")),
-            "no critical finding",
-            hint_for(picture, "doctor")};
-}
-
-changes::Check replicas_gate(const topology::Picture& picture) {
-    size_t replicas = 0, linked = 0;
-    for (const topology::NodePicture& node : picture.nodes) {
-        if (node.name == picture.master) continue;
-        replicas++;
-        if (node.view && node.view->role == redis::Role::replica && node.view->link_up.value_or(false) &&
-            !node.view->sync_in_progress.value_or(false))
-            linked++;
-    }
-    return {"replicas",
-            changes::verdict_if(replicas > 0 && linked == replicas),
-            "",
-            fmt::format("{} of {} linked", linked, replicas),
-            "all, and at least one",
-            hint_for(picture, "replication-info")};
-}
-
-// Ready is not caught up.
-changes::Check lag_gate(const topology::Picture& picture, int64_t max_lag_bytes) {
-    std::optional<int64_t> most = 0;
-    for (const topology::NodePicture& node : picture.nodes)
-        if (node.name != picture.master)
-            most = most && node.lag_bytes ? std::optional(std::max(*most, *node.lag_bytes)) : std::nullopt;
-    return {"lag",
-            changes::verdict_if(most && *most <= max_lag_bytes),
-            "",
-            most ? human_bytes(static_cast<uint64_t>(*most)) : "unknown",
-            fmt::format("at most {}", human_bytes(static_cast<uint64_t>(max_lag_bytes))),
-            hint_for(picture, "replica-lag")};
-}
-
-changes::Check versions_gate(const topology::Picture& picture, const UpgradeState& now) {
-    std::set<std::string> versions;
-    for (const auto& [node, version] : now.versions) versions.insert(version.empty() ? "unknown" : version);
-    return {"versions",
-            changes::verdict_if(versions.size() == 1 && !versions.contains("unknown")),
-            "",
-            fmt::format("{}", fmt::join(versions, ", ")),
-            "the same on all nodes",
-            hint_for(picture, "version")};
+// `command` shows the details.
+changes::Check upgrade_gate(const topology::Picture& picture, const char* name, bool ok, std::string value,
+                            std::string limit, std::string_view command) {
+    return {name, changes::verdict_if(ok), "", std::move(value), std::move(limit), hint_for(picture, command)};
 }
 
 std::string gate_keys_text(const KeysByDatabase& keys) {
@@ -87,61 +40,60 @@ KeysByDatabase keys_of_master(const UpgradeState& state) {
     return found == state.keys.end() ? std::nullopt : found->second;
 }
 
-changes::Check keys_gate(const topology::Picture& picture, const UpgradeState& before, const UpgradeState& now,
-                         int64_t fewer_percent) {
-    const KeysByDatabase were = keys_of_master(before), are = keys_of_master(now);
-    bool ok = were && are;
-    if (ok)
-        for (const auto& [database, count] : *were) {
-            const auto found = are->find(database);
-            const int64_t left = found == are->end() ? 0 : found->second;
-            if (left * 100 < count * (100 - fewer_percent)) ok = false;
-        }
-    return {"keys",
-            changes::verdict_if(ok),
-            "",
-            fmt::format("{} -> {}", gate_keys_text(were), gate_keys_text(are)),
-            fmt::format("no database with over {}% fewer keys", fewer_percent),
-            hint_for(picture, "dbsize")};
-}
-
 }  // namespace
 
 std::vector<changes::Check> gates_of_any_time(const topology::Picture& picture, const UpgradeState& now,
                                               int64_t max_lag_bytes) {
-    return {findings_gate(picture),
-            {"master", changes::verdict_if(!picture.master.empty()), "",
-             picture.master.empty() ? "unknown" : picture.master,
-             "known, and agreed on by nodes, Sentinels and Services", hint_for(picture, "master-info")},
-            replicas_gate(picture),
-            lag_gate(picture, max_lag_bytes),
-            versions_gate(picture, now)};
+    std::set<std::string> critical, versions;
+    for (const Finding& finding : picture.findings)
+        if (finding.severity == Severity::critical) critical.insert(finding.code);
+    for (const auto& [node, version] : now.versions) versions.insert(version.empty() ? "unknown" : version);
+    size_t replicas = 0, linked = 0;
+    std::optional<int64_t> lag = 0;  // the largest: a Ready pod need not have caught up
+    for (const topology::NodePicture& node : picture.nodes) {
+        if (node.name == picture.master) continue;
+        replicas++;
+        if (node.view && node.view->role == redis::Role::replica && node.view->link_up.value_or(false) &&
+            !node.view->sync_in_progress.value_or(false))
+            linked++;
+        lag = lag && node.lag_bytes ? std::optional(std::max(*lag, *node.lag_bytes)) : std::nullopt;
+    }
+    return {
+        upgrade_gate(picture, findings_check, critical.empty(),
+                     critical.empty() ? "none" : fmt::format("{}", fmt::join(critical, ", ")), "no critical finding",
+                     "doctor"),
+        upgrade_gate(picture, "master", !picture.master.empty(), picture.master.empty() ? "unknown" : picture.master,
+                     "known, and agreed on by nodes, Sentinels and Services", "master-info"),
+        upgrade_gate(picture, "replicas", replicas > 0 && linked == replicas,
+                     fmt::format("{} of {} linked", linked, replicas), "all, and at least one", "replication-info"),
+        upgrade_gate(picture, "lag", lag && *lag <= max_lag_bytes,
+                     lag ? human_bytes(static_cast<uint64_t>(*lag)) : "unknown",
+                     fmt::format("at most {}", human_bytes(static_cast<uint64_t>(max_lag_bytes))), "replica-lag"),
+        upgrade_gate(picture, "versions", versions.size() == 1 && !versions.contains("unknown"),
+                     fmt::format("{}", fmt::join(versions, ", ")), "the same on all nodes", "version")};
 }
 
 changes::Check backup_gate(const topology::Picture& picture, const std::string& folder,
                            const backup::CatalogEntry* newest, int64_t now_seconds, Millis max_age) {
     const auto hours = std::chrono::duration_cast<std::chrono::hours>(max_age).count();
-    changes::Check gate{"backup",
-                        changes::Verdict::block,
-                        "",
-                        "none in " + folder,
-                        fmt::format("complete, and at most {} h old", hours),
-                        hint_for(picture, "backup rdb").with("--dir", folder)};
-    if (newest == nullptr) return gate;
-    const auto made = parse_rfc3339(newest->manifest.time);
-    const bool whole = newest->bytes == newest->manifest.bytes;
-    if (!made || !whole) {
-        gate.value = fmt::format("{} is {}", newest->manifest.id, whole ? "of unknown age" : "incomplete");
-        return gate;
-    }
-    if (!newest->manifest.not_restorable.empty()) {
-        gate.value = fmt::format("{}: {}", newest->manifest.id, printable(newest->manifest.not_restorable));
-        return gate;
-    }
+    const auto gate = [&](bool ok, const std::string& value) -> changes::Check {
+        return {"backup",
+                changes::verdict_if(ok),
+                "",
+                value,
+                fmt::format("complete, and at most {} h old", hours),
+                hint_for(picture, "backup rdb").with("--dir", folder)};
+    };
+    if (newest == nullptr) return gate(false, "none in " + folder);
+    const backup::Manifest& manifest = newest->manifest;
+    const auto made = parse_rfc3339(manifest.time);
+    if (newest->bytes != manifest.bytes) return gate(false, fmt::format("{} is incomplete", manifest.id));
+    if (!made) return gate(false, fmt::format("{} is of unknown age", manifest.id));
+    if (!manifest.not_restorable.empty())
+        return gate(false, fmt::format("{}: {}", manifest.id, printable(manifest.not_restorable)));
     const int64_t age = std::max<int64_t>(0, now_seconds - *made);
-    gate.value = fmt::format("{}, {} h {} min old", newest->manifest.id, age / 3600, age % 3600 / 60);
-    gate.verdict = changes::verdict_if(Millis(std::chrono::seconds(age)) <= max_age);
-    return gate;
+    return gate(std::chrono::seconds(age) <= max_age,
+                fmt::format("{}, {} h {} min old", manifest.id, age / 3600, age % 3600 / 60));
 }
 
 std::vector<changes::Check> gates_since(const topology::Picture& picture, const UpgradeState& before,
@@ -149,23 +101,22 @@ std::vector<changes::Check> gates_since(const topology::Picture& picture, const 
     std::vector<std::string> missing;
     for (const auto& [node, version] : before.versions)
         if (!now.versions.contains(node)) missing.push_back(node);
-    const changes::Check nodes{"nodes",
-                               changes::verdict_if(missing.empty()),
-                               "",
-                               missing.empty() ? "all" : fmt::format("missing: {}", fmt::join(missing, ", ")),
-                               fmt::format("all {} nodes from before the upgrade", before.versions.size()),
-                               hint_for(picture, "pods")};
-    return {nodes, keys_gate(picture, before, now, fewer_percent)};
+    const KeysByDatabase were = keys_of_master(before), are = keys_of_master(now);
+    const bool has_keys = were && are && std::ranges::all_of(*were, [&](const auto& database) {
+                              const int64_t left = are->contains(database.first) ? are->at(database.first) : 0;
+                              return left * 100 >= database.second * (100 - fewer_percent);
+                          });
+    return {upgrade_gate(picture, "nodes", missing.empty(),
+                         missing.empty() ? "all" : fmt::format("missing: {}", fmt::join(missing, ", ")),
+                         fmt::format("all {} nodes from before the upgrade", before.versions.size()), "pods"),
+            upgrade_gate(picture, "keys", has_keys, fmt::format("{} -> {}", gate_keys_text(were), gate_keys_text(are)),
+                         fmt::format("no database with over {}% fewer keys", fewer_percent), "dbsize")};
 }
 
 Json to_json(const UpgradeState& state) {
     Json json{{"time", state.time}, {"master", text_or_null(state.master)}, {"nodes", Json::array()}};
     for (const auto& [node, version] : state.versions) {
-        Json keys(nullptr);
-        if (const auto found = state.keys.find(node); found != state.keys.end() && found->second) {
-            keys = Json::object();
-            for (const auto& [database, count] : *found->second) keys[database] = count;
-        }
+        Json keys = state.keys.contains(node) ? value_or_null(state.keys.at(node)) : Json(nullptr);
         json["nodes"].push_back({{"name", node}, {"version", text_or_null(version)}, {"keys", std::move(keys)}});
     }
     return json;

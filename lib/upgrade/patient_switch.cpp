@@ -7,15 +7,10 @@
 
 namespace redisctl {
 
-namespace {
-
-constexpr Millis sentinels_hear_in{10'000};  // they ask INFO so often
-constexpr int switch_tries = 3;
-
-}  // namespace
-
 Result<changes::Report> switch_patiently(Context& context, failover::SwitchOptions options, bool watched,
                                          changes::TaskRun& parent, changes::ChangeObserver& observer) {
+    constexpr Millis sentinels_hear_in{10'000};  // the interval of their INFO
+    constexpr int switch_tries = 3;
     using enum changes::Outcome;
     options.planned_only = true;
     changes::PartObserver of_switch(observer);

@@ -48,8 +48,7 @@ std::string missing_of(const fleet::Instance& instance, const topology::Picture&
         return fmt::format("pod {} still exists", replaced.node);
     if (!is_upgraded(sets, *pod)) return fmt::format("pod {} does not have the newest revision", replaced.node);
     if (!pod->ready) return fmt::format("pod {} is not Ready{}", replaced.node, why_not_ready(*pod));
-    const auto node = std::find_if(picture.nodes.begin(), picture.nodes.end(),
-                                   [&](const topology::NodePicture& one) { return one.name == replaced.node; });
+    const auto node = std::ranges::find(picture.nodes, replaced.node, &topology::NodePicture::name);
     if (node == picture.nodes.end()) return fmt::format("{} is not found", replaced.node);
     return missing_of_server(picture, *node, max_lag);
 }
@@ -59,7 +58,7 @@ std::string critical_findings(const topology::Picture& picture, const std::vecto
     for (const Finding& finding : picture.findings) {
         // Away from home is where a roll has to be for a while.
         if (finding.severity != Severity::critical || finding.code == "HOME_DRIFT") continue;
-        if (std::find(still_to_come.begin(), still_to_come.end(), finding.node) != still_to_come.end()) continue;
+        if (std::ranges::count(still_to_come, finding.node) > 0) continue;
         sentences.insert(fmt::format("{}: {}", finding.code, finding.message));
     }
     return fmt::format("{}", fmt::join(sentences, "; "));

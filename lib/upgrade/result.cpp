@@ -14,92 +14,62 @@ namespace {
 using Json = nlohmann::ordered_json;
 using changes::Outcome;
 
-// By node, in the last look.
-struct PodState {
-    std::string node, image, version, note;
-    bool master = false, upgraded = false, ready = false;
-};
-
-std::vector<PodState> pods_of(const RollJob& job) {
-    std::vector<PodState> pods;
-    if (!job.seen) return pods;
-    const fleet::Instance& instance = job.seen->found.inventory.instances.front();
-    const topology::Picture& picture = job.seen->pictures.front();
-    for (const topology::NodePicture& node : picture.nodes) {
-        const kube::Pod* pod = pod_of(instance, node.name);
-        PodState state{node.name, {},   node.view ? node.view->version : "", {}, node.name == picture.master,
-                       false,     false};
-        if (pod != nullptr) {
-            state.image = image_of(job.sets, *pod);
-            state.upgraded = is_upgraded(job.sets, *pod);
-            state.ready = pod->ready;
-            for (const kube::ContainerStatus& status : pod->statuses)
-                if (state.note.empty()) state.note = status.waiting_reason;
-        }
-        pods.push_back(std::move(state));
-    }
-    return pods;
-}
-
-std::string sentence_of(const PodState& pod) {
-    std::string text = fmt::format("{}{}: {}", pod.node, pod.master ? " (master)" : "",
-                                   pod.image.empty() ? "no pod" : printable(pod.image));
-    if (!pod.version.empty()) text += ", version " + printable(pod.version);
-    if (!pod.ready && !pod.image.empty())
-        text += pod.note.empty() ? std::string(", not Ready") : fmt::format(", not Ready: {}", printable(pod.note));
-    return text;
-}
-
-Json proof_json(const RollJob& job) {
-    Json json{{"nodes", Json::array()}, {"statefulSets", Json::array()}, {"gates", Json::array()}};
-    for (const PodState& pod : pods_of(job))
-        json["nodes"].push_back({{"name", pod.node},
-                                 {"image", text_or_null(pod.image)},
-                                 {"version", text_or_null(pod.version)},
-                                 {"upgraded", pod.upgraded},
-                                 {"ready", pod.ready}});
-    for (const UpgradedSet& set : job.sets)
-        json["statefulSets"].push_back({{"name", set.rollout.set.meta.name},
-                                        {"container", set.container},
-                                        {"image", set.image},
-                                        {"imageBefore", set.previous.image},
-                                        {"strategy", Json::parse(set.previous.strategy, nullptr, false)},
-                                        {"givenBack", !job.held}});
-    for (const changes::Check& gate : job.gates)
-        json["gates"].push_back(
-            {{"gate", gate.name}, {"value", gate.value}, {"limit", gate.limit}, {"ok", gate.is_ok()}});
-    json["before"] = text_or_null(job.record ? job.record->path : "");
-    return json;
-}
-
-std::vector<std::string> sentences_of(const RollJob& job, const WaysOn& ways) {
-    std::vector<std::string> sentences;
-    for (const PodState& pod : pods_of(job)) sentences.push_back(sentence_of(pod));
-    for (const changes::Check& gate : job.gates)
-        sentences.push_back(
-            fmt::format("{}: {} ({})", gate.name, gate.value, gate.is_ok() ? "ok" : "required: " + gate.limit));
-    if (job.held) {
-        for (const UpgradedSet& set : job.sets)
-            sentences.push_back(fmt::format(
-                "StatefulSet {} still has the update strategy OnDelete, so Kubernetes does not replace its pods; "
-                "both of these commands restore the previous one, {}",
-                set.rollout.set.meta.name, set.previous.strategy));
-        sentences.push_back("to continue: " + ways.on);
-        sentences.push_back("to roll back: " + ways.back);
-    }
-    if (job.record && !job.record->path.empty())
-        sentences.push_back("the previous state: " + printable(job.record->path));
-    return sentences;
+// Adds the node to the proof, and returns the same facts as a line of text.
+std::string describe_pod(const RollJob& job, const topology::NodePicture& node, Json& proof) {
+    const kube::Pod* pod = pod_of(job.seen->found.inventory.instances.front(), node.name);
+    const std::string image = pod ? image_of(job.sets, *pod) : "", version = node.view ? node.view->version : "";
+    proof["nodes"].push_back({{"name", node.name},
+                              {"image", text_or_null(image)},
+                              {"version", text_or_null(version)},
+                              {"upgraded", pod && is_upgraded(job.sets, *pod)},
+                              {"ready", pod && pod->ready}});
+    std::string text =
+        fmt::format("{}{}: {}", node.name, node.name == job.seen->pictures.front().master ? " (master)" : "",
+                    image.empty() ? "no pod" : printable(image));
+    if (!version.empty()) text += ", version " + printable(version);
+    if (image.empty() || pod->ready) return text;
+    for (const kube::ContainerStatus& status : pod->statuses)
+        if (!status.waiting_reason.empty())
+            return fmt::format("{}, not Ready: {}", text, printable(status.waiting_reason));
+    return text + ", not Ready";
 }
 
 }  // namespace
 
 void describe_roll(const RollJob& job, const WaysOn& ways, changes::OperationResult& operation) {
     if (operation.report.outcome == Outcome::refused) return;
+    Json proof{{"nodes", Json::array()}, {"statefulSets", Json::array()}, {"gates", Json::array()}};
+    std::vector<std::string> lines;
+    if (job.seen)
+        for (const topology::NodePicture& node : job.seen->pictures.front().nodes)
+            lines.push_back(describe_pod(job, node, proof));
+    for (const changes::Check& gate : job.gates) {
+        proof["gates"].push_back(
+            {{"gate", gate.name}, {"value", gate.value}, {"limit", gate.limit}, {"ok", gate.is_ok()}});
+        lines.push_back(
+            fmt::format("{}: {} ({})", gate.name, gate.value, gate.is_ok() ? "ok" : "required: " + gate.limit));
+    }
+    for (const UpgradedSet& set : job.sets) {
+        proof["statefulSets"].push_back({{"name", set.rollout.set.meta.name},
+                                         {"container", set.container},
+                                         {"image", set.image},
+                                         {"imageBefore", set.previous.image},
+                                         {"strategy", Json::parse(set.previous.strategy, nullptr, false)},
+                                         {"givenBack", !job.held}});
+        if (job.held)
+            lines.push_back(fmt::format(
+                "StatefulSet {} still has the update strategy OnDelete, so Kubernetes does not replace its pods; "
+                "both of these commands restore the previous one, {}",
+                set.rollout.set.meta.name, set.previous.strategy));
+    }
+    if (job.held) lines.insert(lines.end(), {"to continue: " + ways.on, "to roll back: " + ways.back});
+    const std::string before = job.record ? job.record->path : "";
+    proof["before"] = text_or_null(before);
+    if (!before.empty()) lines.push_back("the previous state: " + printable(before));
     // Each switch has reported its own loss.
     operation.lost_bytes.reset();
-    operation.achieved = sentences_of(job, ways);
-    operation.own_proof = proof_json(job);
+    operation.achieved = std::move(lines);
+    operation.own_proof = std::move(proof);
     if (job.held && !operation.report.errors.empty() && operation.report.errors.front().hint.empty())
         operation.report.errors.front().hint = ways.on + "\n" + ways.back;
     if (operation.report.outcome == Outcome::done && job.seen) operation.to = job.seen->pictures.front().master;

@@ -1,7 +1,6 @@
 #include "upgrade/rolling_update.h"
 
 #include "base/interrupt.h"
-#include "base/text.h"
 #include "guard/attach.h"
 #include "guard/guard.h"
 #include "kube/changes.h"
@@ -12,8 +11,6 @@
 #include "upgrade/readiness.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <functional>
@@ -232,9 +229,8 @@ class Roll {
         if (report.outcome == refused || report.outcome == rolled_back)
             return fail(switch_failed(options.from, report));
         TRY(wait_until(run, "no new master was found", [&]() -> std::string {
-            return picture().master.empty() || picture().master == options.from
-                       ? "it is unclear which node is the master"
-                       : std::string();
+            const bool has_moved = !picture().master.empty() && picture().master != options.from;
+            return has_moved ? "" : "it is unclear which node is the master";
         }));
         if (report.outcome == done || report.outcome == noop) return {};
         // An old master that needs a full resync cannot load what the newer one sends. It goes next, and then it can.

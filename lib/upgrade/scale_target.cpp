@@ -5,7 +5,6 @@
 #include "kube/managed_by.h"
 #include "session/node_container.h"
 #include "session/operators.h"
-#include "topology/system_traits.h"
 
 #include <fmt/format.h>
 

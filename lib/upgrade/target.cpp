@@ -1,6 +1,7 @@
 #include "upgrade/target.h"
 
 #include "base/interrupt.h"
+#include "kube/reads.h"
 #include "kube/request.h"
 
 #include <fmt/format.h>
@@ -34,8 +35,7 @@ Result<std::string> redis_container_of(const kube::Rollout& rollout, const std::
     std::vector<std::string> names, fit;
     for (const kube::Container& one : rollout.containers) {
         names.push_back(one.name);
-        if (std::any_of(one.ports.begin(), one.ports.end(), [&](const auto& each) { return each.port == port; }))
-            fit.push_back(one.name);
+        if (std::ranges::count(one.ports, port, &kube::ContainerPort::port) > 0) fit.push_back(one.name);
     }
     if (!wanted.empty()) {
         if (rollout.find(wanted) != nullptr) return wanted;
@@ -108,8 +108,8 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
     std::vector<UpgradedSet> sets;
     for (const auto& [name, node] : names) {
         UpgradedSet set;
-        const Deadline deadline = Deadline::after(target_round);
-        TRY_ASSIGN(set.rollout, kube::await(client, kube::read_rollout(client, instance.ns, name, deadline), deadline));
+        TRY_ASSIGN(set.rollout,
+                   kube::read_now(client, Deadline::after(target_round), kube::read_rollout, instance.ns, name));
         TRY_ASSIGN(const kube::Workload workload, kube::read_workload(client, instance.ns, {"StatefulSet", name}));
         set.owner = workload.owner_of_template;
         if (set.owner && set.owner->resource.controller) return fail(operated_by(*set.owner, keeps_image));
@@ -188,7 +188,7 @@ Result<void> hold_sets(kube::Client& client, std::vector<UpgradedSet>& sets, boo
         }
         Error error = done.error();
         if (error.reason == kube::unknown_outcome) held = true;
-        if (i > 0 && std::none_of(sets.begin(), sets.end(), [](const UpgradedSet& one) { return one.begun; })) {
+        if (i > 0 && std::ranges::none_of(sets, &UpgradedSet::begun)) {
             if (const Result<void> back = restore_sets(client, sets, i, images_before); back)
                 held = error.reason == kube::unknown_outcome;
             else

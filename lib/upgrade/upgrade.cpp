@@ -20,7 +20,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <vector>
 
@@ -57,10 +56,9 @@ class ImageChange {
         of_switch.overrides = job_.overrides;
         const auto look = [&] { return survey(context_, one, failover::access_for(of_switch)); };
         TRY(look());
-        if (const Result<void> found = find_work(facts); !found) {
-            if (found.error().code != ErrorCode::refused) return fail(found.error());
-            return change_.refuse(found.error());
-        }
+        const Result<void> found = find_work(facts);
+        if (!found && found.error().code == ErrorCode::refused) return change_.refuse(found.error());
+        TRY(found);
         if (job_.nodes.empty() && !begun_) return change_.nothing_to_do();
         TRY_ASSIGN(changes::Plan plan, plan_for(facts, of_switch));
         for (Settling settling; !change_.is_dry_run();) {
@@ -108,7 +106,7 @@ class ImageChange {
                         Hint("upgrade run", "--image", "REGISTRY/REPOSITORY:TAG"));
         const auto& ours = overridable_upgrade_checks();
         for (const std::string& name : options_.overrides)
-            (std::find(ours.begin(), ours.end(), name) != ours.end() ? own_overrides_ : job_.overrides).push_back(name);
+            (std::ranges::count(ours, name) > 0 ? own_overrides_ : job_.overrides).push_back(name);
         // A slip of the pen is not to be found out in the middle.
         std::vector<Check> none;
         return failover::apply_overrides(none, job_.overrides);
@@ -146,9 +144,8 @@ class ImageChange {
                 job_.restarted.emplace(node.name, pod->meta.uid);
                 continue;
             }
-            const bool same_template = std::all_of(job_.sets.begin(), job_.sets.end(), [](const UpgradedSet& set) {
-                return set.rollout.find(set.container)->image == set.image;
-            });
+            const bool same_template = std::ranges::all_of(
+                job_.sets, [](const UpgradedSet& set) { return set.rollout.find(set.container)->image == set.image; });
             if (!same_template || !is_upgraded(job_.sets, *pod)) job_.nodes.push_back(node.name);
         }
         // Pods that are not Ready first, then the highest ordinal, the master last.
@@ -193,7 +190,9 @@ class ImageChange {
         const bool replaces_all = restarts() && job_.nodes.size() == facts.instance.nodes.size();
         head.checks = upgrade_checks({facts, job_.sets, gates, record_, reviews, replaces_all});
         TRY(failover::apply_overrides(head.checks, own_overrides_, overridable_upgrade_checks()));
-        if (!begun_ && moves_master(facts)) TRY(look_at_switch(facts, wish, head.checks));
+        // The master is replaced last, after a switch.
+        if (!begun_ && !job_.nodes.empty() && job_.nodes.back() == facts.picture.master)
+            TRY(look_at_switch(facts, wish, head.checks));
         job_.is_new = !begun_ && options_.way == UpgradeWay::forward;
         job_.record = record_;
         // A restart compares the keys at the end too, but saves no file: it has no rollback.
@@ -246,11 +245,6 @@ class ImageChange {
         for (const Check& check : of_switch)
             if (std::ranges::count(checks, check.name, &Check::name) == 0) checks.push_back(check);
         return {};
-    }
-
-    // It goes last, behind a switch.
-    bool moves_master(const Facts& facts) const {
-        return !job_.nodes.empty() && job_.nodes.back() == facts.picture.master;
     }
 
     void add_notes(const Facts& facts, std::vector<std::string>& notes) const {
