@@ -18,12 +18,14 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// In the order of RestoreMode.
-constexpr std::array<std::string_view, 3> mode_names{"into-empty", "merge", "replace-all"};
+using ModeName = std::pair<RestoreMode, std::string_view>;
+constexpr std::array<ModeName, 3> mode_names{{{RestoreMode::into_empty, "into-empty"},
+                                              {RestoreMode::merge, "merge"},
+                                              {RestoreMode::replace_all, "replace-all"}}};
 
 RestoreMode mode_of(const std::string& name) {
-    const auto* found = std::ranges::find(mode_names, name);
-    return found == mode_names.end() ? RestoreMode::into_empty : static_cast<RestoreMode>(found - mode_names.begin());
+    const auto* found = std::ranges::find(mode_names, name, &ModeName::second);
+    return found == mode_names.end() ? RestoreMode::into_empty : found->first;
 }
 
 std::optional<int64_t> count_at(const Json& record, const char* key) {
@@ -124,7 +126,7 @@ Result<void> note_begin(changes::Journal& journal, const RestoreFile& file, cons
                          {"file", file.path},
                          {"bytes", file.bytes},
                          {"sha256", file.sha256},
-                         {"mode", mode_names.at(static_cast<size_t>(mode))},
+                         {"mode", std::ranges::find(mode_names, mode, &ModeName::first)->second},
                          {"master", master},
                          {"runId", target.run_id},
                          {"replid", target.replid},
