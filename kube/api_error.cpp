@@ -91,7 +91,7 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
     if (http_status == 422 && access.verb == "patch" && status && patch_did_not_apply(*status))
         return error(ErrorCode::conflict, fmt::format("{} has changed since it was read", what), reasons::patch_test);
     if (http_status == 429)
-        return error(ErrorCode::server, fmt::format("the API server answered 429 to {} {}", access.verb, what),
+        return error(ErrorCode::server, fmt::format("the API server returned 429 for {} {}", access.verb, what),
                      std::string(throttled),
                      "the API server or its gateway limits the rate of requests: try again later");
     if (said.find("Upgrade request required") != said.npos)
@@ -100,9 +100,9 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
                 "use --via direct if the pods are reachable from here, or run redisctl inside the cluster", "GATEWAY"};
     if (!status && http_status < 500)
         return {ErrorCode::protocol,
-                fmt::format("the server answered {} and is not a Kubernetes API server", http_status),
+                fmt::format("the server returned status {} and is not a Kubernetes API server", http_status),
                 printable(body.substr(0, 80)), "check the cluster's server in the kubeconfig", reasons::not_kubernetes};
-    return error(ErrorCode::server, fmt::format("the API server answered {} to {} {}", http_status, access.verb, what),
+    return error(ErrorCode::server, fmt::format("the API server returned {} for {} {}", http_status, access.verb, what),
                  status ? status->reason : "");
 }
 

@@ -118,7 +118,7 @@ Result<void> await_endpoints(Client& client, const std::string& ns, const std::s
     return fail(
         ErrorCode::timeout,
         fmt::format("the endpoints of Service {} did not change as expected in time", printable(service)),
-        watch.slices() ? fmt::format("they are: {}", endpoints_text(*watch.slices()))
+        watch.slices() ? fmt::format("current endpoints: {}", endpoints_text(*watch.slices()))
                        : "the API server did not report them",
         Hint::kubectl("-n", ns, "get", "endpointslices", "-l", fmt::format("kubernetes.io/service-name={}", service)));
 }

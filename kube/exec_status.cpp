@@ -18,7 +18,7 @@ Result<int> read_exec_status(std::string_view text) {
     const std::string outcome = text_at(status, "status");
     if (outcome == "Success") return 0;
     if (outcome != "Failure")
-        return fail(ErrorCode::protocol, "the API server does not say how the command ended",
+        return fail(ErrorCode::protocol, "the API server did not report the command's exit status",
                     printable(text.substr(0, 80)));
     for (const json& cause : list_at(member(status, "details"), "causes"))
         if (text_at(cause, "reason") == "ExitCode")

@@ -59,7 +59,8 @@ class Builder {
 
   private:
     bool open(json::value_t type) {
-        if (open_.size() + skipping_ >= kMaxDepth) return stop(fmt::format("it is nested over {} levels", kMaxDepth));
+        if (open_.size() + skipping_ >= kMaxDepth)
+            return stop(fmt::format("it is nested more than {} levels deep", kMaxDepth));
         if (skipping_ > 0 ||
             (!whole_ && in_object() && std::find(kUnread.begin(), kUnread.end(), key_) != kUnread.end())) {
             ++skipping_;
@@ -126,7 +127,7 @@ Result<json> build(std::string_view text, std::string_view kind, const std::func
                    bool whole) {
     auto wrong = [&](std::string cause) {
         return fail(ErrorCode::protocol,
-                    fmt::format("the API server's answer is not a valid {}", kind.empty() ? "object" : kind),
+                    fmt::format("the API server's response is not a valid {}", kind.empty() ? "object" : kind),
                     std::move(cause));
     };
     if (text.size() > kMaxBytes) return wrong(fmt::format("it is larger than {}", human_bytes(kMaxBytes)));
@@ -144,7 +145,7 @@ Result<json> build(std::string_view text, std::string_view kind, const std::func
 Result<ListHead> read_list(std::string_view text, std::string_view kind, const std::function<void(const json&)>& take) {
     TRY_ASSIGN(json root, build(text, kind, &take, false));
     if (const json& items = member(root, "items"); !items.is_null() && !items.is_array())
-        return fail(ErrorCode::protocol, fmt::format("the API server's answer is not a valid {}", kind),
+        return fail(ErrorCode::protocol, fmt::format("the API server's response is not a valid {}", kind),
                     "items is not a list");
     const json& metadata = member(root, "metadata");
     return ListHead{text_at(metadata, "continue"), text_at(metadata, "resourceVersion")};

@@ -19,9 +19,9 @@ std::string managed_by(const Meta& meta) {
 }
 
 std::string put_back_note(const std::string& object, const std::string& manager, const std::string& what) {
-    return fmt::format("{} is managed by {}, which soon reverts {}: {} first, or change the source too", object,
+    return fmt::format("{} is managed by {}, which will soon revert {}: {} first, or also change the source", object,
                        manager, what,
-                       manager.starts_with("Argo") ? "turn its automatic sync off" : "suspend it (flux suspend)");
+                       manager.starts_with("Argo") ? "disable its automatic sync" : "suspend it (flux suspend)");
 }
 
 }  // namespace redisctl::kube

@@ -67,7 +67,7 @@ std::string Owner::relation() const {
 }
 
 std::string Owner::edit() const {
-    if (resource.kind.empty()) return fmt::format("change the source from which it writes {}", owned);
+    if (resource.kind.empty()) return fmt::format("change the source manifest of {}", owned);
     const std::string group =
         is_built_in(resource) ? "" : "." + resource.api_version.substr(0, resource.api_version.find('/'));
     return Hint::kubectl("edit", lower(resource.kind) + group, resource.name, "-n", ns);
@@ -101,7 +101,8 @@ std::vector<std::string> Ownership::notes(std::string_view effect) const {
     std::vector<std::string> sentences;
     sentences.reserve(owners.size() + 1);
     for (const Owner& owner : owners) sentences.push_back(owner.note(effect));
-    if (unread) sentences.push_back(fmt::format("unknown whether a controller may {}: {}", effect, unread->message));
+    if (unread)
+        sentences.push_back(fmt::format("cannot check whether a controller will {}: {}", effect, unread->message));
     return sentences;
 }
 

@@ -82,8 +82,8 @@ void PodExec::advance() {
     if (ended()) return;
     if (!connected()) {
         if (connect_deadline_.passed())
-            finish(fail(ErrorCode::timeout, fmt::format("pod {} did not answer in time", question_.pod),
-                        fmt::format("{} did not answer the upgrade request", client_.host_header()),
+            finish(fail(ErrorCode::timeout, fmt::format("pod {} did not respond in time", question_.pod),
+                        fmt::format("{} did not respond to the WebSocket upgrade request", client_.host_header()),
                         "raise --request-timeout"));
         return;
     }
@@ -94,8 +94,8 @@ void PodExec::advance() {
     if (question_.terminal && unanswered_++ >= lost_after)
         return finish(
             fail(Error{ErrorCode::unreachable, fmt::format("the connection to pod {} was lost", question_.pod),
-                       fmt::format("{} did not answer for a minute", client_.host_header()),
-                       "the command may still run in the pod", "CONNECTION_LOST"}));
+                       fmt::format("{} did not respond for a minute", client_.host_header()),
+                       "the command may still be running in the pod", "CONNECTION_LOST"}));
     if (socket_.unsent() > 0) return;
     socket_.ping();
     pump();
@@ -114,7 +114,7 @@ void PodExec::pump() {
         if (!connected()) return finish(fail(moved.error()));
         if (!status_.empty()) return finish(read_exec_status(status_));
         Error lost = moved.error();
-        lost.hint = "the command may still run in the pod";
+        lost.hint = "the command may still be running in the pod";
         if (lost.code == ErrorCode::unreachable) lost.reason = "CONNECTION_LOST";
         return finish(fail(std::move(lost)));
     }

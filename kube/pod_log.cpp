@@ -81,7 +81,7 @@ void PodLog::advance() {
     if (transfer_->finished()) return on_end();
     if (stalled_at_.passed())
         finish(Error{ErrorCode::timeout,
-                     fmt::format("the log of pod {} stopped", question_.pod),
+                     fmt::format("the log stream of pod {} stalled", question_.pod),
                      fmt::format("{} sent no more data", client_.host_header()),
                      "raise --request-timeout",
                      {}});

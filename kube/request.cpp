@@ -133,22 +133,23 @@ Error Request::too_late(std::string_view flag) const {
     const Access& access = question_.access;
     const auto waited = std::chrono::duration<double>(SteadyClock::now() - began_).count();
     const std::string server = client_.host_header();
-    return {ErrorCode::timeout,
-            fmt::format("no answer from the API server to {} {} within {:.0f} s", access.verb, access.resource, waited),
-            transfer_ && !transfer_->sent() ? fmt::format("there is no connection to {}", server)
-                                            : fmt::format("{} did not answer", server),
-            fmt::format("to wait longer: {} 1m; also check the cluster's server in the kubeconfig", flag),
-            {}};
+    return {
+        ErrorCode::timeout,
+        fmt::format("no response from the API server to {} {} within {:.0f} s", access.verb, access.resource, waited),
+        transfer_ && !transfer_->sent() ? fmt::format("there is no connection to {}", server)
+                                        : fmt::format("{} did not respond", server),
+        fmt::format("to wait longer: {} 1m; also check the cluster's server in the kubeconfig", flag),
+        {}};
 }
 
 Error Request::unless_done(Error error) const {
     if (question_.only_reads || !transfer_ || !transfer_->body_begun()) return error;
     const Access& access = question_.access;
     return {error.code,
-            fmt::format("unknown whether the API server applied: {} {}{}{}", access.verb, access.resource,
+            fmt::format("the API server may or may not have applied: {} {}{}{}", access.verb, access.resource,
                         access.name.empty() ? "" : " ", access.name),
             error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause),
-            "check before you try again", std::string(unknown_outcome)};
+            "check the object before you try again", std::string(unknown_outcome)};
 }
 
 void Request::advance() {

@@ -31,7 +31,7 @@ Result<PreviousSet> read_note(const std::string& set, const std::string& note) {
     } catch (const std::exception& error) {
         return fail(ErrorCode::protocol,
                     fmt::format("cannot read the annotation redisctl.io/upgrade of StatefulSet {}", set), error.what(),
-                    "restore its updateStrategy by hand, and remove the annotation");
+                    "restore its updateStrategy manually, and remove the annotation");
     }
 }
 

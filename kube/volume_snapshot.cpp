@@ -60,7 +60,7 @@ Error snapshot_api_error(Error error) {
     // The second are a proxy's words for the first.
     if (error.reason != reasons::not_kubernetes && error.cause != "the server could not find the requested resource")
         return error;
-    return {ErrorCode::refused, "this cluster has no VolumeSnapshots",
+    return {ErrorCode::refused, "this cluster does not support VolumeSnapshots",
             "its API has no group snapshot.storage.k8s.io: the custom resources and the snapshot controller of "
             "kubernetes-csi/external-snapshotter are not installed",
             "to back up without them: " + Hint("backup rdb"), "NO_SNAPSHOT_API"};

@@ -137,7 +137,7 @@ Result<ChildResult> run_child(const Child& child, size_t max_bytes, Deadline dea
         // Before the child's end: Ctrl-C reaches it too, and it may be gone already.
         if (readable(interrupt_fd)) return fail(ErrorCode::interrupted, fmt::format("{} was interrupted", name));
         if (ended) return ChildResult{running.exit_code(), Secret(std::move(text))};
-        if (deadline.passed()) return fail(ErrorCode::timeout, fmt::format("{} did not end in time", name));
+        if (deadline.passed()) return fail(ErrorCode::timeout, fmt::format("{} timed out", name));
 
         // No descriptor tells of the child's end everywhere, so it is looked at now and then; its closing of stdout
         // usually comes first.

@@ -80,7 +80,7 @@ Result<const Entry*> pick(const Entries<Entry>& entries, const std::string& name
     std::vector<std::string> there = names(entries);
     const auto near = nearest(name, there);
     return fail(ErrorCode::usage, fmt::format("{} does not exist", subject),
-                there.empty() ? "the kubeconfig has none" : "there are: " + joined(there),
+                there.empty() ? "the kubeconfig has none" : "available: " + joined(there),
                 near ? fmt::format("did you mean {}{}?", flag, printable(*near)) : "");
 }
 
@@ -95,7 +95,7 @@ Result<void> resolve_namespace(const ConfigFlags& flags, const std::string& othe
     out.ns = !flags.ns.empty() ? flags.ns : !otherwise.empty() ? otherwise : "default";
     if (is_namespace(out.ns)) return {};
     return fail(ErrorCode::usage, fmt::format("invalid namespace '{}'", printable(out.ns)),
-                "a namespace has only lower-case letters, digits and '-', at most 63");
+                "a namespace consists of at most 63 lower-case letters, digits and '-'");
 }
 
 // client-go clientcmd/client_config.go inClusterClientConfig.Possible.
@@ -151,10 +151,11 @@ Result<ClusterConfig> no_kubeconfig(const ConfigFlags& flags, const ConfigSource
         return in_cluster_config(flags, sources);
     if (!flags.kubeconfig.empty())
         return fail(ErrorCode::usage, fmt::format("kubeconfig {} is empty", printable(flags.kubeconfig)));
-    return fail(Error{ErrorCode::usage, "no kubeconfig was found",
-                      tried.empty() ? "neither KUBECONFIG nor HOME is set" : "looked at: " + joined(tried),
-                      "pass --kubeconfig FILE or set KUBECONFIG; without Kubernetes, name the nodes: --host HOST:PORT",
-                      reasons::no_kubeconfig});
+    return fail(
+        Error{ErrorCode::usage, "no kubeconfig was found",
+              tried.empty() ? "neither KUBECONFIG nor HOME is set" : "searched: " + joined(tried),
+              "pass --kubeconfig FILE or set KUBECONFIG; without Kubernetes, specify the nodes: --host HOST:PORT",
+              reasons::no_kubeconfig});
 }
 
 }  // namespace
@@ -177,7 +178,7 @@ Result<ClusterConfig> load_config(const ConfigFlags& flags, const ConfigSources&
         if (flags.kubeconfig.empty() && in_a_pod(sources)) return in_cluster_config(flags, sources);
         return fail(
             ErrorCode::usage, "no current context is set",
-            config.contexts.empty() ? "the kubeconfig has none" : "there are: " + joined(names(config.contexts)),
+            config.contexts.empty() ? "the kubeconfig has none" : "available: " + joined(names(config.contexts)),
             "pass --context NAME, or run " + Hint::kubectl("config use-context", "NAME"));
     }
 

@@ -29,7 +29,7 @@ tl::unexpected<Error> plugin_failure(const Error& error, const ExecPlugin& plugi
     if (error.reason == reasons::missing)
         return fail(code, fmt::format("credential plugin {} was not found", name), error.cause, install);
     if (error.code == ErrorCode::timeout)
-        return fail(code, fmt::format("credential plugin {} did not end in time", name), "it was stopped",
+        return fail(code, fmt::format("credential plugin {} timed out", name), "it was stopped",
                     "to see its messages, run: " + Hint::kubectl("get pods"));
     if (error.code == ErrorCode::protocol)
         return fail(code, fmt::format("credential plugin {} did not return an ExecCredential", name), error.message);
@@ -64,7 +64,7 @@ Result<ExecCredential> parse_exec_credential(std::string_view text, std::string_
     };
     json answer = json::parse(text, nullptr, false);
     if (!answer.is_object()) answer = json::parse(json_of_yaml(text).value_or(""), nullptr, false);
-    if (!answer.is_object()) return wrong("its output is not an object in JSON or YAML");
+    if (!answer.is_object()) return wrong("its output is not a JSON or YAML object");
     if (std::string kind = text_at(answer, "kind"); kind != "ExecCredential")
         return wrong(fmt::format("the kind is '{}'", printable(kind)));
     if (std::string version = text_at(answer, "apiVersion"); version != api_version)
@@ -78,7 +78,7 @@ Result<ExecCredential> parse_exec_credential(std::string_view text, std::string_
     credential.client_cert_pem = text_at(status, "clientCertificateData");
     credential.client_key_pem = Secret(text_at(status, "clientKeyData"));
     if (credential.client_cert_pem.empty() != credential.client_key_pem.empty())
-        return wrong("it has only one of client certificate and key");
+        return wrong("it has a client certificate or a key, but not both");
     if (credential.token.empty() && credential.client_cert_pem.empty())
         return wrong("it has neither a token nor a client certificate");
     credential.expires_at = parse_rfc3339(text_at(status, "expirationTimestamp"));
@@ -100,7 +100,7 @@ Result<ExecCredential> run_exec_plugin(const ClusterConfig& config, Deadline dea
     if (!ran) return plugin_failure(ran.error(), plugin);
     if (ran->exit_code != 0)
         return fail(ErrorCode::unauthenticated, fmt::format("credential plugin {} failed", printable(plugin.command)),
-                    fmt::format("exit code {}", ran->exit_code), "sign in again, as the message of the plugin says");
+                    fmt::format("exit code {}", ran->exit_code), "log in again, following the plugin's instructions");
     return parse_exec_credential(ran->out.reveal(), plugin.api_version, plugin.command);
 }
 

@@ -82,7 +82,7 @@ class Reader {
     std::string text(const YAML::Node& node, std::string_view name) {
         if (!usable(node)) return {};
         if (!node.IsScalar()) {
-            wrong(node, name, "is not a text");
+            wrong(node, name, "is not a string");
             return {};
         }
         std::string value = runs_.restore(node.Scalar());
@@ -248,7 +248,7 @@ class Reader {
     }
 
     void wrong(const YAML::Node& node, std::string_view name, std::string_view what) {
-        refuse("has a wrong field", fmt::format("line {}: {} {}", node.Mark().line + 1, name, what));
+        refuse("has an invalid field", fmt::format("line {}: {} {}", node.Mark().line + 1, name, what));
     }
 
     void refuse(std::string_view what, std::string cause, std::string hint = {}) {

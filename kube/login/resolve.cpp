@@ -112,8 +112,8 @@ Result<Secret> auth_provider_token(const UserEntry& entry, const std::string& ow
             ? "install kubelogin, then run kubelogin convert-kubeconfig"
             : "use an exec plugin: kubelogin for OpenID and Azure, gke-gcloud-auth-plugin for Google";
     return fail(ErrorCode::usage,
-                fmt::format("{} signs in with auth-provider '{}'", owner, printable(entry.auth_provider)),
-                "Kubernetes 1.26 replaced it by exec plugins", hint);
+                fmt::format("{} authenticates with auth-provider '{}'", owner, printable(entry.auth_provider)),
+                "Kubernetes 1.26 replaced it with exec plugins", hint);
 }
 
 }  // namespace

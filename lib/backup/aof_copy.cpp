@@ -23,7 +23,7 @@ class AofCopy final : private redis::CommandVisitor {
     Result<std::optional<int64_t>> run() {
         for (const std::string& path : set_.paths()) {
             if (!stream_.between_commands() || in_transaction_)
-                return fail(damaged_aof(set_, "the file before " + printable(path) + " is cut off"));
+                return fail(damaged_aof(set_, "the file before " + printable(path) + " is truncated"));
             const Result<void> copied = copy(path);
             if (stopped_at_ && copied) break;
             if (!copied && copied.error().code == ErrorCode::protocol)
@@ -68,7 +68,7 @@ class AofCopy final : private redis::CommandVisitor {
                    }));
         for (const Part& part : set_.manifest ? set_.manifest->files() : std::vector<Part>{})
             if (path.ends_with(part.file) && file.stored != storage::Digest{part.bytes, part.sha256})
-                return fail(damaged_aof(set_, fmt::format("{} differs from its manifest", printable(part.file))));
+                return fail(damaged_aof(set_, fmt::format("{} does not match its manifest", printable(part.file))));
         if (file.undecoded && file.undecoded->reason == reasons::damaged)
             return fail(damaged_aof(set_, file.undecoded->message + ": " + file.undecoded->cause));
         if (file.undecoded) return fail(*file.undecoded);
@@ -134,7 +134,7 @@ Result<std::optional<int64_t>> copy_for_server(const AofSet& set, const std::str
     TRY_ASSIGN(const std::optional<int64_t> stopped_at, copy.run());
     std::error_code error;
     if (stopped_at) std::filesystem::resize_file(storage::join(folder, name), copy.complete_bytes(), error);
-    if (error) return fail(ErrorCode::io, "the copy of the AOF could not be shortened", error.message());
+    if (error) return fail(ErrorCode::io, "cannot truncate the copy of the AOF", error.message());
     return stopped_at;
 }
 

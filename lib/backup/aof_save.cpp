@@ -122,7 +122,7 @@ class AofSaving {
         if (view.replid != manifest_.replid || !view.master_offset)
             return fail(Error{ErrorCode::conflict,
                               fmt::format("{} does not continue the replication history of this backup", node.name),
-                              "another node became the master, or it has other data", "run the command again",
+                              "another node became the master, or the data was replaced", "run the command again",
                               "OTHER_HISTORY"});
         return *view.master_offset;
     }
@@ -132,7 +132,7 @@ class AofSaving {
         const std::string now = what_became_of(context_, error, source_);
         if (!now.empty()) error.cause += (error.cause.empty() ? "" : "; ") + now;
         error = with_buffer_limit(std::move(error));
-        error.message = fmt::format("the AOF of {} ends early: {}", source_.node->name, error.message);
+        error.message = fmt::format("the AOF backup of {} ended early: {}", source_.node->name, error.message);
         error.cause +=
             fmt::format("{}the AOF is complete up to offset {}", error.cause.empty() ? "" : "; ", incr.offset());
         if (error.reason.empty()) error.reason = "AOF_ENDS_EARLY";

@@ -46,10 +46,10 @@ Result<void> read_list(const std::string& text, AofSet& set) {
         const std::string_view file = pairs["file"], type = pairs["type"];
         if (file.empty() || file.front() == '"' || file.find('/') != std::string_view::npos || type.size() != 1)
             return no_set(set.path,
-                          fmt::format("its manifest has an unknown line: {}", printable(line.substr(0, 200))));
+                          fmt::format("its manifest has an invalid line: {}", printable(line.substr(0, 200))));
         if (type != "h") set.files.emplace_back(file);
     }
-    return set.files.empty() ? no_set(set.path, "its manifest names no file") : Result<void>{};
+    return set.files.empty() ? no_set(set.path, "its manifest lists no files") : Result<void>{};
 }
 
 Result<void> measure(AofSet& set) {
@@ -75,10 +75,10 @@ Result<AofSet> set_of_folder(std::string folder) {
     }
     if (lists.empty())
         return no_set(set.path, "it has no manifest (appendonly.aof.manifest)",
-                      "name the folder of the AOF, or the single AOF file of a server before 7.0");
+                      "specify the AOF directory, or the single AOF file of a server older than 7.0");
     if (lists.size() > 1)
         return no_set(set.path, fmt::format("it has {} manifests", lists.size()),
-                      "copy the files of one AOF into a folder of its own");
+                      "copy the files of one AOF into a separate directory");
     TRY_ASSIGN(const std::string text, set.source.store->read_text(lists.front(), longest_list));
     TRY(read_list(text, set));
     TRY(measure(set));
@@ -100,7 +100,7 @@ Result<AofSet> set_of_file(const std::string& path) {
     const std::initializer_list<std::string_view> magics{
         "REDIS", "VALKEY", "*", "#", storage::zstd_magic, storage::gzip_magic, storage::sealed_magic};
     if (std::ranges::any_of(magics, [&](std::string_view magic) { return head.starts_with(magic); })) return set;
-    return no_set(path, set.bytes == 0 ? "it is empty" : "it begins neither with an RDB nor with a command");
+    return no_set(path, set.bytes == 0 ? "it is empty" : "it does not start with an RDB or a command");
 }
 
 AofSet set_of_backup(const Named& named) {
@@ -118,8 +118,8 @@ AofSet set_of_backup(const Named& named) {
 Result<AofSet> set_of(const Named& named) {
     if (named.manifest && named.manifest->aof) return set_of_backup(named);
     if (named.manifest)
-        return fail(Error{ErrorCode::refused, fmt::format("the backup {} holds no AOF", printable(named.manifest->id)),
-                          fmt::format("it holds {}", named.manifest->contents()), Hint("restore rdb", named.path),
+        return fail(Error{ErrorCode::refused, fmt::format("backup {} contains no AOF", printable(named.manifest->id)),
+                          fmt::format("it contains {}", named.manifest->contents()), Hint("restore rdb", named.path),
                           "NO_AOF"});
     AofSet single;
     single.path = named.path;
@@ -147,7 +147,7 @@ std::string AofSet::above() const {
 Error damaged_aof(const AofSet& set, const std::string& cause) {
     return {ErrorCode::refused, fmt::format("{} cannot be restored", printable(set.path)), cause,
             set.manifest ? Hint("backup verify", set.path).text()
-                         : "to see where it is damaged, and to cut a copy there: redis-check-aof --fix",
+                         : "to find the damage and truncate a copy at that point: redis-check-aof --fix",
             "NOT_WHOLE"};
 }
 

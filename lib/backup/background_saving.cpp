@@ -40,8 +40,7 @@ std::string_view name_of(SavingState state) {
 }
 
 bool Saving::under_way() const {
-    return !error &&
-           (state == SavingState::started || state == SavingState::scheduled || state == SavingState::joined);
+    return !error && (state == SavingState::started || state == SavingState::scheduled || state == SavingState::joined);
 }
 
 std::vector<redis::Request> requests_to_begin(const SavingKind& kind) {
@@ -94,9 +93,10 @@ void look_at(const SavingKind& kind, Saving& saving, const Result<std::vector<re
     saving.bytes = redis::count_of(*info, kind.bytes);
     saving.state = good ? SavingState::done : SavingState::failed;
     if (good) return;
-    saving.error = Error{ErrorCode::server, fmt::format("{} failed", kind.what),
-                         fmt::format("the server reports {}: {}", kind.status, redis::text_of(*info, kind.status)),
-                         "see its log for the reason (disk, or memory to fork): " + Hint("logs"), "SAVE_FAILED"};
+    saving.error =
+        Error{ErrorCode::server, fmt::format("{} failed", kind.what),
+              fmt::format("the server reports {}: {}", kind.status, redis::text_of(*info, kind.status)),
+              "check its log for the cause (the disk, or too little memory to fork): " + Hint("logs"), "SAVE_FAILED"};
 }
 
 }  // namespace redisctl

@@ -85,8 +85,9 @@ class Adding {
         }
         if (auto listed = kube::await(client_, *budgets, deadline_)) {
             for (const kube::DisruptionBudget& budget : *listed)
-                if (std::ranges::any_of(instance_.pods,
-                                        [&](const kube::Pod* pod) { return budget.selector.selects(pod->meta.labels); }))
+                if (std::ranges::any_of(instance_.pods, [&](const kube::Pod* pod) {
+                        return budget.selector.selects(pod->meta.labels);
+                    }))
                     want(kube::resource::disruption_budgets, budget.meta.name);
         } else {
             TRY(miss(kube::resource::disruption_budgets, "", listed.error()));
@@ -184,7 +185,8 @@ class Adding {
 
     Result<void> take(const Wanted& one) {
         if (!one.request->done())
-            return miss(*one.resource, one.name, {ErrorCode::timeout, "the API server did not answer in time", {}, {}, {}});
+            return miss(*one.resource, one.name,
+                        {ErrorCode::timeout, "the API server did not respond in time", {}, {}, {}});
         const Result<void>& answered = one.request->result();
         if (!answered && answered.error().code == ErrorCode::not_found) return {};
         Result<json> object = answered ? kube::reappliable(one.request->body()) : fail(answered.error());

@@ -18,7 +18,7 @@ Result<void> read_part(const Named& backup, const Part& part, const storage::Con
     TRY_ASSIGN(storage::FileRead file, storage::read_file(*backup.store, path, *backup.passphrase, consume));
     if (file.stored != storage::Digest{part.bytes, part.sha256})
         return fail(Error{ErrorCode::io, fmt::format("{} is damaged", printable(part.file)),
-                          "its content differs from its manifest", Hint("backup verify"), reasons::damaged});
+                          "its content does not match the manifest", Hint("backup verify"), reasons::damaged});
     if (!file.undecoded) return {};
     // The digest is right, so damage is ruled out.
     if (file.undecoded->reason == reasons::wrong_passphrase) {

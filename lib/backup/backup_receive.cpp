@@ -24,7 +24,7 @@ Result<redis::NodeView> ask_node_view(Context& context, const fleet::Node& node)
 void note_of_source(Context& context, const fleet::Instance& instance, const BackupSource& source) {
     if (source.picture->view->role != Role::master) return;
     context.messages().note(fmt::format("{}: backing up from the master {} ({}), which needs extra memory for the fork",
-                                      instance.full_name(), source.node->name, source.why));
+                                        instance.full_name(), source.node->name, source.why));
 }
 
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {
@@ -44,11 +44,11 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
     const topology::NodePicture& picture = *source.picture;
     const TimePoint begin = SteadyClock::now();
     manifest.time = rfc3339_now();
-    context.messages().progress(fmt::format("{}: saving a copy", printable(source.node->name)));
+    context.messages().progress(fmt::format("{}: creating the RDB", printable(source.node->name)));
     TRY_ASSIGN(const fleet::SnapshotStart start, snapshot.begin(what));
     if (start.view.role != picture.view->role)
         return fail(Error{ErrorCode::conflict,
-                          fmt::format("{} is a {} now", source.node->name, redis::role_name(start.view.role)),
+                          fmt::format("{} is now a {}", source.node->name, redis::role_name(start.view.role)),
                           fmt::format("it was a {} when it was chosen", redis::role_name(picture.view->role)),
                           "run the command again", "ROLE_CHANGED"});
     manifest.node = source.node->name;
@@ -93,14 +93,15 @@ std::string what_became_of(Context& context, const Error& error, const BackupSou
     if (!broke || interrupt::count() > 0) return {};
     const Result<redis::NodeView> view = ask_node_view(context, *source.node);
     const redis::NodeView& before = *source.picture->view;
-    if (!view) return "it does not answer any more";
+    if (!view) return "it no longer responds";
     if (view->run_id != before.run_id) return "it was restarted or replaced";
     if (view->role != before.role)
-        return fmt::format("it was a {} and is a {} now", redis::role_name(before.role), redis::role_name(view->role));
+        return fmt::format("its role changed from {} to {}", redis::role_name(before.role),
+                           redis::role_name(view->role));
     if (view->master_host != before.master_host || view->master_port != before.master_port)
-        return "it follows another master now";
-    if (view->sync_in_progress == true) return "it is copying all data from its master";
-    return "it answers, and its role has not changed: check its log";
+        return "it now replicates from another master";
+    if (view->sync_in_progress == true) return "it is doing a full resync from its master";
+    return "it responds, and its role has not changed: check its log";
 }
 
 Error explained(Context& context, Error error, const BackupSource& source) {

@@ -24,7 +24,7 @@ std::string head_of(const Picture& picture, std::string_view of, const backup::M
         fmt::format("# {}, {} {}, at {}: {}, by redisctl\n", printable(picture.name), printable(picture.view->server),
                     printable(picture.view->version), manifest.time, of);
     if (passwords == redis::Passwords::left_out)
-        head += fmt::format("# Passwords are left out: fill in the lines with {} before you use this file.\n",
+        head += fmt::format("# Passwords are omitted: fill in the lines marked {} before you use this file.\n",
                             redis::hidden);
     return head;
 }
@@ -60,8 +60,8 @@ class AddingSettings {
         if (settings->without_own) into_.miss(sentinel_kind, picture.name + " settings", *settings->without_own);
         if (settings->without_users) into_.miss(sentinel_kind, picture.name + " users", *settings->without_users);
         const std::vector<std::string> untold = redis::not_told(*settings);
-        std::string text = head_of(picture, "SENTINEL CONFIG GET *, SENTINEL MASTERS and ACL LIST", into_.manifest(),
-                                   passwords_);
+        std::string text =
+            head_of(picture, "SENTINEL CONFIG GET *, SENTINEL MASTERS and ACL LIST", into_.manifest(), passwords_);
         text += fmt::format("# Sentinels do not report these settings, so they are missing here: {}.\n",
                             fmt::join(untold, ", "));
         text += redis::sentinel_file(*settings, passwords_);
@@ -77,7 +77,7 @@ class AddingSettings {
 
     Result<void> result() const {
         if (done_ > 0) return {};
-        return first_ ? fail(*first_) : fail(ErrorCode::not_found, "none of the named nodes exists");
+        return first_ ? fail(*first_) : fail(ErrorCode::not_found, "none of the specified nodes exists");
     }
 
   private:
@@ -96,7 +96,7 @@ Result<void> ask_for(const std::vector<Picture>& pictures, const std::vector<fle
         if (!wanted.has(picture.name)) continue;
         if (!picture.view) {
             TRY(adding.miss(kind, picture.name,
-                            picture.error.value_or(Error{ErrorCode::unreachable, "it did not answer", "", "", ""})));
+                            picture.error.value_or(Error{ErrorCode::unreachable, "it did not respond", "", "", ""})));
             continue;
         }
         for (const fleet::Node& node : nodes)

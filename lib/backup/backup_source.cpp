@@ -17,9 +17,9 @@ using topology::NodePicture;
 
 std::string why_this(const NodePicture& node, size_t replicas, size_t passed_over) {
     if (node.view->role == Role::master) return passed_over > 0 ? "no replica is usable" : "there is no replica";
-    const std::string lag = node.lag_bytes ? fmt::format("{} bytes behind", *node.lag_bytes) : "with an unknown lag";
-    return replicas == 1 ? "the only usable replica, " + lag
-                         : fmt::format("the most recent of {} replicas, {}", replicas, lag);
+    const std::string lag = node.lag_bytes ? fmt::format("{} bytes behind", *node.lag_bytes) : "lag unknown";
+    return replicas == 1 ? fmt::format("the only usable replica, {}", lag)
+                         : fmt::format("the most up-to-date of {} replicas, {}", replicas, lag);
 }
 
 }  // namespace
@@ -47,9 +47,9 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
     }
     if (const bool cluster = picture.traits().is_cluster(); !named && (masters.size() > 1 || cluster))
         return fail(Error{ErrorCode::refused,
-                          fmt::format("it is unclear which data of {} to back up", picture.full_name()),
-                          cluster ? "it is a Redis Cluster, and each master has a part of the data"
-                                  : fmt::format("{} masters have their own data", masters.size()),
+                          fmt::format("cannot determine which node of {} to back up", picture.full_name()),
+                          cluster ? "it is a Redis Cluster, and each master holds only part of the data"
+                                  : fmt::format("there are {} masters, each with its own data", masters.size()),
                           Hint::again("--node", masters.empty() ? "NAME" : masters.front()->name), "NO_MASTER"});
     std::erase_if(masters, [&](const NodePicture* node) { return !wanted.has(node->name); });
 
@@ -70,7 +70,7 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
                      "NO_SOURCE"});
     const auto node = std::ranges::find(instance.nodes, chosen->name, &fleet::Node::name);
     if (node == instance.nodes.end())
-        return fail(ErrorCode::internal, fmt::format("{} is missing in the inventory", chosen->name));
+        return fail(ErrorCode::internal, fmt::format("{} is missing from the inventory", chosen->name));
     return BackupSource{&*node, chosen, named ? "as requested" : why};
 }
 

@@ -17,7 +17,7 @@ Result<BackupWriter> BackupWriter::begin(std::shared_ptr<storage::Storage> store
     const Result<void> existing = backup.store_->read(backup.manifest_path(), [](auto) { return Result<void>{}; });
     if (existing)
         return fail(ErrorCode::conflict, fmt::format("{} already exists", printable(backup.manifest_path())),
-                    "a backup never replaces another one", "use another folder: --dir FOLDER");
+                    "existing backups are never overwritten", "use another directory: --dir DIR");
     // Writing may work where reading does not.
     const ErrorCode code = existing.error().code;
     if (code != ErrorCode::not_found && code != ErrorCode::forbidden && code != ErrorCode::io)

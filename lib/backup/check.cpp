@@ -27,14 +27,14 @@ std::string key_counts_text(const std::map<uint64_t, redis::RdbDatabase>& databa
 // Compares a value of the file with that of its manifest.
 Check manifest_check(const char* name, bool same, const std::string& found, const std::string& expected) {
     return {name, changes::verdict_if(same), "",
-            same ? found : fmt::format("{}, but the manifest says {}", found, expected)};
+            same ? found : fmt::format("{}, but the manifest has {}", found, expected)};
 }
 
 Check keys_check(const redis::RdbFacts& facts, const std::optional<Manifest>& manifest) {
     if (!facts.not_counted.empty()) return {"keys", changes::Verdict::unknown, "", "not counted: " + facts.not_counted};
     const std::string now = key_counts_text(facts.databases);
     if (!manifest) return {"keys", changes::Verdict::unknown, "", now + "; there is no manifest to compare with"};
-    if (!manifest->keys) return {"keys", changes::Verdict::unknown, "", now + "; the manifest has no count"};
+    if (!manifest->keys) return {"keys", changes::Verdict::unknown, "", now + "; the manifest has no key count"};
     return manifest_check("keys", *manifest->keys == facts.databases, now, key_counts_text(*manifest->keys));
 }
 
@@ -98,7 +98,7 @@ Result<void> check_part(const Named& backup, const Part& part, std::vector<Check
     TRY(passphrase_error(*file, !is_same));
     checks.push_back({"part", changes::verdict_if(is_same), "",
                       is_same ? fmt::format("{}: {} bytes{}", what, stored.bytes, part.encrypted ? ", encrypted" : "")
-                              : fmt::format("{}: {} bytes with sha256 {}, but the manifest says {} bytes, {}", what,
+                              : fmt::format("{}: {} bytes with sha256 {}, but the manifest has {} bytes, {}", what,
                                             stored.bytes, stored.sha256, part.bytes, part.sha256)});
     if (has_commands && !file->undecoded) checks.push_back(commands.check(*backup.manifest));
     return {};
@@ -108,7 +108,7 @@ Result<void> check_part(const Named& backup, const Part& part, std::vector<Check
 
 std::string why_not_restorable(const redis::RdbFacts& facts) {
     if (facts.has_restore_record)
-        return "it has only a part of the data, because a restore of the instance was running or had been interrupted";
+        return "it contains only part of the data, because a restore of the instance was running or interrupted";
     if (facts.not_counted.empty()) return {};
     return fmt::format("redisctl cannot parse it ({}), so a restore needs a local server that can", facts.not_counted);
 }
@@ -121,7 +121,7 @@ Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const
     Checked checked;
     if (!backup.manifest_error.empty()) {
         checked.checks.push_back({"manifest", changes::Verdict::block, "", backup.manifest_error, "",
-                                  "to use its RDB nevertheless, copy that into another folder"});
+                                  "to use its RDB anyway, copy the file to another directory"});
         return checked;
     }
     const std::optional<Manifest>& manifest = backup.manifest;
@@ -150,7 +150,7 @@ Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const
     if (file.undecoded && file.undecoded->reason == storage::no_passphrase) {
         if (!manifest) return fail(*file.undecoded);
         checks.push_back(
-            {"rdb", changes::Verdict::unknown, "", "it is encrypted; --passphrase-file checks its content"});
+            {"rdb", changes::Verdict::unknown, "", "it is encrypted; use --passphrase-file to check its content"});
         if (!manifest->not_restorable.empty())
             checks.push_back({restorable_check, changes::Verdict::block, "", manifest->not_restorable});
         return checked;
@@ -166,9 +166,9 @@ Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const
     const redis::RdbFacts& facts = checked.facts.emplace(std::move(*parsed));
     checks.push_back({"rdb", changes::Verdict::ok, "", fmt::format("format {}, complete", facts.version)});
     if (facts.checksum == redis::RdbChecksum::good)
-        checks.push_back({"checksum", changes::Verdict::ok, "", "its own checksum matches"});
+        checks.push_back({"checksum", changes::Verdict::ok, "", "the RDB checksum matches"});
     else
-        checks.push_back({"checksum", changes::Verdict::unknown, "", "it has none (rdbchecksum no)"});
+        checks.push_back({"checksum", changes::Verdict::unknown, "", "the RDB has no checksum (rdbchecksum no)"});
     checks.push_back(keys_check(facts, manifest));
     if (const std::string why = why_not_restorable(facts); !why.empty())
         checks.push_back({restorable_check, changes::Verdict::block, "", why});

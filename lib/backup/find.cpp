@@ -128,7 +128,8 @@ std::string Named::folder() const {
 Result<std::vector<Named>> find_backups(Context& context, const std::string& what, const Search& search) {
     if (what == storage::standard_stream && (context.globals().redis.from_stdin || ::isatty(STDIN_FILENO) == 1))
         return fail(ErrorCode::usage, "the backup cannot be read from stdin",
-                    "stdin is a terminal, or --password-stdin reads it", "pipe only the backup into the command");
+                    "stdin is a terminal, or is already used by --password-stdin",
+                    "pipe only the backup into the command");
     if (is_stream(what)) return BackupFinder({storage::local_storage(), {}, {}, {}, {}}, search).by_path(what, {});
     std::error_code unknown;
     if (what.find('/') != std::string::npos || (what != latest_word && std::filesystem::exists(what, unknown))) {

@@ -34,9 +34,9 @@ Result<void> look_at_claim(Context& context, const std::string& snapshot_class, 
     if (!volume && volume.error().code == ErrorCode::interrupted) return fail(volume.error());
     if (volume && volume->csi_driver.empty())
         return fail(Error{ErrorCode::refused, fmt::format("the volume of {} has no CSI driver", plan.volume.claim),
-                          fmt::format("PersistentVolume {} is of type {}, which has no snapshots", plan.claim.volume,
-                                      volume->type.empty() ? "unknown" : volume->type),
-                          "a backup without a volume: " + Hint("backup rdb"), "NOT_CSI"});
+                          fmt::format("PersistentVolume {} is of type {}, which does not support snapshots",
+                                      plan.claim.volume, volume->type.empty() ? "unknown" : volume->type),
+                          "to back up without a snapshot: " + Hint("backup rdb"), "NOT_CSI"});
     // Where volumes may not be read the claim says by whom its volume was made.
     plan.driver = volume ? volume->csi_driver : plan.claim.provisioner;
     if (plan.driver.empty() && snapshot_class.empty()) {
@@ -62,7 +62,7 @@ Result<void> choose(Context& context, const std::string& snapshot_class, Snapsho
         error.hint += ", or set the class: --class NAME";
         return fail(std::move(error));
     }
-    plan.chosen = {snapshot_class, {}, "as given, not checked: " + error.message};
+    plan.chosen = {snapshot_class, {}, "as requested, not verified: " + error.message};
     return {};
 }
 
@@ -96,8 +96,9 @@ Error not_ready(const kube::VolumeSnapshot& snapshot) {
                 printable(snapshot.error), hint, "SNAPSHOT_FAILED"};
     return {ErrorCode::timeout, fmt::format("VolumeSnapshot {} is not ready yet", snapshot.meta.name),
             snapshot.taken.empty()
-                ? "nothing works on it: check that the snapshot controller and the driver's csi-snapshotter run"
-                : fmt::format("the driver made the copy at {}, and is still processing it", snapshot.taken),
+                ? "no controller has processed it: check that the snapshot controller and the driver's csi-snapshotter "
+                  "are running"
+                : fmt::format("the driver took the snapshot at {}, and is still processing it", snapshot.taken),
             hint, "NOT_READY"};
 }
 
@@ -120,7 +121,7 @@ Result<void> wait_until_ready(Context& context, kube::VolumeSnapshot& snapshot, 
         const Deadline until = Deadline::after(snapshot_read_timeout);
         auto now = kube::read_now(client, until, kube::read_volume_snapshot, meta.ns, meta.name);
         if (now ? now->meta.uid != meta.uid : now.error().code == ErrorCode::not_found)
-            return fail(Error{ErrorCode::conflict, fmt::format("VolumeSnapshot {} is gone", meta.name),
+            return fail(Error{ErrorCode::conflict, fmt::format("VolumeSnapshot {} no longer exists", meta.name),
                               "it was deleted", "run the command again", reasons::gone});
         if (now) {
             outage_end = Deadline::never();
@@ -180,8 +181,8 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
     plan.id = backup::new_id();
     TRY_ASSIGN(plan.seen, look_at_one(context, "snapshot create works on one at a time"));
     if (!context.in_kubernetes())
-        return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
-                          "they are copies of Kubernetes volumes", Hint("backup rdb"), "NO_POD"});
+        return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes", "the target is plain hosts",
+                          Hint("backup rdb"), "NO_POD"});
     const bool named = !node.empty() || !context.globals().nodes.empty();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(plan.seen.found, node, context.globals().nodes));
     TRY_ASSIGN(plan.source, choose_source(plan.instance(), plan.picture(), wanted, named, BackupFrom::best));
@@ -200,7 +201,7 @@ Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis 
     TRY_ASSIGN(const NodeDisk now, ask_disk(context, *plan.source.node));
     if (now.view.run_id != plan.disk.view.run_id)
         return fail(Error{ErrorCode::conflict, fmt::format("{} was restarted in the meantime", plan.source.node->name),
-                          "its disk may have changed since it was checked", "run it again", "RESTARTED"});
+                          "its disk may have changed since it was checked", "run the command again", "RESTARTED"});
     plan.disk = now;
     const TimePoint begin = SteadyClock::now();
     TRY_ASSIGN(made.snapshot, create(context, plan, made.on_disk));

@@ -187,7 +187,7 @@ Result<Manifest> parse_manifest(std::string_view text) {
     try {
         const Json json = Json::parse(text);
         if (!json.is_object() || json.value("kind", "") != kind)
-            return fail(ErrorCode::io, "it is not a manifest of a backup");
+            return fail(ErrorCode::io, "it is not a backup manifest");
         Manifest manifest;
         manifest.id = json.at("id");
         manifest.time = json.at("time");
@@ -200,11 +200,11 @@ Result<Manifest> parse_manifest(std::string_view text) {
         read_parts(json, manifest);
         if (!std::ranges::all_of(manifest.files(),
                                  [&](const Part& part) { return in_same_folder(manifest, part.file); }))
-            return fail(ErrorCode::io, "its file is not in the same folder");
-        if (!manifest.has_rdb() && manifest.parts.empty()) return fail(ErrorCode::io, "it names no file");
+            return fail(ErrorCode::io, "it lists a file outside its directory");
+        if (!manifest.has_rdb() && manifest.parts.empty()) return fail(ErrorCode::io, "it lists no files");
         return manifest;
     } catch (const nlohmann::json::exception& error) {
-        return fail(ErrorCode::io, "it is not a manifest of a backup", error.what());
+        return fail(ErrorCode::io, "it is not a backup manifest", error.what());
     }
 }
 

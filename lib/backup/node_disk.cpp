@@ -56,7 +56,7 @@ Result<bool> run_bgsave(Context& context, const fleet::Node& node, Deadline dead
     if (!saving.error) return joined;
     const Error& error = *saving.error;
     if (error.code != ErrorCode::server && error.code != ErrorCode::forbidden) return fail(error);
-    return fail({ErrorCode::refused, fmt::format("{} does not write its data to its disk", node.name),
+    return fail({ErrorCode::refused, fmt::format("{} cannot save its data to disk", node.name),
                  error.message + (error.cause.empty() ? "" : ": " + error.cause), error.hint,
                  error.reason.empty() ? "SAVE_FAILED" : error.reason});
 }
@@ -115,13 +115,14 @@ Result<OnDisk> bring_to_disk(Context& context, const fleet::Node& node, const No
     context.messages().progress({});
     TRY(joined);
     TRY(waited);
-    const std::string rdb = fmt::format("the RDB of {}", on_disk.saved);
-    on_disk.says = !disk.aof        ? rdb + ", without later writes"
-                   : on_disk.synced ? "the AOF, with all writes until now, and " + rdb
-                                    : fmt::format(
-                                          "{}; the AOF as after a crash, because appendfsync is {}: its last seconds "
-                                          "may be missing on the disk",
-                                          rdb, disk.appendfsync.empty() ? "unknown" : disk.appendfsync);
+    const std::string rdb = fmt::format("the RDB saved at {}", on_disk.saved);
+    on_disk.says =
+        !disk.aof ? rdb + ", without later writes"
+        : on_disk.synced
+            ? "the AOF, with all writes until now, and " + rdb
+            : fmt::format(
+                  "{}, and a crash-consistent AOF: appendfsync is {}, so the last seconds of writes may be missing",
+                  rdb, disk.appendfsync.empty() ? "unknown" : disk.appendfsync);
     return on_disk;
 }
 

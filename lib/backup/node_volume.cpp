@@ -14,12 +14,12 @@ Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::Instance&
                                     const std::string& directory) {
     TRY_ASSIGN(const kube::PodCondition condition, kube::read_now(client, Deadline::after(Millis(10'000)),
                                                                   kube::read_pod_condition, instance.ns, node.pod));
-    const std::string alternative = "a backup without a volume: " + Hint("backup rdb");
+    const std::string alternative = "to back up without a snapshot: " + Hint("backup rdb");
     NodeVolume out;
     out.pod = pod_of(instance, node);
     if (out.pod == nullptr)
         return fail(Error{ErrorCode::refused, fmt::format("{} is not a pod", node.name),
-                          "VolumeSnapshots exist only for volumes of Kubernetes", alternative, "NO_POD"});
+                          "VolumeSnapshots exist only for Kubernetes volumes", alternative, "NO_POD"});
     out.container = container_of(*out.pod, node);
     const auto container = std::ranges::find(out.pod->containers, out.container, &kube::Container::name);
     if (container == out.pod->containers.end())
@@ -28,15 +28,15 @@ Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::Instance&
     out.directory = directory.empty() ? "/data" : directory;
     while (out.directory.size() > 1 && out.directory.ends_with('/')) out.directory.pop_back();
     out.why = directory.empty()
-                  ? "the default folder, because the node does not report it (CONFIG is renamed or denied)"
+                  ? "the default directory, because the node does not report it (CONFIG is renamed or denied)"
                   : "as reported by CONFIG GET dir";
     const kube::VolumeMount* mount = mount_of(*container, out.directory);
     if (mount == nullptr)
-        return fail(
-            Error{ErrorCode::refused, fmt::format("the data of {} is not on a volume", node.name),
-                  fmt::format("no volume is mounted at {} in container {} ({}), so the data is lost when it ends",
-                              out.directory, out.container, out.why),
-                  alternative, "NO_VOLUME"});
+        return fail(Error{
+            ErrorCode::refused, fmt::format("the data of {} is not on a volume", node.name),
+            fmt::format("no volume is mounted at {} in container {} ({}), so the data is lost when the container stops",
+                        out.directory, out.container, out.why),
+            alternative, "NO_VOLUME"});
     out.mount_path = mount->path;
     out.sub_path = mount->sub_path;
     const auto volume = std::ranges::find(out.pod->volumes, mount->volume, &kube::Volume::name);

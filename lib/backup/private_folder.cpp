@@ -22,7 +22,7 @@ Result<PrivateFolder> PrivateFolder::create(const std::string& above, std::strin
     const std::filesystem::path absolute = std::filesystem::absolute(above, error);
     std::string path = fmt::format("{}/{}-XXXXXX", error ? above : absolute.string(), name);
     if (::mkdtemp(path.data()) == nullptr)
-        return fail(ErrorCode::io, fmt::format("no folder can be created in {}", printable(above)),
+        return fail(ErrorCode::io, fmt::format("cannot create a directory in {}", printable(above)),
                     std::strerror(errno), "set TMPDIR to a writable directory");
     return PrivateFolder(std::move(path));
 }
@@ -38,7 +38,7 @@ Result<ScratchFile> ScratchFile::create(const std::string& directory) {
     std::string name = directory + "/redisctl-XXXXXX";
     Fd file(::mkostemp(name.data(), O_CLOEXEC));
     if (!file || ::unlink(name.c_str()) != 0)
-        return fail(ErrorCode::io, fmt::format("no temporary file can be created in {}", printable(directory)),
+        return fail(ErrorCode::io, fmt::format("cannot create a temporary file in {}", printable(directory)),
                     std::strerror(errno), "set TMPDIR to a writable directory");
     return ScratchFile(std::move(file), directory);
 }
@@ -48,9 +48,9 @@ Result<void> ScratchFile::write(std::string_view bytes) {
         const ssize_t n = ::write(file_.get(), bytes.data(), bytes.size());
         if (n >= 0) bytes.remove_prefix(static_cast<size_t>(n));
         if (n < 0 && errno != EINTR)
-            return fail(
-                Error{ErrorCode::io, fmt::format("a temporary file in {} could not be written", printable(directory_)),
-                      std::strerror(errno), "set TMPDIR to a directory with more free space", reasons::no_space});
+            return fail(Error{ErrorCode::io, fmt::format("cannot write a temporary file in {}", printable(directory_)),
+                              std::strerror(errno), "set TMPDIR to a directory with more free space",
+                              reasons::no_space});
     }
     return {};
 }
@@ -67,7 +67,7 @@ std::string work_directory(const Environment& environment, const std::string& ch
 Result<uint64_t> free_bytes(const std::string& folder) {
     struct statvfs about {};
     if (::statvfs(folder.c_str(), &about) != 0)
-        return fail(ErrorCode::io, fmt::format("the free space of {} cannot be read", printable(folder)),
+        return fail(ErrorCode::io, fmt::format("cannot determine the free space in {}", printable(folder)),
                     std::strerror(errno));
     return static_cast<uint64_t>(about.f_bavail) * about.f_frsize;
 }

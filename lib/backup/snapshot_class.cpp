@@ -37,7 +37,7 @@ Result<ChosenClass> choose_class(const std::vector<SnapshotClass>& classes, cons
         const auto found = std::ranges::find(classes, wanted, [](const SnapshotClass& one) { return one.meta.name; });
         if (found == classes.end())
             return fail(ErrorCode::not_found, fmt::format("VolumeSnapshotClass {} does not exist", wanted),
-                        all.empty() ? "the cluster has none" : "the classes are: " + names_of(all),
+                        all.empty() ? "the cluster has none" : "available classes: " + names_of(all),
                         Hint::kubectl("get volumesnapshotclass"));
         if (driver.empty() || found->driver == driver) return chosen_class(*found, "as requested");
         return fail({ErrorCode::refused, fmt::format("VolumeSnapshotClass {} is for another driver", wanted),
@@ -45,16 +45,16 @@ Result<ChosenClass> choose_class(const std::vector<SnapshotClass>& classes, cons
                      Hint::kubectl("get volumesnapshotclass"), "OTHER_DRIVER"});
     }
     if (fit.empty())
-        return fail({ErrorCode::refused, fmt::format("no VolumeSnapshotClass is for the driver {}", driver),
-                     all.empty() ? "the cluster has no VolumeSnapshotClass" : "the classes are: " + names_of(all),
-                     "an administrator creates one with the driver; without one use " + Hint("backup rdb"),
-                     "NO_CLASS"});
+        return fail({ErrorCode::refused, fmt::format("there is no VolumeSnapshotClass for driver {}", driver),
+                     all.empty() ? "the cluster has no VolumeSnapshotClass" : "available classes: " + names_of(all),
+                     "ask an administrator to create one for the driver, or use " + Hint("backup rdb"), "NO_CLASS"});
     if (defaults.size() == 1) return chosen_class(*defaults.front(), fmt::format("the default for {}", driver));
     if (fit.size() == 1) return chosen_class(*fit.front(), fmt::format("the only one for {}", driver));
-    return fail(
-        {ErrorCode::refused, fmt::format("{} VolumeSnapshotClasses are for the driver {}", fit.size(), driver),
-         fmt::format("{}: {}", defaults.empty() ? "none is the default" : "several are the default", names_of(fit)),
-         Hint::again("--class", fit.front()->meta.name), "WHICH_CLASS"});
+    return fail({ErrorCode::refused,
+                 fmt::format("there are {} VolumeSnapshotClasses for driver {}", fit.size(), driver),
+                 fmt::format("{}: {}", defaults.empty() ? "none is the default" : "several are marked as default",
+                             names_of(fit)),
+                 Hint::again("--class", fit.front()->meta.name), "WHICH_CLASS"});
 }
 
 }  // namespace redisctl

@@ -25,7 +25,7 @@ Result<std::vector<NodeToSet>> nodes_to_set(const Context& context, const Look& 
         const auto known = std::ranges::find(pictures, node.name, &topology::NodePicture::name);
         if (!names.has(node.name) || known == pictures.end() || !wanted(node.name)) continue;
         if (!known->view)
-            return fail(Error{ErrorCode::refused, fmt::format("{} does not answer", node.name),
+            return fail(Error{ErrorCode::refused, fmt::format("{} does not respond", node.name),
                               known->error ? known->error->message : std::string(),
                               "select the nodes to change: --node NODE", reasons::node_silent});
         nodes.push_back({&node, known->view->role});

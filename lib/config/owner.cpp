@@ -45,7 +45,7 @@ Result<std::vector<std::string>> operator_notes(Context& context, const fleet::I
     if (!wishes && wishes.error().code == ErrorCode::interrupted) return fail(wishes.error());
     if (!wishes)
         return std::vector{
-            fmt::format("unknown whether the operator resets it within 30 s: {}", wishes.error().message)};
+            fmt::format("cannot check whether the operator will reset it within 30 s: {}", wishes.error().message)};
     const bool one = settings.size() == 1;
     size_t reset = 0;
     for (const std::string& line : wishes->redis_config) {
@@ -85,7 +85,7 @@ Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, 
                     .notes("restore its own settings, at the latest when a pod restarts");
     if (context.in_kubernetes() && rewrite)
         notes.emplace_back(
-            "most charts write the configuration file again when a pod starts, so the change can be lost");
+            "most charts regenerate the configuration file when a pod starts, so the change can be lost");
     else if (context.in_kubernetes())
         notes.push_back(
             fmt::format("lost when a pod restarts; to keep {0}, set {0} in the chart's values or the ConfigMap", what));

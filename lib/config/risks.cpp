@@ -39,29 +39,29 @@ std::string risk_of_maxmemory(const RiskInput& in) {
     if (limit == 0 || limit >= in.used()) return {};
     const bool evicts = redis::text_of(in.info, "maxmemory_policy") != "noeviction";
     return fmt::format("{} are in use, so {}", human_bytes(static_cast<uint64_t>(in.used())),
-                       evicts ? "keys are evicted at once" : "every write is refused");
+                       evicts ? "keys are evicted immediately" : "all writes are rejected");
 }
 
 // nullopt if no value of this parameter has a risk; empty if this value has none.
 std::optional<std::string> assess_risk(std::string_view name, const RiskInput& in) {
-    constexpr const char* unsaved = "nothing is saved any more, so a restart loses the data";
+    constexpr const char* unsaved = "persistence is turned off, so a restart loses the data";
     const std::optional<int64_t> number = parse_int(in.value);
     if (name == "maxmemory") return risk_of_maxmemory(in);
     if (name == "maxmemory-policy")
-        return in.value != "noeviction" && in.is_full() ? "the memory is full, so keys are evicted at once" : "";
+        return in.value != "noeviction" && in.is_full() ? "maxmemory is reached, so keys are evicted immediately" : "";
     if (name == "replica-ignore-maxmemory" || name == "slave-ignore-maxmemory")
-        return in.value == "no" && in.is_full() ? "the memory is full, so a replica evicts keys at once" : "";
+        return in.value == "no" && in.is_full() ? "maxmemory is reached, so a replica evicts keys immediately" : "";
     if (name == "appendonly") return in.value == "no" && in.save.empty() ? unsaved : "";
     if (name == "save") return trim(in.value).empty() && in.count("aof_enabled") == 0 ? unsaved : "";
     if (name == "maxclients")
         return number.value_or(INT64_MAX) <= in.count("connected_clients") ? "no new client can connect" : "";
     if (name == "min-replicas-to-write" || name == "min-slaves-to-write")
-        return in.is_master() && number.value_or(0) > in.count("connected_slaves") ? "every write is refused" : "";
-    if (name == "requirepass") return "clients with the previous password cannot log in any more";
+        return in.is_master() && number.value_or(0) > in.count("connected_slaves") ? "all writes are rejected" : "";
+    if (name == "requirepass") return "clients with the previous password can no longer log in";
     if (name == "bind" || name == "port" || name == "tls-port")
-        return "clients that use the previous address cannot connect any more";
+        return "clients that use the previous address can no longer connect";
     if (name == "protected-mode" || name == "tls-auth-clients")
-        return in.value == "yes" ? "clients that connect today may be rejected" : "";
+        return in.value == "yes" ? "clients that can connect now may be rejected" : "";
     return std::nullopt;
 }
 

@@ -26,7 +26,7 @@ bool check_link(const Pair& pair, const redis::InfoFields& source, const redis::
                         : redis::text_of(target, "role") == "master"           ? "it is a master itself"
                         : redis::text_of(target, "master_link_status") != "up" ? "its replication link is down"
                         : redis::text_of(target, "master_replid") != redis::text_of(source, "master_replid")
-                            ? "it has another replication ID"
+                            ? "it has a different replication ID"
                             : nullptr;
     if (cause == nullptr) return true;
     pair.target.set_error({ErrorCode::conflict,
@@ -102,7 +102,7 @@ void Pair::synchronize(Throttle& throttle) const {
         if (end.passed())
             return target.set_error(
                 {ErrorCode::timeout, fmt::format("{} did not catch up with {} in time", target.name(), source.name()),
-                 "until it does, a difference cannot be told from replication lag",
+                 "until it does, a difference cannot be distinguished from replication lag",
                  "check the lag with " + Hint("replica-lag") + ", or raise --wait", "REPLICA_BEHIND"});
         if (const Result<void> waited = throttle.pause(Deadline::after(delay)); !waited)
             return target.set_error(waited.error());

@@ -26,7 +26,7 @@ class Survey final : public redis::RdbVisitor {
         RestoreFile::Database& database = file_.databases[key.database];
         (is_over(key, now_) ? database.expired : database.live)++;
         if (file_.first_key.empty()) file_.first_key = key.name;
-        name_ = fmt::format("{} of db{}", printable(key.name.substr(0, 200)), key.database);
+        name_ = fmt::format("{} in db{}", printable(key.name.substr(0, 200)), key.database);
         if (key.type == module_value && file_.of_modules++ == 0) file_.first_of_module = name_;
         if (key.type > file_.newest_type) {
             file_.newest_type = key.type;
@@ -68,9 +68,9 @@ Result<RestoreFile> read_by_server(Context& context, const std::string& path, co
     Result<DumpedKeys> dumped = dump_keys(context, checked_path, facts, server);
     if (!dumped && dumped.error().code == ErrorCode::refused)
         return fail(not_whole(path,
-                              fmt::format("redisctl cannot parse it ({}), and no local server has loaded it: {}",
+                              fmt::format("redisctl cannot parse it ({}), and no local server could load it: {}",
                                           facts.not_counted, dumped.error().cause),
-                              "name a server that can read it: " + Hint::again("--server", "PATH")));
+                              "specify a server that can read it: " + Hint::again("--server", "PATH")));
     TRY(dumped);
     RestoreFile file;
     file.dumped = std::make_shared<const DumpedKeys>(std::move(*dumped));
@@ -91,8 +91,8 @@ int RestoreFile::payload_format() const {
 
 Result<RestoreFile> read_restore_file(Context& context, const backup::Named& named, const std::string& server) {
     if (named.manifest && !named.manifest->has_rdb())
-        return fail(ErrorCode::not_found, fmt::format("the backup {} has no RDB", named.manifest->id),
-                    fmt::format("it has {}", named.manifest->contents()), Hint("backup list"));
+        return fail(ErrorCode::not_found, fmt::format("backup {} contains no RDB", named.manifest->id),
+                    fmt::format("it contains {}", named.manifest->contents()), Hint("backup list"));
     if (named.manifest && named.manifest->encrypted && named.passphrase->file().empty())
         return fail(ErrorCode::usage, fmt::format("{} is encrypted", printable(named.path)), {},
                     Hint::again("--passphrase-file", "FILE"));
@@ -112,7 +112,7 @@ Result<RestoreFile> read_restore_file(Context& context, const backup::Named& nam
     for (const backup::Check& check : checked.checks)
         if (check.has_failed() && check.name != backup::restorable_check)
             return fail(not_whole(named.path, fmt::format("{}: {}", check.name, check.value), check.hint));
-    if (!checked.facts) return fail(not_whole(named.path, "it is encrypted, but its manifest does not say so"));
+    if (!checked.facts) return fail(not_whole(named.path, "it is encrypted, but its manifest marks it as unencrypted"));
     redis::RdbFacts& facts = *checked.facts;
     if (!facts.not_counted.empty()) {
         TRY_ASSIGN(file, read_by_server(context, named.path, checked_path, server, facts));

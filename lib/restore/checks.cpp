@@ -59,32 +59,32 @@ class RestoreJudge {
     void origin() {
         if (!file_.manifest) return;
         const backup::Manifest& manifest = *file_.manifest;
+        const std::string name = printable(manifest.full_name());
         const bool same = manifest.instance == picture_.name && manifest.ns == picture_.ns && !file_.is_of_namesake;
         add("origin", same ? Verdict::ok : Verdict::warn,
-            fmt::format("of {}{}, {}", file_.is_of_namesake ? "another " : "", printable(manifest.full_name()),
-                        manifest.time),
-            "of " + picture_.full_name(), same ? "" : "check that it is the right file");
+            file_.is_of_namesake ? fmt::format("a backup of another instance named {}, from {}", name, manifest.time)
+                                 : fmt::format("a backup of {}, from {}", name, manifest.time),
+            fmt::format("a backup of {}", picture_.full_name()), same ? "" : "check that it is the right file");
     }
 
     void commands() {
         if (!file_.manifest || !file_.manifest->aof) return;
         const backup::Aof& aof = *file_.manifest->aof;
         add("commands", Verdict::warn,
-            fmt::format("{} after the RDB, up to {}, {} not restored",
-                        aof.commands == 1 ? "1 command" : fmt::format("{} commands", aof.commands), aof.time,
-                        aof.commands == 1 ? "is" : "are"),
+            fmt::format("{} after the RDB, up to {}, will not be restored",
+                        counted(static_cast<int64_t>(aof.commands), "command"), aof.time),
             "the RDB only", Hint("restore aof", printable(file_.manifest->id)));
     }
 
     void keys() {
         const int64_t there = sum_of(target_.keys);
         const bool refused = !resumed_at_ && mode_ == RestoreMode::into_empty && there != 0;
-        const char* limit = resumed_at_                         ? "any: an interrupted restore continues"
+        const char* limit = resumed_at_                         ? "any: resuming an interrupted restore"
                             : mode_ == RestoreMode::merge       ? "any: --merge"
                             : mode_ == RestoreMode::replace_all ? "any: --replace-all deletes them"
                                                                 : "0 keys";
         add("target-keys", refused ? Verdict::block : Verdict::ok, fmt::format("{} keys", there), limit,
-            refused ? "--merge replaces the keys that the file has and keeps the others; --replace-all "
+            refused ? "--merge overwrites the keys that are in the file and keeps the others; --replace-all "
                       "deletes all current keys first"
                     : "");
     }
@@ -92,16 +92,17 @@ class RestoreJudge {
     // One answer tells whether it is permitted, whether it is a master that takes writes, and whether it knows the
     // format.
     void command() {
-        constexpr const char* wanted = "allowed, and the format is known";
+        constexpr const char* wanted = "allowed, and the RDB format is supported";
         const std::optional<Error>& said = target_.restore_said;
         if (!said) return add("restore", Verdict::ok, "RESTORE works", wanted);
         if (said->cause.find("payload version") == std::string::npos)
             return add("restore", Verdict::block, with_cause(*said), wanted, said->hint);
         const std::string& key = file_.key_of_newest_type;
         add("restore", Verdict::block,
-            fmt::format("{} does not know format {}{}", target_.version, file_.payload_format(),
-                        key.empty() ? "" : ", which key " + key + " needs"),
-            "a server that knows the format",
+            key.empty() ? fmt::format("{} does not support RDB format {}", target_.version, file_.payload_format())
+                        : fmt::format("{} does not support RDB format {}, which key {} needs", target_.version,
+                                      file_.payload_format(), key),
+            "a server that supports the format",
             "restore to a server that is not older than the one that saved the file" + saved_by());
     }
 
@@ -160,7 +161,7 @@ class RestoreJudge {
         add("memory", fits ? Verdict::ok : Verdict::block, value, limit,
             fits     ? ""
             : evicts ? "raise maxmemory: otherwise keys are evicted during the restore"
-                     : "raise maxmemory: otherwise the server refuses the rest",
+                     : "raise maxmemory: otherwise the server rejects the remaining keys",
             true);
     }
 
@@ -180,7 +181,7 @@ class RestoreJudge {
         if (file_.facts.functions == 0) return;
         const std::string value = fmt::format("{} function libraries in the file", file_.facts.functions);
         if (!target_.has_functions)
-            return add("functions", Verdict::block, value + ", but the server does not know FUNCTION", "FUNCTION",
+            return add("functions", Verdict::block, value + ", but the server does not support FUNCTION", "FUNCTION",
                        "restore to Redis 7.0 or later");
         const bool some = target_.functions && !target_.functions->empty();
         add("functions", some && !empties() && !resumed_at_ ? Verdict::warn : Verdict::ok,
@@ -200,7 +201,7 @@ class RestoreJudge {
     void flush() {
         if (!empties()) return;
         add("flush", target_.has_flush ? Verdict::ok : Verdict::block,
-            target_.has_flush ? "FLUSHALL is known" : "FLUSHALL is renamed or disabled", "known",
+            target_.has_flush ? "FLUSHALL is available" : "FLUSHALL is renamed or disabled", "available",
             target_.has_flush ? "" : "use --merge, which deletes nothing");
     }
 
@@ -216,9 +217,9 @@ class RestoreJudge {
                 bad.push_back(node.name);
         }
         add("replicas", bad.empty() ? Verdict::ok : Verdict::warn,
-            bad.empty() ? fmt::format("{} linked", good)
-                        : fmt::format("{} linked, not: {}", good, fmt::join(bad, ", ")),
-            "all linked, so that they receive the restored data", bad.empty() ? "" : Hint("status").text());
+            bad.empty() ? fmt::format("{} connected", good)
+                        : fmt::format("{} connected; not connected: {}", good, fmt::join(bad, ", ")),
+            "all connected, so that they receive the restored data", bad.empty() ? "" : Hint("status").text());
     }
 
     void durability() {
@@ -226,7 +227,7 @@ class RestoreJudge {
         const bool kept = *target_.aof || target_.saves;
         add("on-disk", kept ? Verdict::ok : Verdict::warn,
             *target_.aof    ? "AOF is on: restored data is appended to it"
-            : target_.saves ? "no AOF, but the server saves an RDB by itself"
+            : target_.saves ? "no AOF, but the server saves RDB snapshots automatically"
                             : "neither AOF nor save: nothing is written to disk",
             "AOF, or save", kept ? "" : "afterwards: " + Hint("exec", "--", "BGSAVE"));
     }
@@ -234,10 +235,11 @@ class RestoreJudge {
     void record() {
         if (file_.facts.has_restore_record)
             checks_.push_back({"complete", Verdict::warn, "", "the file was saved during an unfinished restore",
-                               "all data of its instance", Hint("backup list")});
+                               "a complete backup", Hint("backup list")});
         if (!target_.spare_database)
-            add("record", Verdict::warn, "no database is unused: only this machine would know of an interruption",
-                "an unused database among 1 to 15");
+            add("record", Verdict::warn,
+                "all databases are in use, so an interruption would be recorded only on this machine",
+                "an unused database between 1 and 15");
     }
 
     const RestoreFile& file_;

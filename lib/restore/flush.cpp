@@ -47,9 +47,9 @@ std::vector<fleet::Outcome> ask_all(Context& context, const FlushPlan& plan) {
 Result<void> find_nodes(FlushPlan& plan) {
     const topology::Picture& picture = plan.picture();
     if (picture.master.empty())
-        return fail(Error{ErrorCode::refused,
-                          fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-                          "only the master can be flushed; its replicas follow", Hint("master-info"), "NO_MASTER"});
+        return fail(Error{ErrorCode::refused, fmt::format("cannot determine the master of {}", picture.full_name()),
+                          "only the master can be flushed; the flush is then replicated", Hint("master-info"),
+                          "NO_MASTER"});
     for (const fleet::Node& node : plan.seen.found.inventory.instances.front().nodes) {
         const auto known = std::ranges::find(picture.nodes, node.name, &topology::NodePicture::name);
         const bool answered = known != picture.nodes.end() && known->view;
@@ -68,13 +68,13 @@ Result<void> see_that_it_can(Context& context, const FlushPlan& plan) {
     TRY_ASSIGN(const std::vector<redis::Value> replies, context.ask({&call, 1}).front().replies);
     const redis::Value& reply = replies.front();
     if (reply.is_error() || reply.elements.size() != 1 || redis::is_known(reply.elements.front())) return {};
-    return fail(Error{
-        ErrorCode::refused, fmt::format("{} does not know the command {}", plan.picture().master, plan.command.front()),
-        "rename-command disabled or renamed it, as Bitnami's charts do (disableCommands)",
-        "enable the command (Bitnami: --set 'master.disableCommands=null' --set 'replica.disableCommands=null') "
-        "and restart, or delete keys: " +
-            Hint("keys", "PREFIX*", "-o", "name") + ", " + Hint("exec", "--", "UNLINK", "KEY") + "…",
-        "COMMAND_DISABLED"});
+    return fail(
+        Error{ErrorCode::refused, fmt::format("{} is not available on {}", plan.command.front(), plan.picture().master),
+              "rename-command disabled or renamed it, as Bitnami's charts do (disableCommands)",
+              "enable the command (Bitnami: --set 'master.disableCommands=null' --set 'replica.disableCommands=null') "
+              "and restart, or delete keys: " +
+                  Hint("keys", "PREFIX*", "-o", "name") + ", " + Hint("exec", "--", "UNLINK", "KEY") + "…",
+              "COMMAND_DISABLED"});
 }
 
 // The role once more in the same write: a node that was demoted meanwhile would refuse the flush by itself.

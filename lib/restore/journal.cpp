@@ -115,8 +115,8 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
             return nothing(fmt::format("operation {} has ended: {}", recorded.operation, recorded.outcome));
         return stopped;
     }
-    if (!other) return nothing("this machine has no journal of one");
-    return nothing(fmt::format("the last one, operation {}, was for another file: {} with SHA-256 {}",
+    if (!other) return nothing("this machine has no journal of such a restore");
+    return nothing(fmt::format("the last restore, operation {}, was for another file: {} with SHA-256 {}",
                                other->recorded.operation, printable(other->file), other->sha256));
 }
 

@@ -27,8 +27,8 @@ Result<void> wait_for_local_server(Context& ours, const fleet::Node& node, Local
     TRY_ASSIGN(const redis::InfoFields info, redis::read_info(replies.front(), "server"));
     if (redis::count_of(info, "process_id") == server.process()) return {};
     return fail(Error{ErrorCode::refused,
-                      fmt::format("{} does not become the server process", printable(how.program.path)),
-                      "another process answers, and redisctl could not end it",
+                      fmt::format("{} started the server as a separate process", printable(how.program.path)),
+                      "redisctl would not be able to stop that process",
                       "a start script must end with: exec redis-server \"$@\"", "OTHER_PROCESS"});
 }
 

@@ -32,7 +32,7 @@ constexpr const char *config_name = "server.conf", *password_name = "password";
 constexpr size_t lines_shown = 4;
 
 tl::unexpected<Error> cannot(std::string_view what, int number) {
-    return fail(ErrorCode::io, fmt::format("the local server for loading the AOF cannot be started: {}", what),
+    return fail(ErrorCode::io, fmt::format("cannot start a local server to load the AOF: {}", what),
                 std::strerror(number));
 }
 
@@ -143,13 +143,13 @@ Error LocalServer::why_it_ended() const {
     std::string cause;
     for (const std::string& line : lines) cause += (cause.empty() ? "" : "; ") + line;
     if (WIFSIGNALED(status_))
-        cause = fmt::format("signal {} ended it{}{}", WTERMSIG(status_), cause.empty() ? "" : "; ", cause);
+        cause = fmt::format("it was killed by signal {}{}{}", WTERMSIG(status_), cause.empty() ? "" : "; ", cause);
     Error error{ErrorCode::refused, fmt::format("{} cannot load this AOF", program_.full_name()), std::move(cause),
                 "use a server that is not older than the one that wrote the AOF, with the same modules: --server PATH",
                 "NOT_LOADED"};
     if (WIFSIGNALED(status_) && WTERMSIG(status_) == SIGKILL) error.hint = "check that there is enough memory: free -h";
     if (error.cause.find("nexpected end of file") != std::string::npos)
-        error.hint = "to load it up to the place where it is cut off: --truncated";
+        error.hint = "to load it up to the point where it is truncated: --truncated";
     return error;
 }
 

@@ -115,7 +115,7 @@ Result<void> TemporaryServer::wait_for_pod(Deadline deadline) {
         TRY_ASSIGN(const kube::TemporaryState state, look());
         if (state.uid != objects_.front().uid)
             return fail(Error{ErrorCode::conflict, fmt::format("pod {} was replaced", wanted_.name),
-                              "the first one was deleted", "run the command again", reasons::gone});
+                              "the original pod was deleted", "run the command again", reasons::gone});
         if (has_ended(state)) return fail(ended(state));
         if (!state.running || state.ip.empty()) return why_of(state);
         node_.name = node_.pod = wanted_.name;
@@ -153,7 +153,7 @@ Error TemporaryServer::ended(const kube::TemporaryState& state) {
     std::string cause = why_of(state);
     if (log && !trim(*log).empty()) cause += "; its last log lines: " + printable(trim(*log));
     return {ErrorCode::refused, "the temporary server did not load the data", std::move(cause),
-            "check that the server was healthy when the snapshot was made: " + Hint("snapshot list"), "NOT_LOADED"};
+            "check that the server was healthy when the snapshot was taken: " + Hint("snapshot list"), "NOT_LOADED"};
 }
 
 // What the provisioner says of its volume.

@@ -25,8 +25,8 @@ json metadata_of(const TemporaryServer& server, const std::string& owner_uid) {
                     {helper_label, server.operation}}},
                   {"annotations", {{"redisctl.io/snapshot", server.snapshot}}}};
     if (!owner_uid.empty())
-        metadata["ownerReferences"] = json::array(
-            {{{"apiVersion", "v1"}, {"kind", "Pod"}, {"name", server.name}, {"uid", owner_uid}}});
+        metadata["ownerReferences"] =
+            json::array({{{"apiVersion", "v1"}, {"kind", "Pod"}, {"name", server.name}, {"uid", owner_uid}}});
     return metadata;
 }
 
@@ -92,7 +92,7 @@ Result<TemporaryState> parse_temporary_state(std::string_view text) {
         const json& ended = member(state, "terminated");
         if (!ended.is_object()) continue;
         out.exit_code = integer_at(ended, "exitCode");
-        out.why = fmt::format("it ended with exit code {} ({})", *out.exit_code, text_at(ended, "reason"));
+        out.why = fmt::format("it exited with code {} ({})", *out.exit_code, text_at(ended, "reason"));
     }
     return out;
 }

@@ -16,14 +16,14 @@ namespace redisctl::kube {
 
 struct TemporaryServer {
     std::string ns, name, operation;
-    std::string snapshot;                             // the VolumeSnapshot
-    std::string size, storage_class;                  // of the volume; no class: the cluster's default
-    std::string container;                            // of the pod that it is made after
-    std::string image;                                // empty: that pod's
-    std::vector<std::string> command;                 // settings_path is its configuration
-    std::string mount_path, sub_path;                 // where it has the volume
-    Secret settings;                                  // the configuration, with its password
-    int64_t ends_after_seconds = 3600;                // whatever becomes of us
+    std::string snapshot;               // the VolumeSnapshot
+    std::string size, storage_class;    // of the volume; no class: the cluster's default
+    std::string container;              // of the pod that it is made after
+    std::string image;                  // empty: that pod's
+    std::vector<std::string> command;   // settings_path is its configuration
+    std::string mount_path, sub_path;   // where it has the volume
+    Secret settings;                    // the configuration, with its password
+    int64_t ends_after_seconds = 3600;  // whatever becomes of us
 };
 inline constexpr const char* settings_path = "/redisctl/redis.conf";
 
@@ -37,9 +37,9 @@ Secret temporary_settings(const TemporaryServer& server, const std::string& owne
 
 struct TemporaryState {
     std::string uid, ip, phase;
-    bool running = false;             // its container
-    std::string why;                  // it does not, as scheduler or kubelet say it; may be empty
-    std::optional<int64_t> exit_code; // its container has ended
+    bool running = false;              // its container
+    std::string why;                   // it does not, as scheduler or kubelet say it; may be empty
+    std::optional<int64_t> exit_code;  // its container has ended
 };
 // Errors: protocol.
 Result<TemporaryState> parse_temporary_state(std::string_view pod);

@@ -47,7 +47,7 @@ Result<void> same_master(Context& context, const ReplayTask& task) {
                           Hint("master-info"), "RESTARTED"});
     if (view.role != redis::Role::master)
         return fail(Error{ErrorCode::conflict,
-                          fmt::format("{} is a {} now", task.master->name, redis::role_name(view.role)),
+                          fmt::format("{} is now a {}", task.master->name, redis::role_name(view.role)),
                           "another node became the master during the restore, and may not have all keys",
                           Hint("master-info"), "ROLE_CHANGED"});
     return {};
@@ -71,8 +71,8 @@ Result<void> replay(Context& context, const ReplayTask& task, Replayed& replayed
         if (!line_broke(error)) return fail(std::move(error));
         tries = replayed.place > before ? 0 : tries + 1;
         if (tries >= tries_without_progress) return fail(std::move(error));
-        const changes::WaitOptions wait{task.master->name + " does not answer", reconnected_in, error.reason,
-                                        error.hint};
+        const changes::WaitOptions wait{fmt::format("{} does not respond", task.master->name), reconnected_in,
+                                        error.reason, error.hint};
         TRY(changes::wait_until(context, wait, [&]() -> Result<std::string> {
             const Result<void> same = same_master(context, task);
             if (!same && !line_broke(same.error())) return fail(same.error());
@@ -80,7 +80,7 @@ Result<void> replay(Context& context, const ReplayTask& task, Replayed& replayed
         }));
         replayed.reconnected++;
         context.messages().note(
-            fmt::format("the connection to {} was interrupted and is back; continuing after {} keys",
+            fmt::format("the connection to {} was lost and has been reestablished; continuing after {} keys",
                         printable(task.master->name), replayed.keys()));
     }
 }

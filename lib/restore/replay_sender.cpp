@@ -166,7 +166,7 @@ void ReplaySender::step_over_expired() {
 Result<void> ReplaySender::take(size_t at_least) {
     TRY_ASSIGN(const std::vector<redis::Value> replies, pipeline_->take(at_least));
     for (const redis::Value& reply : replies) {
-        if (pending_.empty()) return fail(ErrorCode::protocol, "the node sent more answers than requests");
+        if (pending_.empty()) return fail(ErrorCode::protocol, "the node sent more replies than requests");
         const Pending pending = std::move(pending_.front());
         pending_.pop_front();
         awaited_--;
@@ -197,7 +197,7 @@ Result<void> ReplaySender::answered(const Pending& pending, const redis::Value& 
         const std::string name =
             pending.what == What::function
                 ? "library " + printable(pending.name)
-                : fmt::format("{} of db{}", printable(pending.name.substr(0, 200)), pending.database);
+                : fmt::format("{} in db{}", printable(pending.name.substr(0, 200)), pending.database);
         if (replayed_.refusals.size() < most_refusals) replayed_.refusals.push_back(name + ": " + error.cause);
     } else if (pending.what == What::key) {
         replayed_.restored[pending.database]++;

@@ -28,7 +28,7 @@ struct SavedWrites {
 Result<SavedWrites> read_saved_writes(const std::string& path) {
     const auto unusable = [&](const std::string& why) {
         return fail(ErrorCode::usage, fmt::format("{} cannot be replayed", printable(path)), why,
-                    "--replay takes a file OPERATION-lost-NODE.resp; omit it to restore an AOF");
+                    "--replay takes a file named OPERATION-lost-NODE.resp; omit it to restore an AOF");
     };
     std::error_code failed;
     const uintmax_t size = std::filesystem::file_size(path, failed);
@@ -38,7 +38,7 @@ Result<SavedWrites> read_saved_writes(const std::string& path) {
     Result<redis::Commands> commands = redis::read_commands(std::string(std::istreambuf_iterator<char>(file), {}));
     if (!commands) return unusable(commands.error().message);
     if (commands->cut) return unusable("it ends in the middle of a command or a transaction");
-    if (commands->writes == 0) return unusable("it holds no write");
+    if (commands->writes == 0) return unusable("it contains no writes");
     SavedWrites saved{std::move(*commands)};
     redis::Decoder decoder;
     for (size_t at = 0; at < saved.commands.text.size(); at += piece_of_writes) {

@@ -46,7 +46,7 @@ Result<RestorePlace> Restore::find_master(const Look& seen) {
     change_.examined(instance, picture);
     if (picture.traits().is_cluster())
         return fail(Error{ErrorCode::refused, fmt::format("{} is a Redis Cluster", picture.full_name()),
-                          "each master has a part of the keys and accepts no others", "redis-cli --cluster import",
+                          "each master accepts only the keys of its own slots", "redis-cli --cluster import",
                           "CLUSTER_MODE"});
     const auto node = std::ranges::find(instance.nodes, picture.master, &fleet::Node::name);
     if (picture.master.empty() || node == instance.nodes.end())
@@ -110,7 +110,7 @@ Hint Restore::with_options(Hint restore) const {
 Result<void> Restore::find_stopped_one() {
     if (file_->dumped)
         return fail(Error{ErrorCode::refused, "a restore through a local server cannot be resumed",
-                          "the server lists the keys in another order each time", again_, "NOTHING_TO_RESUME"});
+                          "the server returns the keys in a different order each time", again_, "NOTHING_TO_RESUME"});
     RestoreTarget& target = *target_;
     Result<StoppedRestore> found =
         find_stopped(context_.environment(), context_.kube_context(), seen_->pictures.front(), *file_, target);
@@ -135,10 +135,10 @@ Result<void> Restore::find_stopped_one() {
 
 std::string Restore::going_on_text() const {
     if (result_.resumed->same_master)
-        return fmt::format("it continues after {} of {} keys and libraries, which are not sent again", *resumed_at_,
-                           places_in(*file_));
+        return fmt::format("the restore resumes after {} of {} keys and libraries, which are not sent again",
+                           *resumed_at_, places_in(*file_));
     return fmt::format(
-        "{} received the first keys, but is not the master any more. The restore starts again with the first key, "
+        "{} received the first keys, but is no longer the master. The restore starts again from the first key, "
         "without deleting anything and without a new safety backup; newer values of these keys are overwritten",
         stopped_->master);
 }
@@ -147,7 +147,7 @@ changes::Plan Restore::plan() const {
     changes::Plan plan = change_.empty_plan();
     plan.to = std::exchange(plan.master, {});
     std::erase(plan.others, plan.to);
-    plan.notes.emplace_back("No failover and no restart is needed.");
+    plan.notes.emplace_back("No failover or restart is needed.");
     if (resumed_at_)
         plan.notes.push_back(fmt::format("operation {} of {}: {}", change_.id(), stopped_->master, going_on_text()));
     if (mode_ != RestoreMode::into_empty || resumed_at_)
@@ -160,8 +160,9 @@ changes::Proposal Restore::proposal() {
     if (!file_) set_lines();
     const std::string warning = resumed_at_                         ? going_on_text() + ". "
                                 : mode_ == RestoreMode::replace_all ? "All current keys will be DELETED. "
-                                : mode_ == RestoreMode::merge       ? "Keys that the backup has will be replaced. "
-                                                                    : "The keys will be written to it. ";
+                                : mode_ == RestoreMode::merge
+                                    ? "Keys that are also in the backup will be overwritten. "
+                                    : "The keys from the backup will be written to the master. ";
     return {.what = "the restore",
             .consent = {warning},
             .continue_with = continue_command_,
@@ -209,7 +210,7 @@ Result<backup::Named> backup_of(const Context& context, const fleet::Instance& i
     for (const backup::Named& one : named) files += (files.empty() ? "" : ", ") + one.path;
     return fail(ErrorCode::not_found,
                 fmt::format("{} of {} backups are from {}", fit.size(), named.size(), ours.full_name()),
-                "the files are: " + files, "name the file");
+                "the files are: " + files, "specify the file");
 }
 
 Result<changes::Ended> restore_backup(Context& context, const RestoreOptions& options,

@@ -53,8 +53,8 @@ class SnapshotRestore {
         TRY(check_restore_options(restore_options_));
         TRY_ASSIGN(seen_, look_at_one(context_, "snapshot restore works on one at a time"));
         if (!context_.in_kubernetes())
-            return fail({ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
-                         "they are copies of Kubernetes volumes", Hint("restore rdb"), "NO_POD"});
+            return fail({ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes", "the target is plain hosts",
+                         Hint("restore rdb"), "NO_POD"});
         TRY(find_snapshot());
         TRY(look_at_master());
         TRY(find_model());
@@ -92,7 +92,7 @@ class SnapshotRestore {
         note_ = note_of(snapshot_);
         if (snapshot_.ready) return {};
         return fail({ErrorCode::refused, fmt::format("VolumeSnapshot {} is not ready", name),
-                     snapshot_.error.empty() ? "its driver has not finished it" : printable(snapshot_.error),
+                     snapshot_.error.empty() ? "the driver is still creating it" : printable(snapshot_.error),
                      Hint("snapshot list"), "NOT_READY"});
     }
 
@@ -103,7 +103,7 @@ class SnapshotRestore {
         keys_now_ = sum_of(holding.keys);
         if (keys_now_ == 0 || restore_options_.merge || restore_options_.replace_all) return {};
         return fail({ErrorCode::refused, fmt::format("{} is not empty", master_->name),
-                     fmt::format("it has {} keys", keys_now_), "--merge or --replace-all", "NOT_EMPTY"});
+                     fmt::format("it has {} keys", keys_now_), "use --merge or --replace-all", "NOT_EMPTY"});
     }
 
     // The node that the data are of, else the one that has that claim now, else the master.
@@ -118,7 +118,7 @@ class SnapshotRestore {
         const kube::Pod* pod = pod_of(instance(), *model);
         if (pod == nullptr)
             return fail({ErrorCode::refused, fmt::format("{} is not a pod", model->name),
-                         "the temporary server is created like an existing pod", Hint("pods"), "NO_POD"});
+                         "the temporary server needs an existing pod as its template", Hint("pods"), "NO_POD"});
         model_pod_ = pod->meta.name;
         wanted_.container = container_of(*pod, *model);
         if (note_.mount_path.empty() || note_.directory.empty() || !note_.aof) TRY(ask_model(*model));
@@ -163,7 +163,7 @@ class SnapshotRestore {
         }
         if (kube::parse_quantity(wanted_.size).value_or(0) > 0) return {};
         return fail({ErrorCode::refused, fmt::format("unknown volume size for {}", snapshot_.meta.name),
-                     "the snapshot does not report it, and its PersistentVolumeClaim is gone",
+                     "the snapshot does not report it, and its PersistentVolumeClaim no longer exists",
                      Hint::kubectl("get volumesnapshot", snapshot_.meta.name, "-n", instance().ns, "-o", "yaml"),
                      "NO_SIZE"});
     }
@@ -174,12 +174,12 @@ class SnapshotRestore {
             {.id = "temporary-server",
              .why = fmt::format("start a temporary {} that only redisctl can reach; it loads the {} of the snapshot",
                                 program_of(note_), note_.aof.value_or(false) ? "AOF" : "RDB"),
-             .lines = {fmt::format("Pod {}, like {}{}", name, model_pod_,
+             .lines = {fmt::format("Pod {}, based on {}{}", name, model_pod_,
                                    note_.image.empty() ? "" : ", image " + note_.image),
                        fmt::format("PersistentVolumeClaim {}, {} of {}, from VolumeSnapshot {}", name, wanted_.size,
                                    wanted_.storage_class.empty() ? "the default storage class" : wanted_.storage_class,
                                    snapshot_.meta.name),
-                       fmt::format("Secret {}, its settings", name)},
+                       fmt::format("Secret {}, with its configuration", name)},
              .run =
                  [this](changes::TaskRun& run) {
                      wanted_.operation = run.operation();
@@ -207,16 +207,18 @@ class SnapshotRestore {
         changes::Plan plan = restore_.plan();
         const auto keys = count_keys(note_);
         plan.notes = {
-            fmt::format("the snapshot has {} of {}, {}", keys ? counted(*keys, "key") : std::string("the data"),
+            fmt::format("the snapshot has {} from {}, taken at {}", keys ? counted(*keys, "key") : std::string("data"),
                         printable(note_.node.empty() ? snapshot_.claim : note_.node),
-                        snapshot_.taken.empty() ? "of " + snapshot_.created : "of " + snapshot_.taken),
+                        snapshot_.taken.empty() ? snapshot_.created : snapshot_.taken),
             fmt::format("{} has {} now", plan.to, counted(keys_now_, "key"))};
         if (!note_.instance.empty() && note_.instance != plan.instance)
-            plan.notes.push_back(fmt::format("the snapshot is of {}, not of {}", note_.instance, plan.instance));
+            plan.notes.push_back(
+                fmt::format("the snapshot was taken from {}, not from {}", note_.instance, plan.instance));
         if (guessed_)
-            plan.notes.push_back(fmt::format(
-                "the snapshot was not made by redisctl: the current settings of {} are used to load it", model_pod_));
-        plan.notes.emplace_back("the data is checked after it was copied, before the master is changed");
+            plan.notes.push_back(
+                fmt::format("the snapshot was not created by redisctl: the current settings of {} are used to load it",
+                            model_pod_));
+        plan.notes.emplace_back("the data is checked after it is copied and before the master is changed");
         plan.notes.emplace_back("the volumes of the instance are not changed");
         return plan;
     }
@@ -242,12 +244,13 @@ class SnapshotRestore {
         const auto expected = count_keys(note_);
         if (loaded == 0 && expected.value_or(1) > 0)
             return fail(Error{ErrorCode::refused, fmt::format("the copy of {} is empty", wanted_.snapshot),
-                              expected ? fmt::format("there were {} keys when it was made", *expected)
+                              expected ? fmt::format("there were {} keys when the snapshot was taken", *expected)
                                        : fmt::format("{} has no data", printable(note_.directory)),
                               Hint("snapshot list"), "EMPTY_COPY"});
         if (expected && static_cast<int64_t>(loaded) < *expected)
             context_.messages().note(fmt::format(
-                "the copy has {} keys; there were {} when the snapshot was made, and keys expire", loaded, *expected));
+                "the copy has {} keys; there were {} when the snapshot was taken, and some may have expired", loaded,
+                *expected));
         return {};
     }
 

@@ -67,7 +67,7 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
     if (result.begun) {
         std::string text = fmt::format("restored {} of {} keys", replayed.keys(), result.file->facts.keys());
         if (replayed.expired > 0) text += fmt::format("; {} had expired", replayed.expired);
-        if (replayed.refused > 0) text += fmt::format("; {} were refused", replayed.refused);
+        if (replayed.refused > 0) text += fmt::format("; {} were rejected", replayed.refused);
         if (result.file->facts.functions > 0)
             text += fmt::format("; {} of {} function libraries", replayed.functions, result.file->facts.functions);
         say(std::move(text));
@@ -82,9 +82,9 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
             if (replica.caught_up && replica.same == true)
                 say(fmt::format("{} is in sync and has the same number of keys", name));
         if (result.compared->more > 0)
-            say(fmt::format("{} more keys than restored, because other clients write", result.compared->more));
+            say(fmt::format("{} more keys than restored, because other clients are writing", result.compared->more));
     }
-    for (const std::string& refusal : replayed.refusals) say("refused: " + refusal);
+    for (const std::string& refusal : replayed.refusals) say("rejected: " + refusal);
     if (!result.safety_backup.empty()) say("previous data: " + printable(result.safety_backup));
     if (!result.continue_command.empty()) say("to continue: " + printable(result.continue_command));
     return sentences;

@@ -22,7 +22,7 @@ constexpr size_t longest_answer = 64 << 10;
 
 Error no_server(std::string message, std::string cause) {
     return {ErrorCode::refused, std::move(message), std::move(cause),
-            "install redis-server or valkey-server, or name one: --server PATH", "NO_SERVER"};
+            "install redis-server or valkey-server, or specify one: --server PATH", "NO_SERVER"};
 }
 
 std::array<int64_t, 2> major_and_minor(std::string_view version) {
@@ -44,7 +44,7 @@ Result<ServerProgram> ask(const std::string& path) {
     const std::string product = is_server ? lower(words[0]) : "";
     if (said->exit_code != 0 || (product != "redis" && product != "valkey"))
         return fail(no_server(fmt::format("{} is not a Redis or Valkey server", printable(path)),
-                              fmt::format("its answer to --version is: {}", printable(output.substr(0, 200)))));
+                              fmt::format("--version printed: {}", printable(output.substr(0, 200)))));
     return ServerProgram{path, product, std::string(words[2].substr(2))};
 }
 
@@ -78,8 +78,8 @@ Result<void> new_enough(const ServerProgram& program, const std::map<std::string
     const std::string by = (valkey != notes.end() ? "Valkey " : "Redis ") + printable(saved->second.substr(0, 40));
     return fail(Error{ErrorCode::refused,
                       fmt::format("{} is too old for this AOF: {}", printable(program.path), program.full_name()),
-                      "its base was saved by " + by, fmt::format("name a server of {} or later: --server PATH", by),
-                      "SERVER_TOO_OLD"});
+                      fmt::format("its base file was saved by {}", by),
+                      fmt::format("use {} or later: --server PATH", by), "SERVER_TOO_OLD"});
 }
 
 }  // namespace redisctl

@@ -28,10 +28,10 @@ Result<void> Restore::begin(changes::TaskRun& run) {
     TRY_ASSIGN(const Holding now, ask_holdings(context_, {master_}).front());
     if (now.view.run_id != target_->run_id || now.view.role != redis::Role::master)
         return fail(Error{ErrorCode::refused, fmt::format("{} has changed", master_->name),
-                          "it was restarted, or is not the master any more", resumed_at_ ? "" : "run the command again",
+                          "it was restarted, or is no longer the master", resumed_at_ ? "" : "run the command again",
                           "ROLE_CHANGED"});
     if (!resumed_at_ && mode_ == RestoreMode::into_empty && sum_of(now.keys) > 0)
-        return fail(Error{ErrorCode::refused, fmt::format("{} is not empty any more", master_->name),
+        return fail(Error{ErrorCode::refused, fmt::format("{} is no longer empty", master_->name),
                           fmt::format("it has {} keys now", sum_of(now.keys)), "use --merge or --replace-all",
                           "NOT_EMPTY"});
     return {};
@@ -49,7 +49,7 @@ void Restore::store_record(changes::TaskRun& run) {
     const std::optional<RestoreRecord> ours = record();
     Result<void> stored = ours ? store_restore_record(context_, *master_, *ours) : Result<void>{};
     if (!stored)
-        run.add_warning({stored.error().code, "only this machine would know of an interruption of the restore",
+        run.add_warning({stored.error().code, "an interruption of the restore would be recorded only on this machine",
                          stored.error().message, "", "NOT_RECORDED"});
     if (ours && stored) recorded_in_.insert(ours->database);
     if (target_->record) recorded_in_.insert(target_->record->database);
@@ -151,7 +151,7 @@ Result<void> Restore::compare(changes::TaskRun& run) {
 }
 
 std::vector<std::string> Restore::replay_lines() const {
-    if (!file_) return {"RESTORE key ttl value REPLACE ABSTTL, of each key"};
+    if (!file_) return {"RESTORE key ttl value REPLACE ABSTTL, for each key"};
     std::vector<std::string> lines;
     if (file_->facts.functions > 0) lines.emplace_back("FUNCTION LOAD REPLACE code, for each library");
     for (const auto& [number, database] : file_->databases)

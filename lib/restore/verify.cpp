@@ -30,7 +30,7 @@ void count(const RestoreTarget& before, const Replayed& replayed, RestoreMode mo
 
 std::optional<Error> judge(const fleet::Node& master, const Compared& compared) {
     if (compared.missing <= compared.expired.value_or(0)) return std::nullopt;
-    std::string cause = fmt::format("{} keys fewer than restored", compared.missing);
+    std::string cause = fmt::format("it has {} fewer keys than were restored", compared.missing);
     const int64_t evicted = compared.evicted.value_or(0);
     cause += evicted > 0 ? fmt::format("; it evicted {} keys during the restore", evicted)
                          : "; clients may have deleted them";
@@ -71,7 +71,7 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
         if (!holdings[0]) return fail(holdings[0].error());
         const Holding& now = *holdings[0];
         if (now.view.run_id != before.run_id || now.view.role != redis::Role::master)
-            return fail(Error{ErrorCode::conflict, fmt::format("{} is not the master any more", master.name),
+            return fail(Error{ErrorCode::conflict, fmt::format("{} is no longer the master", master.name),
                               "it was restarted, or another node was promoted, right after the restore",
                               Hint("master-info"), "ROLE_CHANGED"});
         if (!when_done) {
@@ -100,10 +100,10 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
     }
     for (const auto& [name, replica] : compared.replicas) {
         if (is_in_sync(replica)) continue;
-        const std::string message = !replica.keys ? fmt::format("{} does not answer", name)
+        const std::string message = !replica.keys ? fmt::format("{} does not respond", name)
                                     : !replica.caught_up
                                         ? fmt::format("{} has not caught up yet", name)
-                                        : fmt::format("{} has another number of keys than {}", name, master.name);
+                                        : fmt::format("{} has a different number of keys than {}", name, master.name);
         compared.warnings.push_back(Error{ErrorCode::conflict, message,
                                           replica.keys ? fmt::format("it has {} keys", *replica.keys) : "",
                                           Hint("replica-lag") + "; " + Hint("dbsize"), "REPLICA_BEHIND"});

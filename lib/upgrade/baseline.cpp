@@ -50,7 +50,7 @@ Result<std::map<std::string, UpgradeState>> read_upgrade_states(const std::strin
     const Json json = Json::parse(text.str(), nullptr, false);
     if (text_at(json, "kind") != "UpgradeCheck" || !json.contains("items"))
         return fail(ErrorCode::usage,
-                    fmt::format("{} is not what `redisctl upgrade check --json` printed", printable(path)), {},
+                    fmt::format("{} is not the output of `redisctl upgrade check --json`", printable(path)), {},
                     save_state_hint());
     std::map<std::string, UpgradeState> states;
     for (const Json& item : json["items"]) {

@@ -40,7 +40,7 @@ void check_home_pod(const UpgradeQuestion& question, std::vector<Check>& checks)
     const bool at_home = question.facts.picture.master == home;
     checks.push_back({"home", changes::verdict_if(at_home), question.facts.picture.master,
                       at_home ? "on the chart's default pod" : "not on " + home,
-                      "on the chart's default pod, because pods that restart follow that pod",
+                      "on the chart's default pod, because restarted pods replicate from that pod",
                       at_home ? "" : Hint("return-home").text()});
 }
 
@@ -56,7 +56,7 @@ void check_sets_settled(const UpgradeQuestion& question, std::vector<Check>& che
             {"rollout", changes::verdict_if(ok), one.meta.name,
              fmt::format("{} of {} pods ready, {} with the newest revision", one.ready_replicas, one.replicas,
                          one.updated_replicas),
-             "none running",
+             "no rollout in progress",
              ok ? "" : Hint::kubectl("rollout status", "statefulset/" + one.meta.name, "-n", one.meta.ns).text()});
     }
 }
@@ -65,16 +65,17 @@ Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, co
                         bool master) {
     const redis::Release writer{node.view->server, node.view->version};
     const std::optional<bool> can = redis::can_load(reader, writer);
-    Check check{"rdb-version",
-                changes::verdict_if(can),
-                node.name,
-                fmt::format("{} runs {}", node.name, shown(writer)),
-                fmt::format("a version that {} can load{}", shown(reader),
-                            master ? ", because replicas sync from the master" : ", from its volume"),
-                can.value_or(false)
-                    ? ""
-                    : fmt::format("install {} beside it, then restore the backup from before the upgrade: {}",
-                                  set.image, Hint("restore rdb"))};
+    Check check{
+        "rdb-version",
+        changes::verdict_if(can),
+        node.name,
+        fmt::format("{} runs {}", node.name, shown(writer)),
+        fmt::format("a version that {} can load{}", shown(reader),
+                    master ? ", because replicas sync from the master" : ", from its volume"),
+        can.value_or(false)
+            ? ""
+            : fmt::format("install {} as a separate instance, then restore the backup from before the upgrade: {}",
+                          set.image, Hint("restore rdb"))};
     // A replica's volume can be emptied by hand, and what is not known may be known to somebody else.
     check.overridable = !master || !can;
     return check;

@@ -65,7 +65,7 @@ std::vector<changes::Check> gates_of_any_time(const topology::Picture& picture, 
         upgrade_gate(picture, "master", !picture.master.empty(), picture.master.empty() ? "unknown" : picture.master,
                      "known, and agreed on by nodes, Sentinels and Services", "master-info"),
         upgrade_gate(picture, "replicas", replicas > 0 && linked == replicas,
-                     fmt::format("{} of {} linked", linked, replicas), "all, and at least one", "replication-info"),
+                     fmt::format("{} of {} connected", linked, replicas), "all, and at least one", "replication-info"),
         upgrade_gate(picture, "lag", lag && *lag <= max_lag_bytes,
                      lag ? human_bytes(static_cast<uint64_t>(*lag)) : "unknown",
                      fmt::format("at most {}", human_bytes(static_cast<uint64_t>(max_lag_bytes))), "replica-lag"),
@@ -88,7 +88,7 @@ changes::Check backup_gate(const topology::Picture& picture, const std::string& 
     const backup::Manifest& manifest = newest->manifest;
     const auto made = parse_rfc3339(manifest.time);
     if (newest->bytes != manifest.bytes) return gate(false, fmt::format("{} is incomplete", manifest.id));
-    if (!made) return gate(false, fmt::format("{} is of unknown age", manifest.id));
+    if (!made) return gate(false, fmt::format("the age of {} is unknown", manifest.id));
     if (!manifest.not_restorable.empty())
         return gate(false, fmt::format("{}: {}", manifest.id, printable(manifest.not_restorable)));
     const int64_t age = std::max<int64_t>(0, now_seconds - *made);

@@ -22,14 +22,14 @@ Result<changes::Report> switch_patiently(Context& context, failover::SwitchOptio
         const bool too_early = watched && (ended->report.outcome == rolled_back || ended->report.outcome == refused);
         if (!too_early || tries == switch_tries || interrupt::count() > 0) return ended->report;
         context.messages().note(
-            fmt::format("the Sentinels may not know the restarted node yet; the switch is tried again in {} s",
+            fmt::format("the Sentinels may not have discovered the restarted node yet; retrying the switchover in {} s",
                         sentinels_hear_in.count() / 1000));
         TRY(context.loop().pause(Deadline::after(sentinels_hear_in)));
     }
 }
 
 Error switch_failed(const std::string& from, const changes::Report& report) {
-    return {ErrorCode::conflict, fmt::format("the switch away from {} failed", from),
+    return {ErrorCode::conflict, fmt::format("the switchover from {} failed", from),
             report.errors.empty() ? std::string() : report.errors.front().message, "", "SWITCH"};
 }
 

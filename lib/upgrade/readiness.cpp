@@ -14,7 +14,8 @@ namespace {
 
 std::string why_not_ready(const kube::Pod& pod) {
     for (const kube::ContainerStatus& status : pod.statuses)
-        if (!status.waiting_reason.empty()) return fmt::format(": container {} is {}", status.name, status.waiting_reason);
+        if (!status.waiting_reason.empty())
+            return fmt::format(": container {} is {}", status.name, status.waiting_reason);
     for (const kube::ContainerStatus& status : pod.statuses)
         if (!status.ready) return fmt::format(": container {} is not ready", status.name);
     return {};
@@ -22,17 +23,18 @@ std::string why_not_ready(const kube::Pod& pod) {
 
 std::string missing_of_server(const topology::Picture& picture, const topology::NodePicture& node, int64_t max_lag) {
     if (!node.view)
-        return fmt::format("{} does not answer{}", node.name, node.error ? ": " + node.error->message : std::string());
+        return fmt::format("{} does not respond{}", node.name, node.error ? ": " + node.error->message : std::string());
     const redis::NodeView& view = *node.view;
     if (view.loading == true) return fmt::format("{} is loading its data", node.name);
-    if (view.role == redis::Role::master) return fmt::format("{} reports the role master", node.name);
-    if (picture.master.empty()) return "it is unclear which node is the master";
+    if (view.role == redis::Role::master) return fmt::format("{} reports that it is a master", node.name);
+    if (picture.master.empty()) return "the master is unknown";
     if (node.master_node != picture.master)
-        return fmt::format("{} follows {}, not {}", node.name,
+        return fmt::format("{} replicates from {}, not from {}", node.name,
                            node.master_node.empty() ? view.master_host : node.master_node, picture.master);
     if (view.sync_in_progress == true) return fmt::format("{} is still syncing", node.name);
-    if (view.link_up != true) return fmt::format("the link of {} to {} is down", node.name, picture.master);
-    if (!node.lag_bytes) return fmt::format("how far {} is behind is unknown", node.name);
+    if (view.link_up != true)
+        return fmt::format("the replication link from {} to {} is down", node.name, picture.master);
+    if (!node.lag_bytes) return fmt::format("the lag of {} is unknown", node.name);
     if (*node.lag_bytes > max_lag)
         return fmt::format("{} is {} behind", node.name, human_bytes(static_cast<uint64_t>(*node.lag_bytes)));
     return {};
@@ -49,7 +51,7 @@ std::string missing_of(const fleet::Instance& instance, const topology::Picture&
     if (!is_upgraded(sets, *pod)) return fmt::format("pod {} does not have the newest revision", replaced.node);
     if (!pod->ready) return fmt::format("pod {} is not Ready{}", replaced.node, why_not_ready(*pod));
     const auto node = std::ranges::find(picture.nodes, replaced.node, &topology::NodePicture::name);
-    if (node == picture.nodes.end()) return fmt::format("{} is not found", replaced.node);
+    if (node == picture.nodes.end()) return fmt::format("{} was not found", replaced.node);
     return missing_of_server(picture, *node, max_lag);
 }
 

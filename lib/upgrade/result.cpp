@@ -59,13 +59,13 @@ void describe_roll(const RollJob& job, const WaysOn& ways, changes::OperationRes
         if (job.held)
             lines.push_back(fmt::format(
                 "StatefulSet {} still has the update strategy OnDelete, so Kubernetes does not replace its pods; "
-                "both of these commands restore the previous one, {}",
+                "either command below restores the previous strategy, {}",
                 set.rollout.set.meta.name, set.previous.strategy));
     }
     if (job.held) lines.insert(lines.end(), {"to continue: " + ways.on, "to roll back: " + ways.back});
     const std::string before = job.record ? job.record->path : "";
     proof["before"] = text_or_null(before);
-    if (!before.empty()) lines.push_back("the previous state: " + printable(before));
+    if (!before.empty()) lines.push_back("previous state: " + printable(before));
     // Each switch has reported its own loss.
     operation.lost_bytes.reset();
     operation.achieved = std::move(lines);

@@ -89,7 +89,7 @@ class Roll {
         }
         if (unfinished_) run.add_error(*unfinished_);
         const changes::Check* failed = nullptr;
-        Result<void> verified = run.wait_until("the instance is not as before", verified_in, [&] {
+        Result<void> verified = run.wait_until("the final checks still fail", verified_in, [&] {
             failed = nullptr;
             if (const Result<void> looked = look_again(); !looked) return looked.error().message;
             const UpgradeState now =
@@ -156,11 +156,11 @@ class Roll {
 
     // Before anybody is replaced: the controller knows the new template, and those that are through are as they should.
     Result<void> steady(changes::TaskRun& run) {
-        return wait_until(run, "not all replaced pods are replicas in sync", [&]() -> std::string {
+        return wait_until(run, "not all replaced pods are in-sync replicas", [&]() -> std::string {
             for (const UpgradedSet& set : job_.sets)
                 if (!set.rollout.seen())
                     return fmt::format("the controller has not processed the change of {}", set.rollout.set.meta.name);
-            if (picture().master.empty()) return "it is unclear which node is the master";
+            if (picture().master.empty()) return "the master is unknown";
             size_t wanted = 0;
             for (const UpgradedSet& set : job_.sets) wanted += static_cast<size_t>(set.rollout.set.replicas);
             if (instance().nodes.size() < wanted)
@@ -189,10 +189,10 @@ class Roll {
         run.mark_changed();
         std::vector<std::string> left = still_to_come();
         std::erase(left, node);
-        return wait_until(run, node + " is not a replica in sync", [&] {
+        return wait_until(run, fmt::format("{} is not an in-sync replica", node), [&] {
             if (interrupt::count() > 0 && !std::exchange(said_when_, true))
                 context_.messages().note(
-                    "it stops when all replaced pods are in sync; press Ctrl-C again to quit at once");
+                    "stopping once all replaced pods are in sync; press Ctrl-C again to quit immediately");
             std::string lack = missing_of(instance(), picture(), job_.sets, {node, uid}, job_.max_lag);
             return lack.empty() ? critical_findings(picture(), left) : lack;
         });
@@ -210,7 +210,7 @@ class Roll {
             if (!one.was_master && home.empty()) continue;
             const Result<void> attached = run.run_one(
                 {.id = "attach-" + one.node,
-                 .why = "Make it follow the master again.",
+                 .why = "Make it a replica of the master again.",
                  .node = one.node,
                  .run = [&](changes::TaskRun&) { return guard::attach(context_.fleet(), instance(), guard_, one); }});
             // No chart is known to say so, and yet it starts as the master: it would do so again.
@@ -230,13 +230,14 @@ class Roll {
             return fail(switch_failed(options.from, report));
         TRY(wait_until(run, "no new master was found", [&]() -> std::string {
             const bool has_moved = !picture().master.empty() && picture().master != options.from;
-            return has_moved ? "" : "it is unclear which node is the master";
+            return has_moved ? "" : "the master is unknown";
         }));
         if (report.outcome == done || report.outcome == noop) return {};
         // An old master that needs a full resync cannot load what the newer one sends. It goes next, and then it can.
-        unfinished_ = Error{ErrorCode::conflict, fmt::format("the switch to {} is not finished", picture().master),
-                            fmt::format("{} did not follow the new master before its pod was replaced", options.from),
-                            Hint("resume", "-n", instance().ns, "--instance", instance().name), "SWITCH_UNFINISHED"};
+        unfinished_ = Error{
+            ErrorCode::conflict, fmt::format("the switchover to {} is not finished", picture().master),
+            fmt::format("{} did not become a replica of the new master before its pod was replaced", options.from),
+            Hint("resume", "-n", instance().ns, "--instance", instance().name), "SWITCH_UNFINISHED"};
         return {};
     }
 
@@ -264,7 +265,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
                          .lines = {"a file next to the journals"},
                          .run = call(&Roll::save)});
     changes::Task hold{.id = "hold",
-                       .why = "Set the image in the pod template; Kubernetes replaces no pod by itself.",
+                       .why = "Set the image in the pod template, and pause automatic pod replacement.",
                        .run = call(&Roll::hold)};
     changes::Task release{
         .id = "give-back", .why = "Restore the update strategy of the StatefulSet.", .run = call(&Roll::release)};
@@ -284,12 +285,14 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
                  .node = node,
                  .run = call(&Roll::switch_away)});
         const kube::Pod* pod = pod_of(facts.instance, node);
-        tasks.push_back({.id = "replace-" + node,
-                         .why = fmt::format("Replace {}, and wait until it is a replica in sync{}.", node,
-                                            restarts ? "" : " with the new image"),
-                         .lines = {fmt::format("delete pod {} (uid {})", pod->meta.name, pod->meta.uid)},
-                         .node = node,
-                         .run = [roll, node](changes::TaskRun& run) { return roll->replace(run, node); }});
+        tasks.push_back(
+            {.id = "replace-" + node,
+             .why = restarts
+                        ? fmt::format("Replace {}, and wait until it is an in-sync replica.", node)
+                        : fmt::format("Replace {}, and wait until it is an in-sync replica with the new image.", node),
+             .lines = {fmt::format("delete pod {} (uid {})", pod->meta.name, pod->meta.uid)},
+             .node = node,
+             .run = [roll, node](changes::TaskRun& run) { return roll->replace(run, node); }});
     }
     const std::string home = topology::home_pod(facts.instance, facts.picture.system);
     if (!home.empty() && (master != home || std::ranges::count(job.nodes, master) > 0))
@@ -300,7 +303,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
                          .run = call(&Roll::return_home)});
     if (!restarts) tasks.push_back(std::move(release));
     tasks.push_back({.id = "verify",
-                     .why = "Check findings, links, lag, versions and the number of keys.",
+                     .why = "Check findings, replication links, lag, versions and the number of keys.",
                      .lines = {"INFO, on each node"},
                      .kind = changes::Task::Kind::reads,
                      .run = call(&Roll::verify)});

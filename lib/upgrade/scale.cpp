@@ -82,11 +82,12 @@ class Scale {
         const std::string& master = facts.picture.master;
         std::vector<changes::Task> all;
         if (leaves(master))
-            all.push_back({.id = "switch",
-                           .why = fmt::format("Switch from {}, whose pod goes, to a replica that stays.", master),
-                           .lines = {"redisctl switchover, under the same lock"},
-                           .node = master,
-                           .run = [this, &facts](changes::TaskRun& run) { return switch_away(run, facts); }});
+            all.push_back(
+                {.id = "switch",
+                 .why = fmt::format("Switch from {}, whose pod will be removed, to a remaining replica.", master),
+                 .lines = {"redisctl switchover, under the same lock"},
+                 .node = master,
+                 .run = [this, &facts](changes::TaskRun& run) { return switch_away(run, facts); }});
         all.push_back(
             {.id = "scale",
              .why = fmt::format("Set {} of {} to {}.", target_.field, target_.name(), options_.count),
@@ -94,7 +95,7 @@ class Scale {
                                    target_.name(), target_.path, options_.count)},
              .run = [this, &facts](changes::TaskRun& run) { return patch(run, facts.instance.ns); }});
         all.push_back({.id = "settle",
-                       .why = "Wait until all pods are there and in sync.",
+                       .why = "Wait until all pods exist and are in sync.",
                        .kind = changes::Task::Kind::reads,
                        .run = [this](changes::TaskRun& run) {
                            return wait_until(
@@ -104,8 +105,8 @@ class Scale {
                        }});
         if (has_sentinels_)
             all.push_back({.id = "sentinels",
-                           .why = "Wait until every Sentinel counts right; those that remember a pod that is gone are "
-                                  "reset, one at a time.",
+                           .why = "Wait until every Sentinel reports the correct counts; reset those that still list a "
+                                  "removed pod, one at a time.",
                            .lines = {"redisctl sentinel reset"},
                            .run = [this](changes::TaskRun& run) { return wait_for_sentinels(run); }});
         return all;
@@ -138,10 +139,10 @@ class Scale {
 
     // What is missing; empty: nothing.
     std::string settled(const fleet::Instance& instance, const Picture& picture) const {
-        if (picture.master.empty()) return "it is unclear which node is the master";
+        if (picture.master.empty()) return "the master is unknown";
         const int64_t there =
             target_.count_of(instance, options_.what == Scaled::replicas ? instance.nodes : instance.sentinels);
-        if (there != options_.count) return fmt::format("{} of {} pods are there", there, options_.count);
+        if (there != options_.count) return fmt::format("{} of {} pods exist", there, options_.count);
         for (const topology::NodePicture& node : picture.nodes)
             if (!node.view ||
                 (node.name != picture.master && (node.master_node != picture.master || node.view->link_up != true)))
@@ -154,12 +155,12 @@ class Scale {
         const auto replicas = static_cast<int64_t>(picture.nodes.size()) - 1,
                    others = static_cast<int64_t>(picture.sentinels.size()) - 1;
         for (const topology::SentinelPicture& sentinel : picture.sentinels) {
-            if (!sentinel.master) return fmt::format("{} does not watch the master", sentinel.name);
+            if (!sentinel.master) return fmt::format("{} does not monitor the master", sentinel.name);
             const redis::SentinelMaster& master = *sentinel.master;
             if (master.known_replicas != replicas || master.known_sentinels != others)
-                return fmt::format("{} knows {} replicas and {} other Sentinels, and there are {} and {}",
-                                   sentinel.name, master.known_replicas.value_or(0), master.known_sentinels.value_or(0),
-                                   replicas, others);
+                return fmt::format("{} reports {} replicas and {} other Sentinels, expected {} and {}", sentinel.name,
+                                   master.known_replicas.value_or(0), master.known_sentinels.value_or(0), replicas,
+                                   others);
         }
         return {};
     }
@@ -176,7 +177,8 @@ class Scale {
     Result<void> wait_for_sentinels(changes::TaskRun& run) {
         const Deadline end = Deadline::after(options_.patience);
         for (;;) {
-            Result<void> right = wait_until(run, "the Sentinels do not count right", sentinels_hear, counts_wrong);
+            Result<void> right =
+                wait_until(run, "the Sentinels still report wrong counts", sentinels_hear, counts_wrong);
             if (right || right.error().code == ErrorCode::interrupted || end.passed()) return right;
             sentinels::SentinelChangeOptions reset;
             reset.is_gone = [this](const std::string& host) { return leaves(host.substr(0, host.find('.'))); };

@@ -40,7 +40,7 @@ void check_spotahome_sentinels(const Facts& facts, const ScaleOptions& options, 
     const int64_t servers = is_servers ? options.count : count(facts.instance.nodes),
                   sentinels = is_servers ? count(facts.instance.sentinels) : options.count;
     failover::Verdicts(out, std::string(operator_check), {},
-                       "no fewer Sentinels than servers: else the operator may attach no new server",
+                       "at least as many Sentinels as servers, or the operator may not attach new servers",
                        "first: " + (is_servers ? Hint("scale sentinels", servers) : Hint("scale replicas", sentinels)))
         .good_if(sentinels >= servers, fmt::format("{} Sentinels, {} servers", sentinels, servers));
 }
@@ -48,7 +48,7 @@ void check_spotahome_sentinels(const Facts& facts, const ScaleOptions& options, 
 void check_operator(const Facts& facts, const ScaleTarget& target, const ScaleOptions& options, failover::Checks& out) {
     if (target.controller)
         failover::Verdicts(out, std::string(operator_check), {}, "none: it would revert the number of pods",
-                           "change the number there: " + target.controller->edit())
+                           "change the replica count there: " + target.controller->edit())
             .block(target.controller->relation());
     else if (target.kind == "redisfailover")
         check_spotahome_sentinels(facts, options, out);
@@ -69,7 +69,7 @@ Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers)
     if (nodes.empty()) return fail(no_owner(facts, servers ? "it has no pods" : "it has no Sentinels", {}));
     for (const kube::Pod* pod : pods_running(facts.instance, nodes))
         if (const std::optional<kube::Owner> owner = kube::custom_owner_of(*pod))
-            return fail(no_owner(facts, owner->relation(), "change the number there: " + owner->edit()));
+            return fail(no_owner(facts, owner->relation(), "change the replica count there: " + owner->edit()));
     std::map<std::string, kube::OwnerReference> workloads = workloads_running(facts, nodes);
     // Where the chart's master has a StatefulSet of its own it stays one.
     if (workloads.size() > 1)
@@ -77,7 +77,7 @@ Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers)
             std::erase_if(workloads, [&](const auto& workload) { return workload.first.ends_with(role); });
     kube::OwnerReference workload = workloads.empty() ? kube::OwnerReference{} : workloads.begin()->second;
     if (workload.kind != "StatefulSet" && (servers || workload.kind != "Deployment"))
-        return fail(no_owner(facts, "they belong to no StatefulSet", Hint("pods", "-o", "wide")));
+        return fail(no_owner(facts, "they do not belong to a StatefulSet", Hint("pods", "-o", "wide")));
     if (!servers && workloads_running(facts, facts.instance.nodes).contains(workload.name))
         return fail(no_owner(facts, "its Sentinels run in the pods of the servers", Hint("scale replicas", "N")));
     if (workloads.size() == 1) return workload;
@@ -91,7 +91,9 @@ Result<void> examine_workload(kube::Client& client, const std::string& ns, int64
     const Result<kube::Workload> set = kube::read_workload(client, ns, target.workload);
     // Scaling a Deployment needs only the permission to patch it.
     if (!set && (set.error().code != ErrorCode::forbidden || target.kind != "deployment")) return fail(set.error());
-    if (!set) target.notes.push_back("unknown whether a controller reverts the number: " + set.error().message);
+    if (!set)
+        target.notes.push_back("cannot check whether a controller will revert the replica count: " +
+                               set.error().message);
     if (set) {
         target.count = set->replicas;
         target.first_ordinal = set->first_ordinal;
@@ -109,11 +111,12 @@ Result<void> examine_workload(kube::Client& client, const std::string& ns, int64
     const Result<std::vector<std::string>> autoscalers = kube::autoscalers_of(client, ns, target.workload);
     if (!autoscalers && autoscalers.error().code == ErrorCode::interrupted) return fail(autoscalers.error());
     if (!autoscalers)
-        target.notes.push_back("unknown whether an autoscaler reverts the number: " + autoscalers.error().message);
+        target.notes.push_back("cannot check whether an autoscaler will revert the replica count: " +
+                               autoscalers.error().message);
     for (const std::string& name : autoscalers.value_or(std::vector<std::string>()))
-        target.notes.push_back(
-            fmt::format("HorizontalPodAutoscaler {} sets the number too, and may revert it; change its limits: {}",
-                        name, Hint::kubectl("edit hpa", name, "-n", ns)));
+        target.notes.push_back(fmt::format(
+            "HorizontalPodAutoscaler {} also sets the replica count, and may revert it; change its limits: {}", name,
+            Hint::kubectl("edit hpa", name, "-n", ns)));
     return {};
 }
 
@@ -137,7 +140,7 @@ Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, 
         target.object = failover;
         target.field = servers ? "redis.replicas" : "sentinel.replicas";
         target.path = servers ? "/spec/redis/replicas" : "/spec/sentinel/replicas";
-        target.notes.push_back(fmt::format("change it also where RedisFailover {} is made from", failover));
+        target.notes.push_back(fmt::format("also update the source manifest of RedisFailover {}", failover));
         return target;
     }
     target.kind = lower(target.workload.kind);
@@ -147,7 +150,7 @@ Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, 
     target.path = "/spec/replicas";
     TRY(examine_workload(client, facts.instance.ns, options.count, target));
     if (const std::string_view value = facts.picture.traits().replicas_value; servers && !value.empty())
-        target.notes.push_back(fmt::format("set {} in the chart's values too: helm upgrade would set it back", value));
+        target.notes.push_back(fmt::format("also set {} in the chart's values, or helm upgrade will revert it", value));
     return target;
 }
 
@@ -155,8 +158,8 @@ std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& 
     failover::Checks out;
     const bool servers = options.what == Scaled::replicas;
     const int64_t others = std::ssize(facts.instance.nodes) - target.count_of(facts.instance, facts.instance.nodes);
-    failover::Verdicts(out, "master", facts.picture.master, "one master, known to all", Hint("status"))
-        .good_if(!facts.picture.master.empty(), facts.picture.master.empty() ? "not clear" : "known");
+    failover::Verdicts(out, "master", facts.picture.master, "one master that all nodes agree on", Hint("status"))
+        .good_if(!facts.picture.master.empty(), facts.picture.master.empty() ? "unknown" : "known");
     failover::check_other_operations(facts, out);
     if (facts.kubernetes) failover::check_permissions(facts.kubernetes->reviews, out);
     if (servers) {
@@ -175,7 +178,7 @@ std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& 
     int64_t quorum = 2;  // of less than two none can be missing
     for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
         if (sentinel.master) quorum = std::max(quorum, sentinel.master->quorum.value_or(0));
-    failover::Verdicts(out, "quorum", {}, fmt::format("more than the quorum, {}: one may fail", quorum),
+    failover::Verdicts(out, "quorum", {}, fmt::format("more than the quorum of {}, so that one can fail", quorum),
                        sentinels_left > 2 ? "first: " + Hint("sentinel set", "quorum", sentinels_left / 2 + 1)
                                           : Hint(servers ? "scale replicas" : "scale sentinels", 3).text())
         .good_if(sentinels_left > quorum, fmt::format("{} Sentinels", sentinels_left));

@@ -24,9 +24,9 @@ Error operated_by(const kube::Owner& owner, bool keeps_image) {
                                              .text()
                                        : "change the image there: " + owner.edit();
     return {ErrorCode::refused, owner.relation(),
-            keeps_image ? "its operator replaces the pods, and could undo the switch of the master"
+            keeps_image ? "its operator replaces the pods, and could undo the switchover"
                         : "its operator replaces the pods, and would restore the previous image",
-            keeps_image ? "to have it restart them, change an annotation of the pods: " + owner.edit() : with_image,
+            keeps_image ? "to make the operator restart them, change a pod annotation: " + owner.edit() : with_image,
             "OPERATOR"};
 }
 
@@ -46,7 +46,7 @@ Result<std::string> redis_container_of(const kube::Rollout& rollout, const std::
     if (names.size() == 1) return names.front();
     if (fit.size() == 1) return fit.front();
     return fail({ErrorCode::refused,
-                 fmt::format("it is unclear which container of StatefulSet {} runs Redis", rollout.set.meta.name),
+                 fmt::format("cannot determine which container of StatefulSet {} runs Redis", rollout.set.meta.name),
                  fmt::format("its containers are: {}", fmt::join(names, ", ")), Hint::again("--container", "NAME"),
                  "WHICH_CONTAINER"});
 }
@@ -91,8 +91,8 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
             return fail(operated_by(*owner, keeps_image));
         const std::string set = pod == nullptr ? std::string() : set_of(*pod);
         if (set.empty())
-            return fail({ErrorCode::refused, fmt::format("pod {} belongs to no StatefulSet", node.pod),
-                         "a new pod would have another name and address, so the other nodes would not find it",
+            return fail({ErrorCode::refused, fmt::format("pod {} does not belong to a StatefulSet", node.pod),
+                         "a new pod would have a different name and address, so the other nodes would not find it",
                          Hint("pods", "-o", "wide"), "NO_STATEFULSET"});
         names.emplace(set, &node);
     }
@@ -101,7 +101,7 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
         return fail(
             {ErrorCode::refused, fmt::format("{} has no replica", picture.full_name()),
              "it has only one server, which is down while its pod is replaced",
-             fmt::format("make a backup with {}; then, when clients can wait: {}, or {}", Hint("backup rdb"),
+             fmt::format("make a backup with {}; then, when downtime is acceptable: {}, or {}", Hint("backup rdb"),
                          Hint::kubectl("rollout restart", set), Hint::kubectl("set image", set, "CONTAINER=IMAGE")),
              "NO_REPLICA"});
     }
@@ -192,7 +192,7 @@ Result<void> hold_sets(kube::Client& client, std::vector<UpgradedSet>& sets, boo
             if (const Result<void> back = restore_sets(client, sets, i, images_before); back)
                 held = error.reason == kube::unknown_outcome;
             else
-                error.cause += fmt::format("; and {}", back.error().message);
+                error.cause += fmt::format("; the rollback also failed: {}", back.error().message);
         }
         return fail(std::move(error));
     }

@@ -177,7 +177,7 @@ class ImageChange {
                 if (one.set == set.rollout.set.meta.name) return one.image;
         if (begun_) return set.rollout.find(set.container)->image;
         return fail(Error{ErrorCode::refused, fmt::format("no upgrade of {} was found", picture.full_name()),
-                          "its StatefulSets have no note of one, and this machine has no record of one",
+                          "its StatefulSets have no upgrade annotation, and this machine has no upgrade record",
                           Hint("upgrade run", "--image", "PREVIOUS-IMAGE"), "NO_RECORD"});
     }
 
@@ -215,7 +215,7 @@ class ImageChange {
                 std::erase_if(picture.findings, [](const Finding& one) { return one.code == "MASTER_NOT_PERSISTENT"; });
             return gates_of_any_time(picture, now, job_.max_lag);
         }
-        return fail(ErrorCode::conflict, fmt::format("{} does not exist any more", facts.picture.full_name()));
+        return fail(ErrorCode::conflict, fmt::format("{} no longer exists", facts.picture.full_name()));
     }
 
     std::vector<kube::Access> accesses(const Facts& facts) const {
@@ -251,7 +251,7 @@ class ImageChange {
         for (const UpgradedSet& set : job_.sets) {
             const std::optional<kube::Owner>& owner = set.owner;
             if (owner && restarts())
-                notes.push_back(owner->relation() + ", which replaces pods too if its source changes meanwhile");
+                notes.push_back(owner->relation() + ", which also replaces pods if its source changes in the meantime");
             else if (owner)
                 notes.push_back(owner->is_gitops ? kube::put_back_note(owner->owned, owner->name, "image and strategy")
                                                  : owner->note("revert image and strategy"));
@@ -265,8 +265,8 @@ class ImageChange {
             const kube::Meta& meta = set.rollout.set.meta;
             if (kube::label(meta, "app.kubernetes.io/managed-by") == "Helm")
                 notes.push_back(
-                    fmt::format("Helm does not know this change: set the image of StatefulSet {} in its values too, or "
-                                "the next helm upgrade reverts it",
+                    fmt::format("Helm does not track this change: also set the image of StatefulSet {} in the chart's "
+                                "values, or the next helm upgrade will revert it",
                                 meta.name));
         }
         if (!facts.picture.sentinels.empty())

@@ -14,18 +14,18 @@ TEST_CASE("a pod without a service account or its CA says so") {
                 world.dir.path("sa/ca.crt") + ": No such file or directory", "");
     world.flags.context = "prod";
     check_error(world.load(), "no kubeconfig was found", "neither KUBECONFIG nor HOME is set",
-                "pass --kubeconfig FILE or set KUBECONFIG; without Kubernetes, name the nodes: --host HOST:PORT");
+                "pass --kubeconfig FILE or set KUBECONFIG; without Kubernetes, specify the nodes: --host HOST:PORT");
 }
 
 TEST_CASE("a kubeconfig that is not there, or cannot be read, is named") {
     World world;
     const std::string hint =
-        "pass --kubeconfig FILE or set KUBECONFIG; without Kubernetes, name the nodes: --host HOST:PORT";
+        "pass --kubeconfig FILE or set KUBECONFIG; without Kubernetes, specify the nodes: --host HOST:PORT";
     world.env["HOME"] = world.dir.path();
-    check_error(world.load(), "no kubeconfig was found", "looked at: " + world.dir.path(".kube/config"), hint);
+    check_error(world.load(), "no kubeconfig was found", "searched: " + world.dir.path(".kube/config"), hint);
     world.env["KUBECONFIG"] = world.dir.path("a") + ":" + world.dir.path("b");
     check_error(world.load(), "no kubeconfig was found",
-                "looked at: " + world.dir.path("a") + ", " + world.dir.path("b"), hint);
+                "searched: " + world.dir.path("a") + ", " + world.dir.path("b"), hint);
     world.env["KUBECONFIG"] = world.dir.path();
     check_error(world.load(), "kubeconfig " + world.dir.path() + " cannot be read", "Is a directory", "");
     world.flags.kubeconfig = world.dir.path("c");
@@ -49,16 +49,16 @@ TEST_CASE("what is no kubeconfig is refused with the place") {
         {"- a", file + " is not a kubeconfig", "it does not begin with a mapping"},
         {std::string("a: b\0", 5), file + " is not a kubeconfig", "it is not a text file"},
         {"kind: Pod\nclusters: []", file + " is not a kubeconfig", "its kind is Pod"},
-        {"clusters: 5", file + " has a wrong field", "line 1: clusters is not a list"},
-        {"clusters:\n- 5", file + " has a wrong field", "line 2: clusters is not a mapping"},
-        {"clusters:\n- name: c\n  cluster: [a]", file + " has a wrong field", "line 3: cluster is not a mapping"},
-        {"users:\n- name: u\n  user: {token: {a: b}}", file + " has a wrong field", "line 3: token is not a text"},
-        {"users:\n- name: [u]", file + " has a wrong field", "line 2: name is not a text"},
-        {"clusters:\n- name: c\n  cluster: {insecure-skip-tls-verify: maybe}", file + " has a wrong field",
+        {"clusters: 5", file + " has an invalid field", "line 1: clusters is not a list"},
+        {"clusters:\n- 5", file + " has an invalid field", "line 2: clusters is not a mapping"},
+        {"clusters:\n- name: c\n  cluster: [a]", file + " has an invalid field", "line 3: cluster is not a mapping"},
+        {"users:\n- name: u\n  user: {token: {a: b}}", file + " has an invalid field", "line 3: token is not a string"},
+        {"users:\n- name: [u]", file + " has an invalid field", "line 2: name is not a string"},
+        {"clusters:\n- name: c\n  cluster: {insecure-skip-tls-verify: maybe}", file + " has an invalid field",
          "line 3: insecure-skip-tls-verify must be true or false"},
         {"a: &a [*a]\nclusters: [{name: c, cluster: {extensions: [{name: client.authentication.k8s.io/exec, extension: "
          "&x [*x]}]}}]",
-         file + " has a wrong field", "line 2: extension is nested too deeply"},
+         file + " has an invalid field", "line 2: extension is nested too deeply"},
     };
     for (const auto& c : cases) {
         CAPTURE(c.text);
@@ -117,29 +117,29 @@ clusters: [{name: c, cluster: {server: https://api}}, {name: noserver, cluster: 
 users: [{name: u, user: {}}]
 )";
     world.flags.context = "prod-3";
-    check_error(world.load(text), "context 'prod-3' does not exist", "there are: half, nobody, prod-2, prod-10",
+    check_error(world.load(text), "context 'prod-3' does not exist", "available: half, nobody, prod-2, prod-10",
                 "did you mean --context prod-2?");
     world.flags.context = "zzz";
-    check_error(world.load(text), "context 'zzz' does not exist", "there are: half, nobody, prod-2, prod-10", "");
+    check_error(world.load(text), "context 'zzz' does not exist", "available: half, nobody, prod-2, prod-10", "");
     world.flags.context = "prod-10";
-    check_error(world.load(text), "cluster 'gone' of context 'prod-10' does not exist", "there are: c, noserver", "");
+    check_error(world.load(text), "cluster 'gone' of context 'prod-10' does not exist", "available: c, noserver", "");
     world.flags.context = "half";
     check_error(world.load(text), "context 'half' has no cluster", world.dir.path("config"), "");
     world.flags.context = "nobody";
-    check_error(world.load(text), "user 'w' of context 'nobody' does not exist", "there are: u", "did you mean u?");
+    check_error(world.load(text), "user 'w' of context 'nobody' does not exist", "available: u", "did you mean u?");
     world.flags.cluster = "noserver";
     check_error(world.load(text), "cluster 'noserver' has no server", world.dir.path("config"), "");
     world.flags = {};
-    check_error(world.load(text), "no current context is set", "there are: half, nobody, prod-2, prod-10",
+    check_error(world.load(text), "no current context is set", "available: half, nobody, prod-2, prod-10",
                 "pass --context NAME, or run kubectl config use-context NAME");
     check_error(world.load("current-context: old\n" + text), "current context 'old' does not exist",
-                "there are: half, nobody, prod-2, prod-10", "");
+                "available: half, nobody, prod-2, prod-10", "");
     check_error(world.load("current-context: old\n"), "current context 'old' does not exist", "the kubeconfig has none",
                 "");
     std::string many = "contexts:\n";
     for (int i = 0; i < 12; ++i) many += fmt::format("- name: n{}\n", i);
     check_error(world.load(many), "no current context is set",
-                "there are: n0, n1, n2, n3, n4, n5, n6, n7, n8, n9 and 2 more",
+                "available: n0, n1, n2, n3, n4, n5, n6, n7, n8, n9 and 2 more",
                 "pass --context NAME, or run kubectl config use-context NAME");
     world.flags.cluster = "c";
     CHECK(world.load(text).value().user.name == "");
@@ -180,7 +180,7 @@ TEST_CASE("contradictions and bad certificates are refused") {
     }
     world.flags.ns = "a/../b";
     check_error(world.load_fields(kServer, "token: t"), "invalid namespace 'a/../b'",
-                "a namespace has only lower-case letters, digits and '-', at most 63", "");
+                "a namespace consists of at most 63 lower-case letters, digits and '-'", "");
 }
 
 TEST_CASE("a plugin entry that kubectl refuses is refused") {
@@ -235,8 +235,8 @@ TEST_CASE("of the auth-providers an unexpired OpenID token is used, the others n
                   {"own", "use an exec plugin: kubelogin for OpenID and Azure, gke-gcloud-auth-plugin for Google"}};
     for (const auto& other : others)
         check_error(world.load_fields(kServer, fmt::format("auth-provider: {{name: {}}}", other.name)),
-                    fmt::format("user 'u' signs in with auth-provider '{}'", other.name),
-                    "Kubernetes 1.26 replaced it by exec plugins", other.hint);
+                    fmt::format("user 'u' authenticates with auth-provider '{}'", other.name),
+                    "Kubernetes 1.26 replaced it with exec plugins", other.hint);
 }
 
 TEST_CASE("no error shows a secret") {

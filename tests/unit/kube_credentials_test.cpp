@@ -291,9 +291,9 @@ TEST_CASE("what is no usable answer is an error that shows none of it") {
     struct {
         std::string text, cause;
     } cases[] = {
-        {"", "its output is not an object in JSON or YAML"},
-        {"s3cret", "its output is not an object in JSON or YAML"},
-        {"[]", "its output is not an object in JSON or YAML"},
+        {"", "its output is not a JSON or YAML object"},
+        {"s3cret", "its output is not a JSON or YAML object"},
+        {"[]", "its output is not a JSON or YAML object"},
         {R"({"kind":"s\u001b"})", "the kind is 's\\x1b'"},
         {answer(token, kV1beta1),
          "the apiVersion is 'client.authentication.k8s.io/v1beta1', not 'client.authentication.k8s.io/v1' as "
@@ -301,8 +301,8 @@ TEST_CASE("what is no usable answer is an error that shows none of it") {
         {answer("null"), "it has no status"},
         {answer("{}"), "it has neither a token nor a client certificate"},
         {answer(R"({"token":5})"), "it has neither a token nor a client certificate"},
-        {answer(R"({"clientCertificateData":"x"})"), "it has only one of client certificate and key"},
-        {answer(R"({"token":"t","clientKeyData":"x"})"), "it has only one of client certificate and key"},
+        {answer(R"({"clientCertificateData":"x"})"), "it has a client certificate or a key, but not both"},
+        {answer(R"({"token":"t","clientKeyData":"x"})"), "it has a client certificate or a key, but not both"},
         {answer(R"({"token":"t","expirationTimestamp":"s3cret"})"), "its expirationTimestamp is not a valid time"},
         {answer(R"({"token":"t","expirationTimestamp":5})"), "its expirationTimestamp is not a valid time"},
     };
@@ -335,7 +335,7 @@ TEST_CASE("a plugin that fails is an error with its exit code, and is run again 
     Plugin plugin("echo s3cret; exit 3");
     Credentials credentials(plugin.config);
     const std::string message = "credential plugin " + plugin.dir.path("plugin") + " failed",
-                      hint = "sign in again, as the message of the plugin says";
+                      hint = "log in again, following the plugin's instructions";
     check_error(credentials.current(), message, "exit code 3", hint);
     check_error(credentials.current(), message, "exit code 3", hint);
     CHECK(plugin.runs() == 2);
@@ -358,7 +358,7 @@ TEST_CASE("a plugin that says too much or takes too long is ended") {
     credential = kube::run_exec_plugin(sleeper.config, Deadline::after(Millis(1)), -1);
     REQUIRE(!credential);
     CHECK(credential.error().code == ErrorCode::unauthenticated);
-    CHECK(credential.error().message == "credential plugin " + sleeper.dir.path("plugin") + " did not end in time");
+    CHECK(credential.error().message == "credential plugin " + sleeper.dir.path("plugin") + " timed out");
     CHECK(credential.error().cause == "it was stopped");
 }
 

@@ -15,6 +15,6 @@ TEST_CASE("who puts an object back is known by the marks on it") {
     meta.annotations["argocd.argoproj.io/tracking-id"] = "shop:/Service:shop/redis";
     CHECK(managed_by(meta) == "Argo CD application shop");
     CHECK(put_back_note("Service redis", managed_by(meta), "its selector") ==
-          "Service redis is managed by Argo CD application shop, which soon reverts its selector: turn its automatic "
-          "sync off first, or change the source too");
+          "Service redis is managed by Argo CD application shop, which will soon revert its selector: disable its "
+          "automatic sync first, or also change the source");
 }

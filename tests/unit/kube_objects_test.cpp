@@ -173,7 +173,7 @@ TEST_CASE("any field may be missing, null or of another type") {
 TEST_CASE("a text that is cut anywhere is an error") {
     const std::string text = kPodList;
     for (size_t length = 0; length < text.size(); ++length)
-        check_error(kube::parse_pods(text.substr(0, length)), "the API server's answer is not a valid PodList",
+        check_error(kube::parse_pods(text.substr(0, length)), "the API server's response is not a valid PodList",
                     fmt::format("invalid JSON at byte {}", length + 1));
 }
 
@@ -213,13 +213,13 @@ TEST_CASE("an answer that is no such list says what it is instead") {
         {R"({"kind":"PodList","items":[{},5]})", "items[1] is not an object"},
         {R"({"kind":"PodList","items":[[]]})", "items[0] is not an object"},
         {R"({"kind":"PodList","items":[null]})", "items[0] is not an object"},
-        {deep, "it is nested over 64 levels"},
-        {deep_unread, "it is nested over 64 levels"},
+        {deep, "it is nested more than 64 levels deep"},
+        {deep_unread, "it is nested more than 64 levels deep"},
         {std::string((128 << 20) + 1, ' '), "it is larger than 128MiB"},
     };
     for (const auto& c : cases) {
         CAPTURE(c.cause);
-        check_error(kube::parse_pods(c.text), "the API server's answer is not a valid PodList", c.cause);
+        check_error(kube::parse_pods(c.text), "the API server's response is not a valid PodList", c.cause);
     }
 }
 
@@ -255,7 +255,7 @@ TEST_CASE("a Service is read with its selector and ports") {
     CHECK(service.ports[2].target_port == "");
     CHECK(page->items[1].selector.empty());
     CHECK(!page->items[1].publish_not_ready);
-    check_error(kube::parse_services(R"({"kind":"PodList"})"), "the API server's answer is not a valid ServiceList",
+    check_error(kube::parse_services(R"({"kind":"PodList"})"), "the API server's response is not a valid ServiceList",
                 "its kind is PodList");
 }
 
@@ -279,7 +279,7 @@ TEST_CASE("an EndpointSlice is read, who says nothing of readiness is ready") {
     CHECK(slice.endpoints[3].address == "");
     CHECK(page->items[1].service == "");
     CHECK(page->items[1].endpoints.empty());
-    check_error(kube::parse_endpoint_slices("{"), "the API server's answer is not a valid EndpointSliceList",
+    check_error(kube::parse_endpoint_slices("{"), "the API server's response is not a valid EndpointSliceList",
                 "invalid JSON at byte 2");
 }
 
@@ -297,9 +297,9 @@ TEST_CASE("a Secret's values are decoded and never shown") {
         kube::parse_secret(R"({"kind":"Secret","metadata":{"name":"redis"},"data":{"redis-password":"%s3cret"}})"),
         "secret redis cannot be read", "data.redis-password is not valid base64");
     check_error(kube::parse_secret(R"({"kind":"Secret","data":{"a":"s3cret)"),
-                "the API server's answer is not a valid Secret", "invalid JSON at byte 37");
+                "the API server's response is not a valid Secret", "invalid JSON at byte 37");
     check_error(kube::parse_secret(R"({"kind":"SecretList","items":[]})"),
-                "the API server's answer is not a valid Secret", "its kind is SecretList");
+                "the API server's response is not a valid Secret", "its kind is SecretList");
 }
 
 TEST_CASE("a Status is told from everything else") {

@@ -134,7 +134,7 @@ TEST_CASE("an object of another kind is refused by name") {
     const auto set = kube::parse_stateful_set(R"({"kind":"Deployment"})");
     REQUIRE_FALSE(set);
     CHECK(set.error().code == ErrorCode::protocol);
-    CHECK(set.error().message == "the API server's answer is not a valid StatefulSet");
+    CHECK(set.error().message == "the API server's response is not a valid StatefulSet");
     CHECK(set.error().cause == "its kind is Deployment");
 }
 

@@ -27,12 +27,12 @@ TEST_CASE("An upgrade needs every replica linked, and one version") {
     const auto check = [&](const char* name) {
         return verdict(gates_of_any_time(world.facts.picture, now, 1 << 20), name);
     };
-    CHECK(check("replicas") == "ok: 2 of 2 linked");
+    CHECK(check("replicas") == "ok: 2 of 2 connected");
     CHECK(check("versions") == "ok: 7.0.15");
     now.versions["redis-1"] = "7.2.5";
     CHECK(check("versions") == "block: 7.0.15, 7.2.5");
     world.silence("redis-2");
-    CHECK(check("replicas") == "block: 1 of 2 linked");
+    CHECK(check("replicas") == "block: 1 of 2 connected");
     CHECK(check("lag") == "block: unknown");
 }
 

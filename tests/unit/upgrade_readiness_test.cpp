@@ -72,7 +72,7 @@ TEST_CASE("a Ready pod is not a replica that has caught up") {
     CHECK(world.missing().empty());
     SUBCASE("its link is down") {
         world.view().link_up = false;
-        CHECK(world.missing() == "the link of redis-1 to redis-0 is down");
+        CHECK(world.missing() == "the replication link from redis-1 to redis-0 is down");
     }
     SUBCASE("it syncs") {
         world.view().sync_in_progress = true;
@@ -84,19 +84,19 @@ TEST_CASE("a Ready pod is not a replica that has caught up") {
     }
     SUBCASE("nobody knows how far it is behind") {
         world.picture.nodes[0].lag_bytes = std::nullopt;
-        CHECK(world.missing() == "how far redis-1 is behind is unknown");
+        CHECK(world.missing() == "the lag of redis-1 is unknown");
     }
     SUBCASE("it came back as a master") {
         world.view().role = redis::Role::master;
-        CHECK(world.missing() == "redis-1 reports the role master");
+        CHECK(world.missing() == "redis-1 reports that it is a master");
     }
     SUBCASE("it follows another") {
         world.picture.nodes[0].master_node = "redis-2";
-        CHECK(world.missing() == "redis-1 follows redis-2, not redis-0");
+        CHECK(world.missing() == "redis-1 replicates from redis-2, not from redis-0");
     }
     SUBCASE("it does not answer") {
         world.picture.nodes[0].view = std::nullopt;
-        CHECK(world.missing() == "redis-1 does not answer");
+        CHECK(world.missing() == "redis-1 does not respond");
     }
 }
 
