@@ -67,7 +67,7 @@ std::string Owner::relation() const {
 }
 
 std::string Owner::edit() const {
-    if (resource.kind.empty()) return fmt::format("change the source from which it writes {}", owned);
+    if (resource.kind.empty()) return fmt::format("change the source manifest of {}", owned);
     const std::string group =
         is_built_in(resource) ? "" : "." + resource.api_version.substr(0, resource.api_version.find('/'));
     return Hint::kubectl("edit", lower(resource.kind) + group, resource.name, "-n", ns);
@@ -86,8 +86,7 @@ std::optional<Owner> custom_owner_of(const Pod& pod) {
 Result<Workload> read_workload(Client& client, const std::string& ns, const OwnerReference& workload) {
     const Resource& kind = workload.kind == "Deployment" ? resource::deployments : resource::stateful_sets;
     TRY_ASSIGN(const std::string text,
-               ask(client, {access_to("get", kind, ns, workload.name), path_of(kind, ns, workload.name)},
-                   Deadline::after(workload_timeout)));
+               ask(client, get_question(kind, ns, workload.name), Deadline::after(workload_timeout)));
     TRY_ASSIGN(const nlohmann::json object, read_object(text, "", true));
     const nlohmann::json& spec = member(object, "spec");
     const std::string owned = workload.kind + " " + workload.name;
@@ -102,7 +101,8 @@ std::vector<std::string> Ownership::notes(std::string_view effect) const {
     std::vector<std::string> sentences;
     sentences.reserve(owners.size() + 1);
     for (const Owner& owner : owners) sentences.push_back(owner.note(effect));
-    if (unread) sentences.push_back(fmt::format("unknown whether a controller may {}: {}", effect, unread->message));
+    if (unread)
+        sentences.push_back(fmt::format("cannot check whether a controller will {}: {}", effect, unread->message));
     return sentences;
 }
 
@@ -127,8 +127,7 @@ Ownership read_ownership(Client& client, const std::vector<const Pod*>& pods) {
 
 Result<std::vector<std::string>> autoscalers_of(Client& client, const std::string& ns, const OwnerReference& workload) {
     TRY_ASSIGN(const std::string list,
-               ask(client, {access_to("list", pod_autoscalers, ns, ""), path_of(pod_autoscalers, ns, "")},
-                   Deadline::after(workload_timeout)));
+               ask(client, list_question(pod_autoscalers, ns), Deadline::after(workload_timeout)));
     std::vector<std::string> names;
     TRY(read_list(list, "", [&](const nlohmann::json& item) {
         const nlohmann::json& target = member(member(item, "spec"), "scaleTargetRef");

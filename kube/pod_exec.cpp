@@ -82,11 +82,9 @@ void PodExec::advance() {
     if (ended()) return;
     if (!connected()) {
         if (connect_deadline_.passed())
-            finish(fail(Error{ErrorCode::timeout,
-                              fmt::format("pod {} did not answer in time", question_.pod),
-                              fmt::format("{} did not answer the upgrade request", client_.host_header()),
-                              "raise --request-timeout",
-                              {}}));
+            finish(fail(ErrorCode::timeout, fmt::format("pod {} did not respond in time", question_.pod),
+                        fmt::format("{} did not respond to the WebSocket upgrade request", client_.host_header()),
+                        "raise --request-timeout"));
         return;
     }
     if (close_by_.passed()) return finish(read_exec_status(status_));
@@ -96,8 +94,8 @@ void PodExec::advance() {
     if (question_.terminal && unanswered_++ >= lost_after)
         return finish(
             fail(Error{ErrorCode::unreachable, fmt::format("the connection to pod {} was lost", question_.pod),
-                       fmt::format("{} did not answer for a minute", client_.host_header()),
-                       "the command may still run in the pod", "CONNECTION_LOST"}));
+                       fmt::format("{} did not respond for a minute", client_.host_header()),
+                       "the command may still be running in the pod", "CONNECTION_LOST"}));
     if (socket_.unsent() > 0) return;
     socket_.ping();
     pump();
@@ -116,7 +114,7 @@ void PodExec::pump() {
         if (!connected()) return finish(fail(moved.error()));
         if (!status_.empty()) return finish(read_exec_status(status_));
         Error lost = moved.error();
-        lost.hint = "the command may still run in the pod";
+        lost.hint = "the command may still be running in the pod";
         if (lost.code == ErrorCode::unreachable) lost.reason = "CONNECTION_LOST";
         return finish(fail(std::move(lost)));
     }
@@ -130,29 +128,20 @@ void PodExec::pump() {
 
 Result<void> PodExec::take_messages() {
     while (const std::optional<ChannelSocket::Message> message = socket_.receive()) {
-        switch (message->channel) {
-            case output_channel:
-                out_ += message->payload;
-                break;
-            case error_channel:
-                err_ += message->payload;
-                break;
-            case status_channel:
-                status_ += message->payload;
-                if (!message->payload.empty()) close_by_ = Deadline::after(to_close);
-                break;
-            case close_channel:
-                break;
-            default:
-                return fail(ErrorCode::protocol,
-                            fmt::format("the server sent data on channel {}, which is not open", message->channel));
+        const auto& [channel, payload] = *message;
+        if (channel == output_channel) {
+            out_ += payload;
+        } else if (channel == error_channel) {
+            err_ += payload;
+        } else if (channel == status_channel) {
+            status_ += payload;
+            if (!payload.empty()) close_by_ = Deadline::after(to_close);
+        } else if (channel != close_channel) {
+            return fail(ErrorCode::protocol,
+                        fmt::format("the server sent data on channel {}, which is not open", channel));
         }
     }
     return {};
-}
-
-void PodExec::finish(Result<int> result) {
-    result_ = std::move(result);
 }
 
 }  // namespace redisctl::kube

@@ -1,12 +1,14 @@
 #include "kube/request.h"
 
 #include "base/interrupt.h"
+#include "base/text.h"
 #include "kube/throttling.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <random>
 #include <utility>
 
@@ -29,6 +31,26 @@ Deadline within(const Client& client, Deadline deadline) {
 }
 
 }  // namespace
+
+Question get_question(const Resource& resource, const std::string& ns, const std::string& name) {
+    return {access_to("get", resource, ns, name), path_of(resource, ns, name)};
+}
+
+Question list_question(const Resource& resource, const std::string& ns, const std::string& query) {
+    return {access_to("list", resource, ns, ""), path_of(resource, ns, "") + query};
+}
+
+Question write_question(std::string_view verb, const Resource& resource, const std::string& ns, const std::string& name,
+                        std::string body) {
+    return {access_to(verb, resource, ns, name),
+            path_of(resource, ns, verb == "create" ? "" : name) + (verb == "delete" ? "" : "?fieldManager=redisctl"),
+            verb == "create"   ? "POST"
+            : verb == "update" ? "PUT"
+                               : upper(verb),
+            std::move(body),
+            verb == "patch" ? "application/json-patch+json" : "application/json",
+            false};
+}
 
 Request::Request(Client& client, Question question, Deadline deadline, net::Task* owner)
     : client_(client),
@@ -111,22 +133,23 @@ Error Request::too_late(std::string_view flag) const {
     const Access& access = question_.access;
     const auto waited = std::chrono::duration<double>(SteadyClock::now() - began_).count();
     const std::string server = client_.host_header();
-    return {ErrorCode::timeout,
-            fmt::format("no answer from the API server to {} {} within {:.0f} s", access.verb, access.resource, waited),
-            transfer_ && !transfer_->sent() ? fmt::format("there is no connection to {}", server)
-                                            : fmt::format("{} did not answer", server),
-            fmt::format("to wait longer: {} 1m; also check the cluster's server in the kubeconfig", flag),
-            {}};
+    return {
+        ErrorCode::timeout,
+        fmt::format("no response from the API server to {} {} within {:.0f} s", access.verb, access.resource, waited),
+        transfer_ && !transfer_->sent() ? fmt::format("there is no connection to {}", server)
+                                        : fmt::format("{} did not respond", server),
+        fmt::format("to wait longer: {} 1m; also check the cluster's server in the kubeconfig", flag),
+        {}};
 }
 
 Error Request::unless_done(Error error) const {
     if (question_.only_reads || !transfer_ || !transfer_->body_begun()) return error;
     const Access& access = question_.access;
     return {error.code,
-            fmt::format("unknown whether the API server applied: {} {}{}{}", access.verb, access.resource,
+            fmt::format("the API server may or may not have applied: {} {}{}{}", access.verb, access.resource,
                         access.name.empty() ? "" : " ", access.name),
             error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause),
-            "check before you try again", std::string(unknown_outcome)};
+            "check the object before you try again", std::string(unknown_outcome)};
 }
 
 void Request::advance() {
@@ -137,17 +160,13 @@ void Request::advance() {
 }
 
 Result<std::string> ask(Client& client, Question question, Deadline deadline) {
-    net::Loop& loop = client.loop();
-    if (question.only_reads) {
-        Request request(client, std::move(question), deadline);
-        TRY(loop.run([&] { return request.done(); }, Deadline::never()));
-        TRY(request.result());
-        return std::move(request.body());
+    std::optional<interrupt::Patience> until_answered;
+    if (!question.only_reads) {
+        if (interrupt::wanted()) return fail(ErrorCode::interrupted, "interrupted");
+        until_answered.emplace(std::numeric_limits<int>::max());
     }
-    if (interrupt::wanted()) return fail(ErrorCode::interrupted, "interrupted");
-    const interrupt::Patience until_answered(std::numeric_limits<int>::max());
     Request request(client, std::move(question), deadline);
-    TRY(loop.run([&] { return request.done(); }, Deadline::never()));
+    TRY(client.loop().run([&] { return request.done(); }, Deadline::never()));
     TRY(request.result());
     return std::move(request.body());
 }

@@ -39,8 +39,7 @@ Result<Found> find_kubeconfig(const ConfigFlags& flags, const ConfigSources& sou
         found.tried = {flags.kubeconfig};
     } else if (std::string list = env_or_empty(sources, "KUBECONFIG"); !list.empty()) {
         for (std::string_view path : split(list, ':'))
-            if (!path.empty() && std::find(found.tried.begin(), found.tried.end(), path) == found.tried.end())
-                found.tried.emplace_back(path);
+            if (!path.empty() && std::ranges::count(found.tried, path) == 0) found.tried.emplace_back(path);
     } else if (std::string home = env_or_empty(sources, "HOME"); !home.empty()) {
         found.tried = {home + "/.kube/config"};
     }
@@ -79,13 +78,10 @@ Result<const Entry*> pick(const Entries<Entry>& entries, const std::string& name
                           std::string_view flag) {
     if (auto entry = entries.find(name); entry != entries.end()) return &entry->second;
     std::vector<std::string> there = names(entries);
-    Error error{ErrorCode::usage,
-                fmt::format("{} does not exist", subject),
-                there.empty() ? "the kubeconfig has none" : "there are: " + joined(there),
-                {},
-                {}};
-    if (auto near = nearest(name, there)) error.hint = fmt::format("did you mean {}{}?", flag, printable(*near));
-    return fail(std::move(error));
+    const auto near = nearest(name, there);
+    return fail(ErrorCode::usage, fmt::format("{} does not exist", subject),
+                there.empty() ? "the kubeconfig has none" : "available: " + joined(there),
+                near ? fmt::format("did you mean {}{}?", flag, printable(*near)) : "");
 }
 
 // A DNS label (RFC 1123), which every namespace is; anything else would only end up in a URL.
@@ -99,7 +95,7 @@ Result<void> resolve_namespace(const ConfigFlags& flags, const std::string& othe
     out.ns = !flags.ns.empty() ? flags.ns : !otherwise.empty() ? otherwise : "default";
     if (is_namespace(out.ns)) return {};
     return fail(ErrorCode::usage, fmt::format("invalid namespace '{}'", printable(out.ns)),
-                "a namespace has only lower-case letters, digits and '-', at most 63");
+                "a namespace consists of at most 63 lower-case letters, digits and '-'");
 }
 
 // client-go clientcmd/client_config.go inClusterClientConfig.Possible.
@@ -155,10 +151,11 @@ Result<ClusterConfig> no_kubeconfig(const ConfigFlags& flags, const ConfigSource
         return in_cluster_config(flags, sources);
     if (!flags.kubeconfig.empty())
         return fail(ErrorCode::usage, fmt::format("kubeconfig {} is empty", printable(flags.kubeconfig)));
-    return fail(Error{ErrorCode::usage, "no kubeconfig was found",
-                      tried.empty() ? "neither KUBECONFIG nor HOME is set" : "looked at: " + joined(tried),
-                      "pass --kubeconfig FILE or set KUBECONFIG; without Kubernetes, name the nodes: --host HOST:PORT",
-                      reasons::no_kubeconfig});
+    return fail(
+        Error{ErrorCode::usage, "no kubeconfig was found",
+              tried.empty() ? "neither KUBECONFIG nor HOME is set" : "searched: " + joined(tried),
+              "pass --kubeconfig FILE or set KUBECONFIG; without Kubernetes, specify the nodes: --host HOST:PORT",
+              reasons::no_kubeconfig});
 }
 
 }  // namespace
@@ -181,7 +178,7 @@ Result<ClusterConfig> load_config(const ConfigFlags& flags, const ConfigSources&
         if (flags.kubeconfig.empty() && in_a_pod(sources)) return in_cluster_config(flags, sources);
         return fail(
             ErrorCode::usage, "no current context is set",
-            config.contexts.empty() ? "the kubeconfig has none" : "there are: " + joined(names(config.contexts)),
+            config.contexts.empty() ? "the kubeconfig has none" : "available: " + joined(names(config.contexts)),
             "pass --context NAME, or run " + Hint::kubectl("config use-context", "NAME"));
     }
 

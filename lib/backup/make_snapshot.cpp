@@ -3,7 +3,7 @@
 #include "backup/manifest.h"
 #include "base/reasons.h"
 #include "base/text.h"
-#include "kube/pod_condition.h"
+#include "kube/reads.h"
 #include "kube/request.h"
 #include "session/node_names.h"
 
@@ -21,40 +21,22 @@ namespace {
 constexpr Millis create_round{10'000};
 constexpr Millis snapshot_poll_interval{500}, snapshot_read_timeout{5'000}, api_outage_limit{30'000};
 
-Result<void> choose_node(const Context& context, const std::vector<std::string>& wanted_node, SnapshotPlan& plan) {
-    const bool named = !wanted_node.empty() || !context.globals().nodes.empty();
-    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(plan.seen.found, wanted_node, context.globals().nodes));
-    TRY_ASSIGN(plan.source, choose_source(plan.instance(), plan.picture(), wanted, named, BackupFrom::best));
-    return {};
-}
-
-Result<void> find_volume(Context& context, SnapshotPlan& plan) {
-    kube::Client& client = *context.client();
-    const Deadline until = Deadline::after(create_round);
-    TRY_ASSIGN(
-        const kube::PodCondition condition,
-        kube::await(client, kube::read_pod_condition(client, plan.instance().ns, plan.source.node->pod, until), until));
-    TRY_ASSIGN(plan.volume, volume_of(plan.instance(), *plan.source.node, plan.disk.directory, condition));
-    return {};
-}
-
 Result<void> look_at_claim(Context& context, const std::string& snapshot_class, SnapshotPlan& plan) {
     kube::Client& client = *context.client();
     const Deadline until = Deadline::after(create_round);
-    TRY_ASSIGN(
-        plan.claim,
-        kube::await(client, kube::read_volume_claim(client, plan.instance().ns, plan.volume.claim, until), until));
+    TRY_ASSIGN(plan.claim,
+               kube::read_now(client, until, kube::read_volume_claim, plan.instance().ns, plan.volume.claim));
     if (plan.claim.phase != "Bound" || plan.claim.volume.empty())
         return fail(Error{ErrorCode::refused, fmt::format("PersistentVolumeClaim {} is not bound", plan.volume.claim),
                           fmt::format("its phase is {}", plan.claim.phase.empty() ? "unknown" : plan.claim.phase),
                           Hint::kubectl("describe pvc", plan.volume.claim, "-n", plan.instance().ns), "NOT_BOUND"});
-    const auto volume = kube::await(client, kube::read_persistent_volume(client, plan.claim.volume, until), until);
+    const auto volume = kube::read_now(client, until, kube::read_persistent_volume, plan.claim.volume);
     if (!volume && volume.error().code == ErrorCode::interrupted) return fail(volume.error());
     if (volume && volume->csi_driver.empty())
         return fail(Error{ErrorCode::refused, fmt::format("the volume of {} has no CSI driver", plan.volume.claim),
-                          fmt::format("PersistentVolume {} is of type {}, which has no snapshots", plan.claim.volume,
-                                      volume->type.empty() ? "unknown" : volume->type),
-                          "a backup without a volume: " + Hint("backup rdb"), "NOT_CSI"});
+                          fmt::format("PersistentVolume {} is of type {}, which does not support snapshots",
+                                      plan.claim.volume, volume->type.empty() ? "unknown" : volume->type),
+                          "to back up without a snapshot: " + Hint("backup rdb"), "NOT_CSI"});
     // Where volumes may not be read the claim says by whom its volume was made.
     plan.driver = volume ? volume->csi_driver : plan.claim.provisioner;
     if (plan.driver.empty() && snapshot_class.empty()) {
@@ -80,7 +62,7 @@ Result<void> choose(Context& context, const std::string& snapshot_class, Snapsho
         error.hint += ", or set the class: --class NAME";
         return fail(std::move(error));
     }
-    plan.chosen = {snapshot_class, {}, "as given, not checked: " + error.message};
+    plan.chosen = {snapshot_class, {}, "as requested, not verified: " + error.message};
     return {};
 }
 
@@ -94,12 +76,9 @@ Result<kube::VolumeSnapshot> create(Context& context, const SnapshotPlan& plan, 
                                               labels_of(made_of), annotations_of(made_of)},
                                              until);
     if (made || made.error().reason != reasons::unknown_outcome) return made;
-    const Deadline again = Deadline::after(create_round);
-    auto found = kube::await(client, kube::read_volume_snapshot(client, plan.instance().ns, plan.name(), again), again);
-    if (found) return found;
-    Error error = made.error();
-    error.hint = plan.removal();
-    return fail(std::move(error));
+    auto found = kube::read_now(client, Deadline::after(create_round), kube::read_volume_snapshot, plan.instance().ns,
+                                plan.name());
+    return found ? found : fail(std::move(made).error().with_hint(plan.removal()));
 }
 
 // The controller goes on trying, for as long as a driver may need (external-snapshotter VolumeSnapshotStatus.Error),
@@ -117,8 +96,9 @@ Error not_ready(const kube::VolumeSnapshot& snapshot) {
                 printable(snapshot.error), hint, "SNAPSHOT_FAILED"};
     return {ErrorCode::timeout, fmt::format("VolumeSnapshot {} is not ready yet", snapshot.meta.name),
             snapshot.taken.empty()
-                ? "nothing works on it: check that the snapshot controller and the driver's csi-snapshotter run"
-                : fmt::format("the driver made the copy at {}, and is still processing it", snapshot.taken),
+                ? "no controller has processed it: check that the snapshot controller and the driver's csi-snapshotter "
+                  "are running"
+                : fmt::format("the driver took the snapshot at {}, and is still processing it", snapshot.taken),
             hint, "NOT_READY"};
 }
 
@@ -139,9 +119,9 @@ Result<void> wait_until_ready(Context& context, kube::VolumeSnapshot& snapshot, 
         const Result<void> paused = context.loop().pause(Deadline::after(snapshot_poll_interval).earlier(deadline));
         if (!paused) return interrupted(paused.error());
         const Deadline until = Deadline::after(snapshot_read_timeout);
-        auto now = kube::await(client, kube::read_volume_snapshot(client, meta.ns, meta.name, until), until);
+        auto now = kube::read_now(client, until, kube::read_volume_snapshot, meta.ns, meta.name);
         if (now ? now->meta.uid != meta.uid : now.error().code == ErrorCode::not_found)
-            return fail(Error{ErrorCode::conflict, fmt::format("VolumeSnapshot {} is gone", meta.name),
+            return fail(Error{ErrorCode::conflict, fmt::format("VolumeSnapshot {} no longer exists", meta.name),
                               "it was deleted", "run the command again", reasons::gone});
         if (now) {
             outage_end = Deadline::never();
@@ -201,11 +181,14 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
     plan.id = backup::new_id();
     TRY_ASSIGN(plan.seen, look_at_one(context, "snapshot create works on one at a time"));
     if (!context.in_kubernetes())
-        return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
-                          "they are copies of Kubernetes volumes", Hint("backup rdb"), "NO_POD"});
-    TRY(choose_node(context, node, plan));
+        return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes", "the target is plain hosts",
+                          Hint("backup rdb"), "NO_POD"});
+    const bool named = !node.empty() || !context.globals().nodes.empty();
+    TRY_ASSIGN(const NodeNames wanted, NodeNames::among(plan.seen.found, node, context.globals().nodes));
+    TRY_ASSIGN(plan.source, choose_source(plan.instance(), plan.picture(), wanted, named, BackupFrom::best));
     TRY_ASSIGN(plan.disk, ask_disk(context, *plan.source.node));
-    TRY(find_volume(context, plan));
+    TRY_ASSIGN(plan.volume,
+               read_node_volume(*context.client(), plan.instance(), *plan.source.node, plan.disk.directory));
     TRY(look_at_claim(context, snapshot_class, plan));
     TRY(choose(context, snapshot_class, plan));
     return plan;
@@ -218,7 +201,7 @@ Result<SnapshotMade> make_snapshot(Context& context, SnapshotPlan& plan, Millis 
     TRY_ASSIGN(const NodeDisk now, ask_disk(context, *plan.source.node));
     if (now.view.run_id != plan.disk.view.run_id)
         return fail(Error{ErrorCode::conflict, fmt::format("{} was restarted in the meantime", plan.source.node->name),
-                          "its disk may have changed since it was checked", "run it again", "RESTARTED"});
+                          "its disk may have changed since it was checked", "run the command again", "RESTARTED"});
     plan.disk = now;
     const TimePoint begin = SteadyClock::now();
     TRY_ASSIGN(made.snapshot, create(context, plan, made.on_disk));

@@ -19,8 +19,8 @@ using changes::Verdict;
 class RestoreJudge {
   public:
     RestoreJudge(const RestoreFile& file, const RestoreTarget& target, const topology::Picture& picture,
-                 RestoreMode mode, const std::optional<GoingOn>& going_on)
-        : file_(file), target_(target), picture_(picture), mode_(mode), going_on_(going_on) {}
+                 RestoreMode mode, std::optional<uint64_t> resumed_at)
+        : file_(file), target_(target), picture_(picture), mode_(mode), resumed_at_(resumed_at) {}
 
     std::vector<Check> all() {
         file();
@@ -41,8 +41,10 @@ class RestoreJudge {
     }
 
   private:
-    void add(const char* name, Verdict verdict, std::string value, std::string limit, std::string hint = {}) {
-        checks_.push_back({name, verdict, picture_.master, std::move(value), std::move(limit), std::move(hint)});
+    void add(const char* name, Verdict verdict, std::string value, std::string limit, std::string hint = {},
+             bool overridable = false) {
+        checks_.push_back(
+            {name, verdict, picture_.master, std::move(value), std::move(limit), std::move(hint), overridable});
     }
 
     void file() {
@@ -57,32 +59,32 @@ class RestoreJudge {
     void origin() {
         if (!file_.manifest) return;
         const backup::Manifest& manifest = *file_.manifest;
+        const std::string name = printable(manifest.full_name());
         const bool same = manifest.instance == picture_.name && manifest.ns == picture_.ns && !file_.is_of_namesake;
-        checks_.push_back({"origin", same ? Verdict::ok : Verdict::warn, picture_.master,
-                           fmt::format("of {}{}, {}", file_.is_of_namesake ? "another " : "",
-                                       printable(manifest.full_name()), manifest.time),
-                           "of " + picture_.full_name(), same ? "" : "check that it is the right file"});
+        add("origin", same ? Verdict::ok : Verdict::warn,
+            file_.is_of_namesake ? fmt::format("a backup of another instance named {}, from {}", name, manifest.time)
+                                 : fmt::format("a backup of {}, from {}", name, manifest.time),
+            fmt::format("a backup of {}", picture_.full_name()), same ? "" : "check that it is the right file");
     }
 
     void commands() {
         if (!file_.manifest || !file_.manifest->aof) return;
         const backup::Aof& aof = *file_.manifest->aof;
         add("commands", Verdict::warn,
-            fmt::format("{} after the RDB, up to {}, {} not restored",
-                        aof.commands == 1 ? "1 command" : fmt::format("{} commands", aof.commands), aof.time,
-                        aof.commands == 1 ? "is" : "are"),
+            fmt::format("{} after the RDB, up to {}, will not be restored",
+                        counted(static_cast<int64_t>(aof.commands), "command"), aof.time),
             "the RDB only", Hint("restore aof", printable(file_.manifest->id)));
     }
 
     void keys() {
         const int64_t there = sum_of(target_.keys);
-        const bool refused = !going_on_ && mode_ == RestoreMode::into_empty && there != 0;
-        const char* limit = going_on_                           ? "any: an interrupted restore continues"
+        const bool refused = !resumed_at_ && mode_ == RestoreMode::into_empty && there != 0;
+        const char* limit = resumed_at_                         ? "any: resuming an interrupted restore"
                             : mode_ == RestoreMode::merge       ? "any: --merge"
                             : mode_ == RestoreMode::replace_all ? "any: --replace-all deletes them"
                                                                 : "0 keys";
         add("target-keys", refused ? Verdict::block : Verdict::ok, fmt::format("{} keys", there), limit,
-            refused ? "--merge replaces the keys that the file has and keeps the others; --replace-all "
+            refused ? "--merge overwrites the keys that are in the file and keeps the others; --replace-all "
                       "deletes all current keys first"
                     : "");
     }
@@ -90,16 +92,17 @@ class RestoreJudge {
     // One answer tells whether it is permitted, whether it is a master that takes writes, and whether it knows the
     // format.
     void command() {
-        constexpr const char* wanted = "allowed, and the format is known";
+        constexpr const char* wanted = "allowed, and the RDB format is supported";
         const std::optional<Error>& said = target_.restore_said;
         if (!said) return add("restore", Verdict::ok, "RESTORE works", wanted);
         if (said->cause.find("payload version") == std::string::npos)
             return add("restore", Verdict::block, with_cause(*said), wanted, said->hint);
         const std::string& key = file_.key_of_newest_type;
         add("restore", Verdict::block,
-            fmt::format("{} does not know format {}{}", target_.version, file_.payload_format(),
-                        key.empty() ? "" : ", which key " + key + " needs"),
-            "a server that knows the format",
+            key.empty() ? fmt::format("{} does not support RDB format {}", target_.version, file_.payload_format())
+                        : fmt::format("{} does not support RDB format {}, which key {} needs", target_.version,
+                                      file_.payload_format(), key),
+            "a server that supports the format",
             "restore to a server that is not older than the one that saved the file" + saved_by());
     }
 
@@ -108,11 +111,9 @@ class RestoreJudge {
     }
 
     std::string saved_by() const {
-        const auto note = file_.facts.notes.find("redis-ver");
-        const auto valkey = file_.facts.notes.find("valkey-ver");
-        if (valkey != file_.facts.notes.end()) return fmt::format(" (valkey {})", printable(valkey->second));
-        if (note != file_.facts.notes.end()) return fmt::format(" ({})", printable(note->second));
-        return {};
+        const auto& notes = file_.facts.notes;
+        if (notes.contains("valkey-ver")) return fmt::format(" (valkey {})", printable(notes.at("valkey-ver")));
+        return notes.contains("redis-ver") ? fmt::format(" ({})", printable(notes.at("redis-ver"))) : "";
     }
 
     void databases() {
@@ -142,11 +143,8 @@ class RestoreJudge {
 
     // The server that saved it says what the data took in its memory; without that the file's size is the least.
     void memory() {
-        if (!target_.maxmemory || !target_.used_memory) {
-            add("memory", Verdict::unknown, "unknown", "enough for the data", Hint("memory"));
-            checks_.back().overridable = true;
-            return;
-        }
+        if (!target_.maxmemory || !target_.used_memory)
+            return add("memory", Verdict::unknown, "unknown", "enough for the data", Hint("memory"), true);
         if (*target_.maxmemory == 0) return add("memory", Verdict::ok, "no maxmemory", "enough for the data");
         const auto note = file_.facts.notes.find("used-mem");
         const std::optional<int64_t> told = note == file_.facts.notes.end() ? std::nullopt : parse_int(note->second);
@@ -163,18 +161,18 @@ class RestoreJudge {
         add("memory", fits ? Verdict::ok : Verdict::block, value, limit,
             fits     ? ""
             : evicts ? "raise maxmemory: otherwise keys are evicted during the restore"
-                     : "raise maxmemory: otherwise the server refuses the rest");
-        checks_.back().overridable = true;
+                     : "raise maxmemory: otherwise the server rejects the remaining keys",
+            true);
     }
 
-    bool empties() const { return mode_ == RestoreMode::replace_all && !going_on_; }
+    bool empties() const { return mode_ == RestoreMode::replace_all && !resumed_at_; }
 
     // The share of the file that is not there yet: by its place, or, where the keys that are there are its own, by
     // their number, since another master has most of what was sent to the one before.
     double still_to_come() const {
         const auto all = static_cast<double>(file_.facts.keys());
-        if (!going_on_ || all == 0) return 1;
-        auto there = static_cast<double>(going_on_->behind);
+        if (!resumed_at_ || all == 0) return 1;
+        auto there = static_cast<double>(*resumed_at_);
         if (mode_ != RestoreMode::merge) there = std::max(there, static_cast<double>(sum_of(target_.keys)));
         return std::clamp(1 - there / all, 0.0, 1.0);
     }
@@ -183,10 +181,10 @@ class RestoreJudge {
         if (file_.facts.functions == 0) return;
         const std::string value = fmt::format("{} function libraries in the file", file_.facts.functions);
         if (!target_.has_functions)
-            return add("functions", Verdict::block, value + ", but the server does not know FUNCTION", "FUNCTION",
+            return add("functions", Verdict::block, value + ", but the server does not support FUNCTION", "FUNCTION",
                        "restore to Redis 7.0 or later");
         const bool some = target_.functions && !target_.functions->empty();
-        add("functions", some && !empties() && !going_on_ ? Verdict::warn : Verdict::ok,
+        add("functions", some && !empties() && !resumed_at_ ? Verdict::warn : Verdict::ok,
             some ? fmt::format("{}; on the server: {}", value, fmt::join(*target_.functions, ", ")) : value,
             "libraries with the same name are replaced");
     }
@@ -203,7 +201,7 @@ class RestoreJudge {
     void flush() {
         if (!empties()) return;
         add("flush", target_.has_flush ? Verdict::ok : Verdict::block,
-            target_.has_flush ? "FLUSHALL is known" : "FLUSHALL is renamed or disabled", "known",
+            target_.has_flush ? "FLUSHALL is available" : "FLUSHALL is renamed or disabled", "available",
             target_.has_flush ? "" : "use --merge, which deletes nothing");
     }
 
@@ -212,17 +210,16 @@ class RestoreJudge {
         size_t good = 0;
         for (const topology::NodePicture& node : picture_.nodes) {
             if (node.name == picture_.master) continue;
-            const bool linked = node.view && node.view->role == redis::Role::replica && node.view->link_up == true &&
-                                node.master_node == picture_.master;
-            if (linked)
+            if (node.view && node.view->role == redis::Role::replica && node.view->link_up == true &&
+                node.master_node == picture_.master)
                 good++;
             else
                 bad.push_back(node.name);
         }
         add("replicas", bad.empty() ? Verdict::ok : Verdict::warn,
-            bad.empty() ? fmt::format("{} linked", good)
-                        : fmt::format("{} linked, not: {}", good, fmt::join(bad, ", ")),
-            "all linked, so that they receive the restored data", bad.empty() ? "" : Hint("status").text());
+            bad.empty() ? fmt::format("{} connected", good)
+                        : fmt::format("{} connected; not connected: {}", good, fmt::join(bad, ", ")),
+            "all connected, so that they receive the restored data", bad.empty() ? "" : Hint("status").text());
     }
 
     void durability() {
@@ -230,7 +227,7 @@ class RestoreJudge {
         const bool kept = *target_.aof || target_.saves;
         add("on-disk", kept ? Verdict::ok : Verdict::warn,
             *target_.aof    ? "AOF is on: restored data is appended to it"
-            : target_.saves ? "no AOF, but the server saves an RDB by itself"
+            : target_.saves ? "no AOF, but the server saves RDB snapshots automatically"
                             : "neither AOF nor save: nothing is written to disk",
             "AOF, or save", kept ? "" : "afterwards: " + Hint("exec", "--", "BGSAVE"));
     }
@@ -238,17 +235,18 @@ class RestoreJudge {
     void record() {
         if (file_.facts.has_restore_record)
             checks_.push_back({"complete", Verdict::warn, "", "the file was saved during an unfinished restore",
-                               "all data of its instance", Hint("backup list")});
+                               "a complete backup", Hint("backup list")});
         if (!target_.spare_database)
-            add("record", Verdict::warn, "no database is unused: only this machine would know of an interruption",
-                "an unused database among 1 to 15");
+            add("record", Verdict::warn,
+                "all databases are in use, so an interruption would be recorded only on this machine",
+                "an unused database between 1 and 15");
     }
 
     const RestoreFile& file_;
     const RestoreTarget& target_;
     const topology::Picture& picture_;
     RestoreMode mode_;
-    const std::optional<GoingOn>& going_on_;
+    std::optional<uint64_t> resumed_at_;
     std::vector<Check> checks_;
 };
 
@@ -256,12 +254,11 @@ class RestoreJudge {
 
 Result<std::vector<Check>> restore_checks(const RestoreFile& file, const RestoreTarget& target,
                                           const topology::Picture& picture, RestoreMode mode,
-                                          const std::optional<GoingOn>& going_on,
+                                          std::optional<uint64_t> resumed_at,
                                           const std::vector<std::string>& overrides) {
-    std::vector<Check> checks = RestoreJudge(file, target, picture, mode, going_on).all();
+    std::vector<Check> checks = RestoreJudge(file, target, picture, mode, resumed_at).all();
     for (const std::string& name : overrides) {
-        const auto check =
-            std::find_if(checks.begin(), checks.end(), [&](const Check& one) { return one.name == name; });
+        const auto check = std::ranges::find(checks, name, &Check::name);
         if (check == checks.end() || !check->overridable)
             return fail(ErrorCode::usage, fmt::format("--override: '{}' cannot be overridden", printable(name)),
                         "only memory can be overridden", Hint::again("--override", "memory"));

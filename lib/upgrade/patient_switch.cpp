@@ -7,15 +7,10 @@
 
 namespace redisctl {
 
-namespace {
-
-constexpr Millis sentinels_hear_in{10'000};  // they ask INFO so often
-constexpr int switch_tries = 3;
-
-}  // namespace
-
 Result<changes::Report> switch_patiently(Context& context, failover::SwitchOptions options, bool watched,
                                          changes::TaskRun& parent, changes::ChangeObserver& observer) {
+    constexpr Millis sentinels_hear_in{10'000};  // the interval of their INFO
+    constexpr int switch_tries = 3;
     using enum changes::Outcome;
     options.planned_only = true;
     changes::PartObserver of_switch(observer);
@@ -27,14 +22,14 @@ Result<changes::Report> switch_patiently(Context& context, failover::SwitchOptio
         const bool too_early = watched && (ended->report.outcome == rolled_back || ended->report.outcome == refused);
         if (!too_early || tries == switch_tries || interrupt::count() > 0) return ended->report;
         context.messages().note(
-            fmt::format("the Sentinels may not know the restarted node yet; the switch is tried again in {} s",
+            fmt::format("the Sentinels may not have discovered the restarted node yet; retrying the switchover in {} s",
                         sentinels_hear_in.count() / 1000));
         TRY(context.loop().pause(Deadline::after(sentinels_hear_in)));
     }
 }
 
 Error switch_failed(const std::string& from, const changes::Report& report) {
-    return {ErrorCode::conflict, fmt::format("the switch away from {} failed", from),
+    return {ErrorCode::conflict, fmt::format("the switchover from {} failed", from),
             report.errors.empty() ? std::string() : report.errors.front().message, "", "SWITCH"};
 }
 

@@ -20,7 +20,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <vector>
 
@@ -57,10 +56,9 @@ class ImageChange {
         of_switch.overrides = job_.overrides;
         const auto look = [&] { return survey(context_, one, failover::access_for(of_switch)); };
         TRY(look());
-        if (const Result<void> found = find_work(facts); !found) {
-            if (found.error().code != ErrorCode::refused) return fail(found.error());
-            return change_.refuse(found.error());
-        }
+        const Result<void> found = find_work(facts);
+        if (!found && found.error().code == ErrorCode::refused) return change_.refuse(found.error());
+        TRY(found);
         if (job_.nodes.empty() && !begun_) return change_.nothing_to_do();
         TRY_ASSIGN(changes::Plan plan, plan_for(facts, of_switch));
         for (Settling settling; !change_.is_dry_run();) {
@@ -108,7 +106,7 @@ class ImageChange {
                         Hint("upgrade run", "--image", "REGISTRY/REPOSITORY:TAG"));
         const auto& ours = overridable_upgrade_checks();
         for (const std::string& name : options_.overrides)
-            (std::find(ours.begin(), ours.end(), name) != ours.end() ? own_overrides_ : job_.overrides).push_back(name);
+            (std::ranges::count(ours, name) > 0 ? own_overrides_ : job_.overrides).push_back(name);
         // A slip of the pen is not to be found out in the middle.
         std::vector<Check> none;
         return failover::apply_overrides(none, job_.overrides);
@@ -146,9 +144,8 @@ class ImageChange {
                 job_.restarted.emplace(node.name, pod->meta.uid);
                 continue;
             }
-            const bool same_template = std::all_of(job_.sets.begin(), job_.sets.end(), [](const UpgradedSet& set) {
-                return set.rollout.find(set.container)->image == set.image;
-            });
+            const bool same_template = std::ranges::all_of(
+                job_.sets, [](const UpgradedSet& set) { return set.rollout.find(set.container)->image == set.image; });
             if (!same_template || !is_upgraded(job_.sets, *pod)) job_.nodes.push_back(node.name);
         }
         // Pods that are not Ready first, then the highest ordinal, the master last.
@@ -180,7 +177,7 @@ class ImageChange {
                 if (one.set == set.rollout.set.meta.name) return one.image;
         if (begun_) return set.rollout.find(set.container)->image;
         return fail(Error{ErrorCode::refused, fmt::format("no upgrade of {} was found", picture.full_name()),
-                          "its StatefulSets have no note of one, and this machine has no record of one",
+                          "its StatefulSets have no upgrade annotation, and this machine has no upgrade record",
                           Hint("upgrade run", "--image", "PREVIOUS-IMAGE"), "NO_RECORD"});
     }
 
@@ -193,7 +190,9 @@ class ImageChange {
         const bool replaces_all = restarts() && job_.nodes.size() == facts.instance.nodes.size();
         head.checks = upgrade_checks({facts, job_.sets, gates, record_, reviews, replaces_all});
         TRY(failover::apply_overrides(head.checks, own_overrides_, overridable_upgrade_checks()));
-        if (!begun_ && moves_master(facts)) TRY(look_at_switch(facts, wish, head.checks));
+        // The master is replaced last, after a switch.
+        if (!begun_ && !job_.nodes.empty() && job_.nodes.back() == facts.picture.master)
+            TRY(look_at_switch(facts, wish, head.checks));
         job_.is_new = !begun_ && options_.way == UpgradeWay::forward;
         job_.record = record_;
         // A restart compares the keys at the end too, but saves no file: it has no rollback.
@@ -216,7 +215,7 @@ class ImageChange {
                 std::erase_if(picture.findings, [](const Finding& one) { return one.code == "MASTER_NOT_PERSISTENT"; });
             return gates_of_any_time(picture, now, job_.max_lag);
         }
-        return fail(ErrorCode::conflict, fmt::format("{} does not exist any more", facts.picture.full_name()));
+        return fail(ErrorCode::conflict, fmt::format("{} no longer exists", facts.picture.full_name()));
     }
 
     std::vector<kube::Access> accesses(const Facts& facts) const {
@@ -248,16 +247,11 @@ class ImageChange {
         return {};
     }
 
-    // It goes last, behind a switch.
-    bool moves_master(const Facts& facts) const {
-        return !job_.nodes.empty() && job_.nodes.back() == facts.picture.master;
-    }
-
     void add_notes(const Facts& facts, std::vector<std::string>& notes) const {
         for (const UpgradedSet& set : job_.sets) {
             const std::optional<kube::Owner>& owner = set.owner;
             if (owner && restarts())
-                notes.push_back(owner->relation() + ", which replaces pods too if its source changes meanwhile");
+                notes.push_back(owner->relation() + ", which also replaces pods if its source changes in the meantime");
             else if (owner)
                 notes.push_back(owner->is_gitops ? kube::put_back_note(owner->owned, owner->name, "image and strategy")
                                                  : owner->note("revert image and strategy"));
@@ -271,8 +265,8 @@ class ImageChange {
             const kube::Meta& meta = set.rollout.set.meta;
             if (kube::label(meta, "app.kubernetes.io/managed-by") == "Helm")
                 notes.push_back(
-                    fmt::format("Helm does not know this change: set the image of StatefulSet {} in its values too, or "
-                                "the next helm upgrade reverts it",
+                    fmt::format("Helm does not track this change: also set the image of StatefulSet {} in the chart's "
+                                "values, or the next helm upgrade will revert it",
                                 meta.name));
         }
         if (!facts.picture.sentinels.empty())
