@@ -26,7 +26,7 @@ Result<backup::BackupWriter::Encodings> encodings_of(const SaveFlags& flags) {
             ErrorCode::usage, fmt::format("{} needs a passphrase", flags.encrypt ? "--encrypt" : "--with-secrets"),
             flags.encrypt ? "" : "passwords are only written encrypted", Hint::again("--passphrase-file", "FILE"));
     const auto passphrase = std::make_shared<storage::Passphrase>(flags.passphrase_file);
-    TRY(passphrase->new_key(flags.encrypt ? storage::SealVersion::data : storage::SealVersion::settings));
+    TRY(passphrase->new_key(storage::SealVersion::data));
     encodings.settings.passphrase = passphrase;
     if (flags.encrypt) encodings.data.passphrase = passphrase;
     return encodings;

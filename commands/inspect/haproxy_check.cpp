@@ -92,6 +92,7 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     if (!options.offline) {
         TRY_ASSIGN(seen, look_at_one(context, "haproxy check works on one at a time"));
         upstream = upstream_of(context, seen, 0);
+        add_server_rules(context, seen.found.inventory.instances.front(), backends, *upstream);
     }
     const clients::HaproxyVerdict verdict = clients::check_haproxy(backends, upstream);
 

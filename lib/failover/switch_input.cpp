@@ -262,6 +262,7 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
     input.instance = facts.picture.name;
     input.ns = facts.picture.ns;
     input.system = facts.picture.system;
+    input.config_stays = facts.picture.config_stays();
     const std::optional<size_t> old = facts.index_of(facts.master), target = facts.index_of(target_name);
     for (size_t i = 0; i < facts.instance.nodes.size(); i++) {
         if (i == old)

@@ -404,7 +404,7 @@ void SwitchSteps::annotate() {
 
 // Without it a restarted process goes back to the role that its file gives it.
 void SwitchSteps::persist() {
-    if (!topology::traits_of(cast_.system).config_stays) return;
+    if (!cast_.config_stays) return;
     Send send;
     const auto rewrite = [&](const SwitchNode& player) {
         if (player.has_config_file) send.to.push_back({player.name, {{"CONFIG", "REWRITE"}}});

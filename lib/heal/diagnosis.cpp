@@ -157,7 +157,7 @@ class Diagnoser {
                   "the target of an interrupted switch is known", fmt::format("add --host {}", address));
         }
         result_.save_roles =
-            facts_.picture.traits().config_stays && masters.size() == 1 && was_promoted_by_record(masters.front());
+            facts_.picture.config_stays() && masters.size() == 1 && was_promoted_by_record(masters.front());
         if (result_.save_roles)
             add_problem("switch {} was interrupted: the configuration files may still hold the old roles",
                         record.operation());

@@ -333,7 +333,7 @@ class HealPlanner {
 
     // Without CONFIG REWRITE, a restarted node returns to the role in its configuration file.
     void persist() {
-        const bool stays = topology::traits_of(plan_.system).config_stays;
+        const bool stays = facts_.picture.config_stays();
         if (plan_.steps.empty() && !diagnosis_.save_roles) return;
         Send send;
         for (const auto& [name, node] : nodes_) {

@@ -265,7 +265,7 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
                  "Reset its statistics, because their errors and evictions refer to the replaced data.", options.node,
                  send_to(options.node, {{"CONFIG", "RESETSTAT"}}))
             .essential = false;
-    if (moves && topology::traits_of(plan.system).config_stays && replica.has_config_file)
+    if (moves && facts.picture.config_stays() && replica.has_config_file)
         add_step(plan, "persist", "Save the role in the configuration file, so that a restart keeps it.", options.node,
                  send_to(options.node, {{"CONFIG", "REWRITE"}}))
             .essential = false;

@@ -20,10 +20,6 @@ constexpr Millis one_answer{10'000};
 constexpr const char* probe_key = "redisctl:probe";
 constexpr std::string_view would_take = "Bad data format";
 
-std::string setting(const redis::Value& reply) {
-    return reply.elements.size() == 2 ? reply.elements[1].text : std::string();
-}
-
 bool has_command(const redis::Value& command_info) {
     return !command_info.elements.empty() && redis::is_known(command_info.elements.front());
 }
@@ -115,11 +111,11 @@ Result<RestoreTarget> ask_restore_target(Context& context, const fleet::Node& ma
             target.clock_ahead_ms = *seconds * 1000 - asked;
     // Both clocks show whole seconds to each other.
     if (std::abs(target.clock_ahead_ms) < 2'000) target.clock_ahead_ms = 0;
-    target.policy = setting(replies[2]);
-    target.databases = parse_int(setting(replies[3]));
-    target.max_bulk_bytes = parse_int(setting(replies[4]));
-    target.max_query_bytes = parse_int(setting(replies[1]));
-    target.saves = !setting(replies[5]).empty();
+    target.policy = redis::config_get_value(replies[2]);
+    target.databases = parse_int(redis::config_get_value(replies[3]));
+    target.max_bulk_bytes = parse_int(redis::config_get_value(replies[4]));
+    target.max_query_bytes = parse_int(redis::config_get_value(replies[1]));
+    target.saves = !redis::config_get_value(replies[5]).empty();
     target.has_flush = has_command(replies[6]);
     target.has_functions = has_command(replies[7]);
     if (!replies[8].is_error()) target.functions = library_names(replies[8]);

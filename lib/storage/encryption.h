@@ -20,7 +20,7 @@ inline constexpr const char* no_passphrase = "NO_PASSPHRASE";  // the reason of 
 
 // The versions differ only in Argon2id's parameters, and take about the same time.
 enum class SealVersion : char {
-    settings = '1',  // 256 MiB, 3 passes
+    settings = '1',  // 256 MiB, 3 passes: only read, in older backups made with --with-secrets
     data = '2',      // 32 MiB, 24 passes: fits into the memory limit of a small pod
 };
 

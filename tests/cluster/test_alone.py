@@ -43,7 +43,7 @@ class One(Alone):
             self.assertEqual(writer.stop(f"{redis.ip(pod)}:6379").lost, 0)
         self.refused(redis, "return-home", code="REFUSED", message=f"{instance} has no default pod for the master",
                      cause=f"its system is {system}: no pod becomes the master at every start")
-        self.refused(redis, "guard", code="NO_HOME", message=f"{self.namespace}/{instance} needs no guard",
+        self.refused(redis, "guard", code="NO_HOME", message=f"{self.namespace}/{instance} does not need a guard",
                      cause=f"its system is {system}: no pod becomes the master at every start", hint="redisctl status")
         self.refused(redis, "resync-replica", pod, code="IS_MASTER", message=f"{pod} is a master", cause="as a replica it would lose its own data")
 
@@ -67,7 +67,7 @@ class Scaled(Alone):
         document = self.document("status", "Status", "-n", self.namespace, "--instance", "scaled", code=1)
         item = self.only(document["items"])
         self.assertEqual((item["system"], item["health"], item["master"]), ("unrelated-masters", "critical", None), item)
-        self.assertEqual(item["evidence"][-1], "Service scaled-redis leads to 2 masters that share no history, and no node follows another")
+        self.assertEqual(item["evidence"][-1], "Service scaled-redis routes to 2 masters that share no history, and no node is a replica")
         finding = self.only(document["findings"], "finding")
         self.assertEqual((finding["code"], finding["severity"]), ("UNRELATED_MASTERS", "critical"))
         self.assertEqual(finding["message"], "scaled-redis-0, scaled-redis-1 are masters without replicas behind one Service: each client reads and writes one of them at random")
@@ -80,7 +80,7 @@ class Scaled(Alone):
 
     def test_nothing_is_changed(self):
         """Whichever would be made to follow the other would give up all that it has."""
-        which = {"message": "cannot tell which node of scaled is the master", "cause": "several nodes could be the master: scaled-redis-0, scaled-redis-1",
+        which = {"message": "cannot determine which node of scaled is the master", "cause": "several nodes could be the master: scaled-redis-0, scaled-redis-1",
                  "hint": "scale to 1, or install the chart with replication"}
         for command in (["failover"], ["switchover"], ["failover", "--accept-data-loss", "--confirm", "scaled"], ["promote-replica", SCALED[0]], ["return-home"]):
             with self.subTest(command=command):

@@ -96,13 +96,13 @@ class Calm(Drilling):
     def test_the_current_context_is_not_enough(self):
         answer = redisctl("drill", "hang", "-n", self.redis.namespace, "--confirm", "my-redis", XDG_STATE_HOME=self.state)
         self.assertEqual(answer.code, 6, answer)
-        self.assertIn("refused by: target\n", answer.err)
+        self.assertIn("refused by preflight checks: target\n", answer.err)
 
     def test_a_permission_is_missed_before_clients_write(self):
         kubectl("apply", "-n", self.redis.namespace, "-f", str(ROOT / "docs/rbac.yaml"))
         kubectl("create", "rolebinding", "looker", "-n", self.redis.namespace, "--role=redisctl-view", "--user=looker")
         self.addCleanup(kubectl, "delete", "rolebinding", "looker", "-n", self.redis.namespace)
-        self.assertRegex(self.drill("isolate", "--as", "looker", code=6).err, "refused by: permissions\n.*denied: create networkpolicies")
+        self.assertRegex(self.drill("isolate", "--as", "looker", code=6).err, "refused by preflight checks: permissions\n.*denied: create networkpolicies")
 
     def test_a_rollout_refuses(self):
         def wait_between_pods(seconds: int) -> None:
@@ -113,7 +113,7 @@ class Calm(Drilling):
         self.addCleanup(wait_between_pods, 0)
         kubectl("rollout", "restart", "statefulset", "my-redis", "-n", self.redis.namespace)
         self.addCleanup(kubectl, "rollout", "undo", "statefulset", "my-redis", "-n", self.redis.namespace)
-        self.assertRegex(self.drill("hang", "--override", "healthy", code=6).err, "refused by: .*rollout")
+        self.assertRegex(self.drill("hang", "--override", "healthy", code=6).err, "refused by preflight checks: .*rollout")
 
 
 class Drill(Drilling):
@@ -147,7 +147,7 @@ class Drill(Drilling):
         self.take(SENTINEL, "ant")
         self.redis.ask(self.master, "SET", "precious", "1")
         refused = self.drill("kill", code=6)
-        self.assertIn("refused by: allowed, backup\n", refused.err)
+        self.assertIn("refused by preflight checks: allowed, backup\n", refused.err)
         self.drill("allow")
         report, clients, _ = self.report("kill", "--override", "backup", "--baseline", "3s", "--hold", "12s", "--settle", "12s", "--expect", "away<60s",
                                          codes=(0, 1))
@@ -168,7 +168,7 @@ class Drill(Drilling):
         """It is back before anybody could stand in for it, and empties its replicas: refused, and found where somebody insists."""
         self.take(SB, "my-redis", home=leading_to("my-redis-0"))
         self.drill("allow")
-        self.assertIn("refused by: persistence\n", self.drill("kill", "--override", "backup", code=6).err)
+        self.assertIn("refused by preflight checks: persistence\n", self.drill("kill", "--override", "backup", code=6).err)
         report, clients, found = self.report("kill", "--override", "backup", "--override", "persistence", "--baseline", "2s", "--hold", "12s", "--settle", "1s",
                                              codes=(1, 9))  # 9: a replica may wait a minute for an answer from the old pod's address
         self.assertEqual((report["emptied"], "DRILL_EMPTIED" in found), (True, True), report)

@@ -47,7 +47,7 @@ class Guard(Chart):
 
         refused = second.end()
         self.assertEqual(refused.code, 6, refused)
-        self.assertEqual([error["message"] for error in change_of(refused).result["errors"]], ["another guard already watches my-redis"], refused)
+        self.assertEqual([error["message"] for error in change_of(refused).result["errors"]], ["another guard is already running for my-redis"], refused)
         guard.send(signal.SIGINT)
         ended = change_of(guard.end())
         self.assertEqual((ended.code, ended.result["outcome"], ended.result["changed"], ended.result["to"]), (0, "done", True, "my-redis-1"), ended)

@@ -50,9 +50,9 @@ class Terminating(Switching):
         redis.delete(PODS[0])
         eventually("both have lost it", lambda: {redis.field(pod, "replication", "master_link_status") for pod in PODS[1:]} == {"down"}, 30)
         found = {(one["code"], one["node"] or ""): one["message"] for one in self.document("status", "Status", *look, code=1)["findings"]}
-        self.assertEqual(found["NO_MASTER", ""], f"no node is a master: the replicas follow a pod that is being deleted ({PODS[0]})")
+        self.assertEqual(found["NO_MASTER", ""], f"no node is a master: the replicas are attached to a pod that is being deleted ({PODS[0]})")
         for pod in PODS[1:]:
-            self.assertEqual(found["MASTER_TERMINATING", pod], f"{pod} follows {PODS[0]}, which is being deleted")
+            self.assertEqual(found["MASTER_TERMINATING", pod], f"{pod} replicates from {PODS[0]}, which is being deleted")
         self.assertNotIn("ORPHAN", {code for code, _ in found})
         finalizers()
         eventually("it is back", lambda: redis.roles()[PODS[0]] == "master", 60)
@@ -79,8 +79,8 @@ class ClusterMode(Switching):
         item = self.only(document["items"])
         self.assertEqual((item["system"], item["evidence"], item["health"], item["master"]), ("cluster-mode", ["parts-0 reports redis_mode:cluster"], "degraded", None), item)
         finding = self.only(document["findings"], "finding")
-        self.assertEqual((finding["code"], finding["message"]), ("CLUSTER_MODE", "this is a Redis Cluster: it has a master for each part of the keys, and redisctl does "
-                                                                 "not judge or change it"))
+        self.assertEqual((finding["code"], finding["message"]), ("CLUSTER_MODE", "this is a Redis Cluster: it has one master per shard, and redisctl does "
+                                                                 "not check or change it"))
         doctor = self.document("doctor", "Doctor", *self.look)
         self.assertLessEqual({"CLUSTER_MODE"}, {finding["code"] for finding in doctor["findings"]})
         self.assertNotIn("critical", {finding["severity"] for finding in doctor["findings"]}, doctor)
@@ -91,7 +91,7 @@ class ClusterMode(Switching):
         for command in (["failover"], ["switchover"], ["failover", "--promote", "parts-1"], ["failover", "--accept-data-loss", "--confirm", "parts"], ["promote-replica", "parts-1"]):
             with self.subTest(command=command):
                 error = self.refused(*command)
-                self.assertEqual((error["message"], error["cause"], error["hint"]), ("the switch is refused by: cluster-mode", "cluster-mode: parts-0, parts-1, required: off",
+                self.assertEqual((error["message"], error["cause"], error["hint"]), ("the switch is refused by preflight checks: cluster-mode", "cluster-mode: parts-0, parts-1, required: off",
                                                                                     "use redis-cli --cluster, and CLUSTER FAILOVER on the replica"))
         self.check_no_home(self.parts, "cluster-mode")
         self.assertEqual(self.refused("guard")["code"], "NO_HOME")

@@ -97,7 +97,7 @@ class Migrate(Migrating):
         old, new = self.needed(systems.UNLED, systems.TLS)
         self.target = ["-n", old.namespace, "--to-namespace", new.namespace]
         refused = self.migrate("start", code=6)
-        self.assertRegex(refused.answer.err, "(?s)refused by: tls.*redisctl migrate relay")
+        self.assertRegex(refused.answer.err, "(?s)refused by preflight checks: tls.*redisctl migrate relay")
         relay = self.enterContext(Running(start("migrate", "relay", *self.target)))
         eventually("both doors are open", lambda: len(relay.out) == 2, 30)
         self.migrate("start", "--link", "relay")

@@ -398,7 +398,7 @@ class Bootstrapped(Switching):
             refused = redis.change(command, XDG_STATE_HOME=self.state)
             self.check_result(refused, 6, "refused", False)
             self.assertEqual((refused.result["errors"][0]["code"], refused.result["errors"][0]["message"]),
-                             ("BOOTSTRAP", "copy is in bootstrap mode: its master is outside"), refused)
+                             ("BOOTSTRAP", "copy is in bootstrap mode: its master is external"), refused)
         healed = redis.change("heal", "--apply", XDG_STATE_HOME=self.state)
         self.check_result(healed, 0, "noop", False)
         refused = redis.change("return-home", XDG_STATE_HOME=self.state)

@@ -34,7 +34,7 @@ class Reached(Asking):
         self.addCleanup(kubectl, "delete", "networkpolicy", "checkout-only", "-n", SB.namespace)
         eventually("others are kept out", lambda: redisctl("reach", "-n", SB.namespace, "--from", SHOP.namespace).code == 1, 60)
         reached, step, says = self.reach(SB.namespace, code=1)["writes"]
-        self.assertEqual((reached, step, says[:45]), (False, "connection", "nothing answers: a NetworkPolicy drops the co"))
+        self.assertEqual((reached, step, says[:45]), (False, "connection", "the connection times out: a NetworkPolicy dro"))
         self.assertEqual(self.reach(SB.namespace, "--label", "app=checkout")["writes"], (True, None, "the master"))
         self.ask("status", "-n", SB.namespace)
 

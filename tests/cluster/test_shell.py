@@ -118,7 +118,7 @@ class Streams(Shell):
         process.send_signal(signal.SIGINT)
         _, err = process.communicate(timeout=10)
         self.assertEqual(process.returncode, 130)
-        self.assertIn(b"the command may still run in the pod", err)
+        self.assertIn(b"the command may still be running in the pod", err)
 
 
 class OlderServer(Shell):
@@ -227,7 +227,7 @@ class Terminal(Shell):
         with Between() as api, OnATerminal(kubeconfig=api.kubeconfig(SHELL.namespace)) as shell:
             shell.ready()
             api.cut()
-            shell.wait_for("the connection to pod box-0 was closed", "the command may still run in the pod")
+            shell.wait_for("the connection to pod box-0 was closed", "the command may still be running in the pod")
             self.ends(shell, 4)
 
     def test_a_file_gets_no_terminal(self):
@@ -272,7 +272,7 @@ class Lost(Shell):
             shell.ready()
             since = time.monotonic()
             api.silent = True
-            shell.wait_for("the connection to pod box-1 was lost", "did not answer for a minute", seconds=90)
+            shell.wait_for("the connection to pod box-1 was lost", "did not respond for a minute", seconds=90)
             self.assertEqual(shell.process.wait(timeout=10), 4)
             self.assertGreater(time.monotonic() - since, 50, "a minute is given")
             self.assertEqual(shell.settings(), shell.before)

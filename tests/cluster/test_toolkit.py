@@ -191,6 +191,6 @@ class InCluster(Chart):
             self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "2")
             eventually(f"{pod} has noticed", lambda: self.redis.field(pod, "replication", "master_link_status") == "down", 20)
             self.redis.ask(pod, "CONFIG", "SET", "repl-timeout", "60")
-        eventually(f"the old master follows\n{log()}", lambda: "my-redis-0 came back as a second master and follows" in log(), 90)
+        eventually(f"the old master follows\n{log()}", lambda: "my-redis-0 came back as a second master and now replicates from" in log(), 90)
         new = next(pod for pod, role in self.redis.roles().items() if role == "master")
         eventually("all follow", lambda: self.redis.roles() == self.redis.settled(new))

@@ -47,7 +47,7 @@ class TwoReleases(Asking):
         change = ["config", "set", "hz", "11", "--dry-run"]
         for words, offered in (["status", "e"], ["cache", "queue-redis"]), (change, ["cache", "queue-redis"]):
             with self.subTest(words=words), Keyboard([REDISCTL, *words, *LOOK], environment()) as shell:
-                shell.wait_for("2 instances match", f"1  {TWO.namespace}/{offered[0]}", f"2  {TWO.namespace}/{offered[1]}", "number of one: ")
+                shell.wait_for("2 instances match", f"1  {TWO.namespace}/{offered[0]}", f"2  {TWO.namespace}/{offered[1]}", "Enter a number: ")
                 shell.type("2\n")
                 shell.wait_for("queue-redis")
                 self.assertEqual(shell.end(), 0, shell.shown)

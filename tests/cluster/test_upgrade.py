@@ -185,7 +185,7 @@ class Stopped(Upgrading):
         before = self.uids()
         stopped = self.upgrade("run", "--image", NOWHERE, "--wait", "6s", *ANYWAY, code=9, outcome="incomplete")
         error = stopped.result["errors"][0]
-        self.assertEqual((error["code"], error["message"]), ("NOT_CAUGHT_UP", "plain-2 is not a replica in sync after 6 s"))
+        self.assertEqual((error["code"], error["message"]), ("NOT_CAUGHT_UP", "plain-2 is not an in-sync replica after 6 s"))
         self.assertRegex(error["hint"], rf"upgrade run --image {NOWHERE} -n {self.redis.namespace} --instance plain.*\nredisctl upgrade rollback")
         self.assertEqual(self.images(), {"plain-0": OLD, "plain-1": OLD, "plain-2": NOWHERE})
         self.assertEqual({name: self.uids()[name] for name in ("plain-0", "plain-1")}, {name: before[name] for name in ("plain-0", "plain-1")})

@@ -53,7 +53,7 @@ class Candidates(unittest.TestCase):
         found = self.findings("status")["REPLICA_DATA_DIFFERS"]
         self.assertEqual(found["severity"], "critical")
         self.assertIn("db0 has 0 keys, but 100 on the master", found["message"])
-        self.assertRegex(self.run_on("failover", "--yes", code=6).out, r"refused by: data\b")
+        self.assertRegex(self.run_on("failover", "--yes", code=6).out, r"refused by preflight checks: data\b")
         self.assertEqual(self.master.info()["role"], "master")
         self.run_on("failover", "--dry-run", "--override", "data", code=0)
         self.paste(found["hint"])
@@ -89,7 +89,7 @@ class Candidates(unittest.TestCase):
         self.replica.wait_linked()
         found = self.findings("doctor", code=0)["REPLICA_DATA_DIFFERS"]
         self.assertIn("failed to apply 1 command", found["message"])
-        self.assertRegex(self.run_on("failover", "--yes", code=6).out, r"refused by: replication-errors\b")
+        self.assertRegex(self.run_on("failover", "--yes", code=6).out, r"refused by preflight checks: replication-errors\b")
         self.paste(found["hint"])
         self.assertEqual((self.findings("status", code=0), self.replica.command("TYPE", "jobs")), ({}, b"list"))
 
@@ -101,7 +101,7 @@ class Candidates(unittest.TestCase):
             application.command("AUTH", "shop", "secret")
             found = self.findings("doctor")["CANDIDATE_DIFFERS"]
             self.assertIn("the ACL user shop does not exist, and is connected to the master", found["message"])
-            self.assertRegex(self.run_on("failover", "--yes", code=6).out, r"refused by: users\b")
+            self.assertRegex(self.run_on("failover", "--yes", code=6).out, r"refused by preflight checks: users\b")
             self.paste(found["hint"])
             self.assertIn(b"(~other:* resetchannels -@all +get)", self.replica.command("ACL", "LIST")[1])
             self.assertIn("user shop on", (self.replica.folder / "server.conf").read_text())

@@ -13,7 +13,7 @@ SHORT = ["--baseline", "1s", "--hold", "100ms", "--settle", "100ms"]
 class Guards(Drilled):
     def refused(self, by: str, fault: str, *arguments) -> str:
         said = self.drill(fault, *arguments, code=6).err
-        self.assertIn(f"error: the drill is refused by: {by}\n", said)
+        self.assertIn(f"error: the drill is refused by preflight checks: {by}\n", said)
         return said
 
     def test_no_drill_begins_without_its_mark(self):

@@ -83,7 +83,7 @@ class Emergency(Changing):
         change = self.change("failover", "--accept-data-loss", "--confirm", "another", nodes=nodes, code=6, outcome="refused")
         self.assert_says(change, "NOT_CONFIRMED", "'another' is not the name of the instance, so nothing was changed")
         change = self.change("switchover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "MASTER_DEAD", f"{nodes[0].address} does not answer as a master", hint=f"redisctl failover --accept-data-loss --host {nodes[0].address}")
+        self.assert_says(change, "MASTER_DEAD", f"{nodes[0].address} does not respond as a master", hint=f"redisctl failover --accept-data-loss --host {nodes[0].address}")
         self.assertEqual([is_master(node) for node in nodes[1:]], [False, False])
         self.assertEqual(self.journals(), {})
 
@@ -143,7 +143,7 @@ class Emergency(Changing):
         self.assertEqual(status.code, 1, status)
         self.assertIn("SPLIT_BRAIN", {finding["code"] for finding in status.document["findings"]}, status)
         again = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(again, "NO_MASTER", "cannot tell which node of .* is the master", change.result["to"], "redisctl heal")
+        self.assert_says(again, "NO_MASTER", "cannot determine which node of .* is the master", change.result["to"], "redisctl heal")
 
     def test_row_54_the_best_replica_dies_in_the_promotion(self):
         """Row 54: it was not promoted; the next run takes the other one."""
@@ -156,7 +156,7 @@ class Emergency(Changing):
         change = self.finished(running, 8, "rolled-back")
         self.assert_says(change, "UNREACHABLE", f"no connection to {best.address}")
         other = next(node for node in nodes[1:] if node is not best)
-        self.assert_says(self.emergency(nodes, code=6, outcome="refused"), "CHECK_FAILED", "refused by: other-nodes", "1 of 3 answer")
+        self.assert_says(self.emergency(nodes, code=6, outcome="refused"), "CHECK_FAILED", "refused by preflight checks: other-nodes", "1 of 3 respond")
         again = self.emergency(nodes, "--override", "other-nodes")
         self.assertEqual((again.result["to"], again.result["lostBytes"]), (other.address, None), again)
         self.assert_one_master([other], other)
@@ -173,7 +173,7 @@ class Emergency(Changing):
         nodes = [master, copying, empty]
         self.kill(nodes)
         self.assertEqual([node.command("DBSIZE") for node in nodes[1:]], [0, 0])
-        self.refused(nodes, "REFUSED", "no node of .* can become the master", "it has no data from the master|no replica has the history of the master|it has only part of the data")
+        self.refused(nodes, "REFUSED", "no node of .* can become the master", "it has no data from the master|no replica has the master's replication history|it has only part of the data")
         self.assertEqual([is_master(node) for node in nodes[1:]], [False, False])
 
     def test_row_57_no_replica_has_the_masters_history(self):
@@ -193,7 +193,7 @@ class Emergency(Changing):
         nodes = self.system(net=net)
         writer = self.writing([nodes[0]], inside=net.inside(nodes[0]))
         net.cut(Net.TOOL, nodes[0])
-        self.refused(nodes, "CHECK_FAILED", "the switch is refused by: witness-alive", "its link is up, and it heard from the master", "--timeout", "1s", inside=net.inside(Net.TOOL),
+        self.refused(nodes, "CHECK_FAILED", "the switch is refused by preflight checks: witness-alive", "its link is up, and it last received data from the master", "--timeout", "1s", inside=net.inside(Net.TOOL),
                      hint="run redisctl from another one")
         self.assert_untouched(nodes)
         self.assert_nothing_lost(writer, nodes[0])
@@ -202,6 +202,6 @@ class Emergency(Changing):
         """Row 58: it does not answer, and the replicas have not noticed yet: nobody but us says that it is dead."""
         nodes = self.written()
         nodes[0].freeze()
-        self.refused(nodes, "CHECK_FAILED", "the switch is refused by: witness-", "witness-(alive|dead)", "--timeout", "1s")
+        self.refused(nodes, "CHECK_FAILED", "the switch is refused by preflight checks: witness-", "witness-(alive|dead)", "--timeout", "1s")
         nodes[0].process.send_signal(signal.SIGCONT)
         self.assert_untouched(nodes)

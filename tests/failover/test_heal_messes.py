@@ -33,7 +33,7 @@ class Astray(Healing):
         end.command("REPLICAOF", "127.0.0.1", middle.port)
         await_link(end, "up")
         full = master.info("stats")["sync_full"]
-        self.astray(nodes, f"{end.address} follows {middle.address}, which is a replica itself", end)
+        self.astray(nodes, f"{end.address} replicates from {middle.address}, which is a replica itself", end)
         self.assertEqual(master.info("stats")["sync_full"], full, "a full copy where the missing bytes would have done")
 
     def test_a_chain_that_is_longer(self):
@@ -41,20 +41,20 @@ class Astray(Healing):
         for upper, lower in zip(chain, chain[1:]):
             lower.command("REPLICAOF", "127.0.0.1", upper.port)
             await_link(lower, "up")
-        self.astray(nodes, f"{chain[2].address} follows {chain[1].address}, which is a replica itself", *chain[1:])
+        self.astray(nodes, f"{chain[2].address} replicates from {chain[1].address}, which is a replica itself", *chain[1:])
 
     def test_a_replica_told_to_follow_itself(self):
         master, stray, _ = nodes = self.system()
         stray.command("REPLICAOF", "127.0.0.1", stray.port)
         await_link(stray, "down")
-        self.astray(nodes, f"{stray.address} is configured to follow itself", stray)
+        self.astray(nodes, f"{stray.address} is configured to replicate from itself", stray)
 
     def test_two_replicas_in_a_circle_beside_their_master(self):
         master, one, other = nodes = self.system()
         one.command("REPLICAOF", "127.0.0.1", other.port)
         other.command("REPLICAOF", "127.0.0.1", one.port)
         plan = self.look(nodes=nodes)
-        self.assertTrue(any(re.fullmatch(r"\S+, \S+ follow each other in a circle", note) for note in plan["notes"]), plan["notes"])
+        self.assertTrue(any(re.fullmatch(r"\S+, \S+ replicate from each other in a cycle", note) for note in plan["notes"]), plan["notes"])
         self.astray(nodes, next(note for note in plan["notes"] if "circle" in note), one, other)
 
     def test_an_orphan(self):
@@ -63,13 +63,13 @@ class Astray(Healing):
         gone = free_port()
         orphan.command("REPLICAOF", "127.0.0.1", gone)
         await_link(orphan, "down")
-        self.astray(nodes, f"{orphan.address} follows 127.0.0.1:{gone}, which does not answer", orphan)
+        self.astray(nodes, f"{orphan.address} replicates from 127.0.0.1:{gone}, which does not respond", orphan)
 
     def test_a_replica_that_is_parked(self):
         master, parked, _ = nodes = self.system()
         parked.command("REPLICAOF", "127.0.0.1", 1)
         await_link(parked, "down")
-        self.astray(nodes, f"{parked.address} was detached on purpose: it follows 127.0.0.1:1, which does not exist", parked)
+        self.astray(nodes, f"{parked.address} was deliberately detached: it replicates from 127.0.0.1:1, which does not exist", parked)
 
     def test_a_replica_linked_to_a_master_that_we_do_not_reach(self):
         """It hears that master, so we are the ones who are cut off."""
@@ -117,7 +117,7 @@ class Masterless(Healing):
         third.wait_linked()
         master.command("REPLICAOF", "127.0.0.1", other.port)
         plan = self.look(nodes=nodes)
-        self.assertTrue(any(note.endswith("follow each other in a circle") for note in plan["notes"]), plan["notes"])
+        self.assertTrue(any(note.endswith("replicate from each other in a cycle") for note in plan["notes"]), plan["notes"])
         survivor = next(node for node in nodes if node.address == plan["to"])
         self.nobody(nodes, survivor)
         self.assertEqual([node.command("GET", "a") for node in nodes], [b"1"] * 3)
@@ -141,7 +141,7 @@ class Masterless(Healing):
         for replica in replicas:
             replica.wait_linked()
         master.command("REPLICAOF", "127.0.0.1", master.port)
-        self.nobody(nodes, master, f"{master.address} is configured to follow itself")
+        self.nobody(nodes, master, f"{master.address} is configured to replicate from itself")
 
     def test_a_parked_master(self):
         master, *replicas = nodes = self.system()
@@ -155,7 +155,7 @@ class Masterless(Healing):
         master, one, other = nodes = self.system()
         master.freeze()
         plan = self.look(nodes=nodes)
-        self.assertEqual([(check["name"], check["value"]) for check in plan["checks"]], [("silent", f"{master.address} does not answer, and could be the master")], plan)
+        self.assertEqual([(check["name"], check["value"]) for check in plan["checks"]], [("silent", f"{master.address} does not respond, and could be the master")], plan)
         self.assertEqual(plan["steps"], [])
         self.heal(nodes=nodes, code=6, outcome="refused")
         os.kill(master.process.pid, signal.SIGCONT)
@@ -177,7 +177,7 @@ class Leftovers(Healing):
         self.remember(master)
         master.command("CONFIG", "SET", "min-replicas-to-write", 1000)
         plan = self.look(nodes=nodes)
-        self.assertIn(f"{master.address} has min-replicas-to-write 1000: a killed run left its writes blocked", plan["notes"])
+        self.assertIn(f"{master.address} has min-replicas-to-write 1000: an interrupted run left its writes blocked", plan["notes"])
         self.assertIn(f"no journal has the previous min-replicas-to-write of {master.address}, so it is set to 0", plan["notes"])
         self.heal(nodes=nodes)
         self.assert_one_master(nodes, master)

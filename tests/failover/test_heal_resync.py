@@ -90,7 +90,7 @@ class Resync(Changing):
         other.command("REPLICAOF", "127.0.0.1", free_port())
         plan = self.plan("resync-replica", other.address, nodes=nodes)
         [own] = [check for check in plan["checks"] if check["name"] == "own-writes"]
-        self.assertEqual((own["verdict"], own["hint"]), ("warn", " ".join(["see whose they are: redisctl heal", *self.hosts(nodes)])))
+        self.assertEqual((own["verdict"], own["hint"]), ("warn", " ".join(["to inspect them: redisctl heal", *self.hosts(nodes)])))
         self.assertEqual((plan["unshared"][0]["node"], plan["lossBoundBytes"]), (other.address, plan["unshared"][0]["bytes"]))
         self.assertGreater(plan["lossBoundBytes"], 0)
         change = self.resync(other, nodes=nodes, code=6, outcome="refused")
@@ -119,7 +119,7 @@ class Resync(Changing):
         replica.command("SET", "kept", 1)
         replica.command("CONFIG", "SET", "replica-read-only", "yes")
         change = self.resync(replica, nodes=nodes, consent=("--confirm", master.address), code=6, outcome="refused")
-        self.assertEqual(change.result["errors"][0]["message"], "the resync is refused by: master-data", change)
+        self.assertEqual(change.result["errors"][0]["message"], "the resync is refused by preflight checks: master-data", change)
         self.assertEqual(replica.command("GET", "kept"), b"1")
 
     def test_who_cannot_log_in_is_told_before(self):
@@ -127,7 +127,7 @@ class Resync(Changing):
         replica.command("CONFIG", "SET", "masterauth", "")
         replica.command("REPLICAOF", "127.0.0.1", free_port())
         change = self.resync(replica, nodes=nodes, code=6, outcome="refused")
-        self.assertEqual(change.result["errors"][0]["message"], "the resync is refused by: login", change)
+        self.assertEqual(change.result["errors"][0]["message"], "the resync is refused by preflight checks: login", change)
 
     def test_a_link_that_does_not_come_up_is_incomplete(self):
         """The master falls silent in the middle: it is said, and the replica stays where it was sent."""
@@ -167,4 +167,4 @@ class Resync(Changing):
         replica.freeze()
         change = self.resync(replica, nodes=nodes, code=6, outcome="refused")
         os.kill(replica.process.pid, signal.SIGCONT)
-        self.assertEqual(change.result["errors"][0]["message"], "the resync is refused by: is-replica", change)
+        self.assertEqual(change.result["errors"][0]["message"], "the resync is refused by preflight checks: is-replica", change)

@@ -343,7 +343,7 @@ class Stopped(Healing):
         await_link(third, "down")
         plan = self.look(nodes=nodes)
         self.assertEqual(plan["to"], other.address)
-        self.assertIn(f"{one.address} does not answer and is not changed", plan["notes"])
+        self.assertIn(f"{one.address} does not respond and is not changed", plan["notes"])
         change = self.heal(nodes=nodes, confirmed=True)
         os.kill(one.process.pid, signal.SIGCONT)
         self.assertEqual(one.info()["role"], "master")

@@ -371,7 +371,8 @@ class TwoMachines(Migrating):
         source.command("CONFIG", "SET", "bind", "127.0.0.1")
         change = self.change(*by_loopback, code=6, outcome="refused", **there)
         source.command("CONFIG", "SET", "bind", f"127.0.0.1 {source.place.address}")
-        self.assert_says(change, "CHECK_FAILED", "refused by: source-address", f"127.0.0.1:{source.port}, required: reachable from the target")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: source-address",
+                         f"127.0.0.1:{source.port}, required: reachable from the target")
         self.assert_apart(source, target)
         self.change(*by_loopback, **there)
         self.assertEqual(target.info()["master_host"], source.place.address)
@@ -446,7 +447,7 @@ class Watched(Migrating):
                 self.remember(own)
                 new = [self.enterContext(Sentinel(monitors={name: target}, quorum=2)).wait_found(name, 1) for _ in range(3)]
                 refused = self.migrate("start", pair, "--sentinel", old[0].address, code=6, outcome="refused")
-                self.assert_says(refused, "CHECK_FAILED", "refused by: target-sentinels", "0 of 3", "--to-sentinel HOST:PORT")
+                self.assert_says(refused, "CHECK_FAILED", "refused by preflight checks: target-sentinels", "0 of 3", "--to-sentinel HOST:PORT")
                 self.migrate("start", pair, *(word for one in new if name == "other" for word in ("--to-sentinel", one.address)))
                 self.assertEqual(self.priorities(source, replica, target, own), ["100", "100", "0", "0"])
                 for sentinel in old:
@@ -520,7 +521,7 @@ class Watched(Migrating):
 class Refused(Migrating):
     def refuses(self, pair: tuple, check: str, cause: str, *arguments, keys: int = 0) -> None:
         change = self.migrate("start", pair, *arguments, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", f"the start is refused by: .*{check}", cause)
+        self.assert_says(change, "CHECK_FAILED", f"the start is refused by preflight checks: .*{check}", cause)
         self.assert_apart(*pair, keys=keys)
 
     def test_a_source_that_is_a_replica(self):
@@ -570,7 +571,7 @@ class Refused(Migrating):
         target = self.enterContext(Server("masterauth pa55-third", password="pa55-old"))
         self.remember(source, target)
         change = self.migrate("start", (source, target), env={"REDISCLI_AUTH": "pa55-old"}, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: login", "masterauth has an unknown password")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: login", "masterauth has an unknown password")
         self.assertEqual(target.command("CONFIG", "GET", "masterauth")[1], b"pa55-third")
 
     def test_a_command_that_the_target_does_not_know(self):
@@ -582,7 +583,7 @@ class Refused(Migrating):
         seen = self.status(pair, code=1)
         self.assertEqual((seen["findings"], seen["refusedCommands"]), (["MIGRATION_DIVERGED"], 1), seen)
         change = self.migrate("switch", pair, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: refused-commands", "1, required: none",
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: refused-commands", "1, required: none",
                          f"redisctl migrate cancel --host {source.address} --to-host {target.address}\nredisctl migrate start --host")
         self.migrate("cancel", pair)
         self.assert_apart(source, target)
@@ -671,7 +672,7 @@ class Refused(Migrating):
         """It is undone by itself, and the target is as it was."""
         source, target = pair = self.pair(options=("user default on nopass ~* &* +@all -psync -sync",))
         change = self.migrate("start", pair, code=8, outcome="rolled-back")
-        self.assertIn(f"{target.address} does not reach {source.address}, or is not let in", change.answer.err, change)
+        self.assertIn(f"{target.address} cannot connect or log in to {source.address}", change.answer.err, change)
         self.assert_apart(source, target)
 
 
@@ -730,7 +731,7 @@ class Killed(Migrating):
         running.until_event("copied", "started")
         running.send(signal.SIGINT)
         change = self.finished(running, 8, "rolled-back")
-        self.assertIn(f"stopped before {target.address} had all data", change.answer.err)
+        self.assertIn(f"stopped before {target.address} had finished its full resync", change.answer.err)
         self.assertTrue(is_master(source) and is_master(target))
         self.assertEqual(target.command("DBSIZE"), 0)
 

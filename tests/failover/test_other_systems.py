@@ -84,7 +84,7 @@ class Watchful(Watched, Foreign):
         self.steal(ours[2], theirs[0])
         plan = self.look(nodes=ours)
         self.assertEqual(plan["checks"], [], plan)
-        whose = f"{ours[2].address} follows {theirs[0].address}, which belongs to another system: "
+        whose = f"{ours[2].address} replicates from {theirs[0].address}, which belongs to another instance: "
         self.assertTrue(any(whose in note and "monitor it as orders" in note for note in plan["notes"]), plan)
         self.heal(nodes=ours)
         self.assert_one_master(ours, ours[0])
@@ -96,7 +96,7 @@ class Watchful(Watched, Foreign):
         named = [*ours, theirs[0]]
         answer = self.start("heal", "--keep", theirs[0].address, nodes=named).finish()
         self.assertEqual(answer.code, 3, answer)
-        self.assertIn("belongs to another system", answer.err)
+        self.assertIn("belongs to another instance", answer.err)
         self.heal(nodes=named)
         self.assert_one_master(ours, ours[0])
         self.assert_left_alone(theirs)
@@ -109,7 +109,7 @@ class Watchful(Watched, Foreign):
             self.assertEqual(answer.code, 1, answer)
             found = {finding["code"]: finding for finding in answer.document["findings"]}
             self.assertRegex(found["ORPHAN"]["message"],
-                             rf"follows {theirs[0].address}, which belongs to another system: .*\(127.0.0.1:\d+\) monitor it as orders")
+                             rf"replicates from {theirs[0].address}, which belongs to another instance: .*\(127.0.0.1:\d+\) monitor it as orders")
             self.assertNotIn(theirs[0].address, found["ORPHAN"]["hint"])
             self.assertNotIn("SPLIT_BRAIN", found)
 

@@ -241,7 +241,7 @@ class Logins(Rotating):
             self.file.write_text(password)
             change = self.change("password rotate", *council.flags(), "--new-password-file", self.file, "--yes", env={"REDISCLI_AUTH": PASSWORD},
                                  code=6, outcome="refused")
-            self.assert_says(change, "CHECK_FAILED", "refused by: password-characters")
+            self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: password-characters")
 
     def test_a_client_that_connects_briefly_stops_the_removal(self):
         nodes = self.protected(replicas=1)
@@ -263,10 +263,10 @@ class Refused(Rotating):
         self.assertIn("no file is given for the new password", answer.err)
         self.rotate(nodes)
         change = self.rotate(nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: one-password", hint="redisctl password rotate --finish")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: one-password", hint="redisctl password rotate --finish")
         # With the old password it would be the new one that goes.
         change = self.change("password rotate", "--finish", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: new-password", hint="--password-file FILE")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: new-password", hint="--password-file FILE")
         self.assertTrue(all(lets_in(node, PASSWORD) and lets_in(node, NEW) for node in nodes))
 
     def test_who_is_still_connected(self):
@@ -289,7 +289,7 @@ class Refused(Rotating):
         file = self.state / "other"
         file.write_text(other)
         change = self.rotate([nodes[0], odd, nodes[2]], code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: nodes-answer", cause=odd.address, hint="password sync")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: nodes-answer", cause=odd.address, hint="password sync")
         self.change("password sync", "--to-password-file", file, "--yes", nodes=nodes)
         self.assertTrue(lets_in(odd, PASSWORD) and lets_in(odd, other))
         self.change("password rotate", *FINISH, nodes=nodes)

@@ -35,7 +35,7 @@ class TheTarget(Faults):
         answer = running.finish()
         ended = time.monotonic()
         target.process.send_signal(signal.SIGCONT)
-        change, result = self.gave_up(running, nodes, writer, f"{master.address} aborted FAILOVER", f"{target.address} does not answer")
+        change, result = self.gave_up(running, nodes, writer, f"{master.address} aborted FAILOVER", f"{target.address} does not respond")
         self.assertIs(change.answer.code, answer.code)
         self.assertLess(result.gap_between(since, ended), 1900, result)
         self.assertGreater(result.gap_between(since, ended), 1300, "the writers never waited: the target was not frozen in time")
@@ -53,7 +53,7 @@ class TheTarget(Faults):
         answer = running.finish()
         target.process.send_signal(signal.SIGCONT)
         self.assertEqual(answer.code, 8, answer)
-        change = self.gave_up(running, nodes, writer, f"{target.address} did not catch up within 1000 ms", "does not answer", code="TIMEOUT")[0]
+        change = self.gave_up(running, nodes, writer, f"{target.address} did not catch up within 1000 ms", "does not respond", code="TIMEOUT")[0]
         self.assertEqual(change.steps("undone"), ["fence"])
 
     def test_row_16_frozen_while_the_master_is_parked(self):
@@ -178,7 +178,7 @@ class TheOldMaster(Faults):
         master.stop()
         target.process.send_signal(signal.SIGCONT)
         change = self.finished(running, 9, "unknown")
-        self.assert_says(change, "UNCERTAIN", f"{master.address} has not answered since FAILOVER began", f"{target.address} is still a replica", "redisctl resume")
+        self.assert_says(change, "UNCERTAIN", f"{master.address} has not responded since FAILOVER began", f"{target.address} is still a replica", "redisctl resume")
         self.assertEqual([is_master(node) for node in (target, other)], [False, False])
         target.command("REPLICAOF", "NO", "ONE")
         # What the dead one had sent may be reset with its connection: that is no planned switch's loss.
@@ -189,7 +189,7 @@ class TheOldMaster(Faults):
         _, (master, target, other), writer, running = TheTarget.stuck(self, "--handover-timeout", "500ms")
         master.stop()
         change = self.finished(running, 9, "unknown")
-        self.assert_says(change, "UNCERTAIN", f"{master.address} has not answered since FAILOVER began")
+        self.assert_says(change, "UNCERTAIN", f"{master.address} has not responded since FAILOVER began")
         self.assertEqual([is_master(node) for node in (target, other)], [False, False])
         target.command("REPLICAOF", "NO", "ONE")
         self.assert_nothing_lost(writer, target)
@@ -215,7 +215,7 @@ class TheOldMaster(Faults):
         for setting, wanted in (("pa55-of-another", "WRONGPASS"), ("", "WRONGPASS|NOAUTH")):
             master.command("CONFIG", "SET", "masterauth", setting)
             change = self.change("failover", "--promote", target.address, "--yes", nodes=nodes, code=6, outcome="refused")
-            self.assert_says(change, "CHECK_FAILED", "^the switch is refused by: reverse-login$", rf"reverse-login of {target.address}: .*({wanted})", "^redisctl password sync ")
+            self.assert_says(change, "CHECK_FAILED", "^the switch is refused by preflight checks: reverse-login$", rf"reverse-login of {target.address}: .*({wanted})", "^redisctl password sync ")
             self.assert_untouched(nodes)
 
     def test_row_21_its_password_is_changed_in_the_last_moment(self):

@@ -52,7 +52,7 @@ class Refused(Changing):
         late = self.enterContext(Server(replica_of=nodes[0]))
         writer = self.writing(nodes)
         eventually("copies", lambda: late.info()["master_sync_in_progress"] == "1")
-        self.cannot([*nodes, late], late, "a full copy is running: it has only part of the data")
+        self.cannot([*nodes, late], late, "a full resync is running: it has only part of the data")
         self.assert_nothing_lost(writer, nodes[0])
 
     def test_row_23_the_target_is_loading(self):
@@ -77,13 +77,13 @@ class Refused(Changing):
         self.assert_one_master(nodes, target)
         self.assert_nothing_lost(writer, target)
         master, target = nodes = self.system('rename-command REPLICAOF ""', replicas=1)
-        self.refused(nodes, "^the switch is refused by: commands$", f"commands of {master.address}: .*renamed or disabled: replicaof.*; commands of {target.address}: ")
+        self.refused(nodes, "^the switch is refused by preflight checks: commands$", f"commands of {master.address}: .*renamed or disabled: replicaof.*; commands of {target.address}: ")
         self.assert_one_master(nodes, master, journal=False)
 
     def test_row_28_a_command_is_denied(self):
         """Row 28: the user that we are may not; the hint says what to permit."""
         master, target = nodes = self.system(f"user ops on >{PASSWORD} ~* &* +@all -replicaof -slaveof", replicas=1)
-        self.refused(nodes, "^the switch is refused by: commands$", f"commands of {master.address}: .*not allowed for ops: replicaof.*; commands of {target.address}: ",
+        self.refused(nodes, "^the switch is refused by preflight checks: commands$", f"commands of {master.address}: .*not allowed for ops: replicaof.*; commands of {target.address}: ",
                      "--user", "ops", env={"REDISCLI_AUTH": PASSWORD}, hint=r"ask an administrator to run: ACL SETUSER ops \+replicaof")
         self.assert_untouched(nodes)
 
@@ -92,7 +92,7 @@ class Refused(Changing):
         master, target, _ = nodes = self.system()
         chained = self.enterContext(Server("repl-backlog-size 64mb", replica_of=target)).wait_linked()
         writer = self.writing(nodes)
-        self.cannot([*nodes, chained], chained, f"it follows {target.address}, not the master")
+        self.cannot([*nodes, chained], chained, f"it replicates from {target.address}, not from the master")
         self.assert_nothing_lost(writer, master)
 
     def test_row_29_another_replica_does_not_answer(self):
@@ -100,7 +100,7 @@ class Refused(Changing):
         master, target, other = nodes = self.system()
         writer = self.writing([master, target])
         other.freeze()
-        self.refused(nodes, "the switch is refused by: other-nodes", f"other-nodes.*{other.address}: .*, required: all answer", "--timeout", "1s")
+        self.refused(nodes, "the switch is refused by preflight checks: other-nodes", f"other-nodes.*{other.address}: .*, required: all respond", "--timeout", "1s")
         change = self.change("failover", "--promote", target.address, "--override", "other-nodes", "--timeout", "1s", "--yes", nodes=nodes)
         self.assertEqual((change.result["lostBytes"], change.result["proof"]["nothingLost"]), (0, True), change)
         other.process.send_signal(signal.SIGCONT)
@@ -125,11 +125,11 @@ class Refused(Changing):
     def test_row_30_a_writable_replica(self):
         """Row 30: a target that may have writes of its own, and an old master that would go on taking writes when it is none any more."""
         master, target = nodes = self.system(replicas=1)
-        for node, check, setting in ((target, "target-read-only", "it may have its own writes"), (master, "master-read-only", "CONFIG SET replica-read-only yes")):
+        for node, check, setting in ((target, "target-read-only", "it may have local writes"), (master, "master-read-only", "CONFIG SET replica-read-only yes")):
             node.command("CONFIG", "SET", "replica-read-only", "no")
             for engine in ("failover-command", "fenced"):
                 with self.subTest(check=check, engine=engine):
-                    self.refused(nodes, f"^the switch is refused by: {check}$", f"{check} of {node.address}: writable, required: read-only", "--engine", engine, hint=setting)
+                    self.refused(nodes, f"^the switch is refused by preflight checks: {check}$", f"{check} of {node.address}: writable, required: read-only", "--engine", engine, hint=setting)
             node.command("CONFIG", "SET", "replica-read-only", "yes")
         self.assertTrue(is_master(master))
         self.assert_untouched(nodes)
@@ -140,11 +140,11 @@ class NoGuardFailsOver(Watched):
 
     def refused(self, nodes: list, cause: str, code: str) -> None:
         change = self.change("guard", "--failover-after", "30s", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, code, "a guard may not fail over", cause, "")
+        self.assert_says(change, code, "guard cannot fail over", cause, "")
         self.assertFalse(change.result["changed"])
 
     def test_on_plain_hosts_nothing_stops_a_silent_master_for_certain(self):
-        self.refused(self.system(replicas=1, sentinels=0), "it could go on accepting writes", "NO_FENCE")
+        self.refused(self.system(replicas=1, sentinels=0), "it could keep accepting writes", "NO_FENCE")
 
     def test_sentinels_elect(self):
         self.refused(self.system(replicas=1), "its Sentinels elect the master", "ELECTED")

@@ -247,7 +247,7 @@ class OfServers(Aof):
         nodes = self.system(*debug(INSTALLED), replicas=0)
         where = ["--host", nodes[0].address, "--confirm", nodes[0].address, "--json"]
         for what, code, says in ((next(folder.glob("*.incr.aof")), 6, "is one of several files of an AOF"), (self.folder, 3, "it has no manifest"), ("20261122T033000Z-1a2b3c4d", 3, "there is no backup"),
-                                 (source.folder / "server.conf", 3, "begins neither with"), (self.folder / "none.aof", 3, "cannot be read")):
+                                 (source.folder / "server.conf", 3, "does not start with an RDB"), (self.folder / "none.aof", 3, "cannot be read")):
             with self.subTest(what=what):
                 answer = redisctl("restore", "aof", what, "--dir", self.folder, *where)
                 self.assertEqual(answer.code, code, answer)
@@ -292,7 +292,7 @@ class Refused(Aof):
         incr = self.set_of(self.item) / INCR
         incr.write_bytes(incr.read_bytes()[:-5])
         change = self.refused_before(error="NOT_WHOLE")
-        self.assert_says(change, "NOT_WHOLE", "cannot be restored", "incr.aof differs from its manifest", "backup verify")
+        self.assert_says(change, "NOT_WHOLE", "cannot be restored", "incr.aof does not match its manifest", "backup verify")
 
     def test_a_set_of_a_newer_server(self):
         item = self.saved("8.0")
@@ -380,7 +380,7 @@ class Broken(Aof):
         running = self.begin()
         os.kill(self.until_loading(), signal.SIGKILL)
         change = self.finished(running, 6, "refused")
-        self.assert_says(change, "NOT_LOADED", "redis 7.0.* cannot load this AOF", "signal 9 ended it", "memory")
+        self.assert_says(change, "NOT_LOADED", "redis 7.0.* cannot load this AOF", "killed by signal 9", "memory")
         self.assert_nothing_left()
 
     def test_the_server_does_not_start(self):
@@ -394,7 +394,7 @@ class Broken(Aof):
 
     def test_a_script_that_does_not_become_the_server(self):
         change = self.refuses(self.item["id"], "--dir", self.folder, "--server", self.script('$SERVER "$@"; exit 1'), nodes=self.nodes, error="OTHER_PROCESS")
-        self.assert_says(change, "OTHER_PROCESS", "does not become the server", hint="exec")
+        self.assert_says(change, "OTHER_PROCESS", "started the server as a separate process", hint="exec")
 
     def test_a_port_that_was_taken_meanwhile(self):
         """Another process takes it before the server does, once."""

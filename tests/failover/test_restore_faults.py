@@ -35,13 +35,13 @@ class Refused(Restoring):
 
     def test_a_format_that_the_server_does_not_know(self):
         path = self.backed_up("8.0")
-        self.assert_says(self.confirmed(path, error="CHECK_FAILED"), "CHECK_FAILED", "restore", "does not know format 12, which key fields", "not older")
+        self.assert_says(self.confirmed(path, error="CHECK_FAILED"), "CHECK_FAILED", "restore", "does not support RDB format 12, which key fields", "not older")
 
     def test_a_value_that_valkey_does_not_know(self):
         source, self.nodes = self.server(version="8.0"), [self.server(version="valkey-8.1")]
         source.command("HSET", "session", "token", "1")
         source.command("HEXPIRE", "session", 900, "FIELDS", 1, "token")
-        self.assert_says(self.confirmed(self.back_up(source), error="CHECK_FAILED"), "CHECK_FAILED", "restore", "format 12, which key session of db0 needs")
+        self.assert_says(self.confirmed(self.back_up(source), error="CHECK_FAILED"), "CHECK_FAILED", "restore", "format 12, which key session in db0 needs")
 
     def test_a_value_that_does_not_fit(self):
         source = self.server("rdbcompression no")
@@ -52,13 +52,13 @@ class Refused(Restoring):
                 usual = self.nodes[0].command("CONFIG", "GET", limit)[1]
                 self.nodes[0].command("CONFIG", "SET", limit, "1mb")
                 change = self.confirmed(path, error="CHECK_FAILED")
-                self.assert_says(change, "CHECK_FAILED", "largest-value", "too-big of db0", f"redisctl config set {limit} ")
+                self.assert_says(change, "CHECK_FAILED", "largest-value", "too-big in db0", f"redisctl config set {limit} ")
                 self.nodes[0].command("CONFIG", "SET", limit, usual)
 
     def test_more_than_maxmemory(self):
         self.nodes[0].command("CONFIG", "SET", "maxmemory", "3mb")
         change = self.confirmed(self.backed_up(keys=3000, size=1000), error="CHECK_FAILED")
-        self.assert_says(change, "CHECK_FAILED", "memory", "maxmemory", "refuses the rest")
+        self.assert_says(change, "CHECK_FAILED", "memory", "maxmemory", "rejects the remaining keys")
 
     def test_a_database_that_is_not_there(self):
         few = self.system("databases 2", *debug(INSTALLED), replicas=0)

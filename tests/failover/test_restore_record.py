@@ -66,10 +66,10 @@ class Elsewhere(Restoring):
         answer = self.elsewhere(*words)
         item, = answer.document["items"]
         self.assertEqual((answer.code, answer.document["errors"][0]["code"], item["deleted"]), (7, "NOT_RESTORABLE", []), answer)
-        self.assertIn("only a part of the data", item["notRestorable"])
+        self.assertIn("only part of the data", item["notRestorable"])
         self.assertEqual(self.elsewhere("backup", "verify", item["path"]).code, 1)
         gate = self.elsewhere("upgrade", "check", *self.hosts(self.nodes), "--dir", self.folder / "nightly")
-        self.assertEqual((gate.code, "only a part of the data" in gate.out), (1, True), gate)
+        self.assertEqual((gate.code, "only part of the data" in gate.out), (1, True), gate)
         other = self.server()
         self.restore(item["path"], nodes=[other])
         self.assertEqual(other.info("keyspace"), {}, "the record is not restored")
@@ -91,7 +91,7 @@ class Elsewhere(Restoring):
     def test_without_an_unused_database_the_plan_warns(self):
         target = self.server("databases 1")
         checks = {check["name"]: check for check in self.plan("restore rdb", self.path, nodes=[target])["checks"]}
-        self.assertIn("only this machine", checks["record"]["value"])
+        self.assertIn("only on this machine", checks["record"]["value"])
         self.restore(self.path, nodes=[target])
         self.assert_holds(target)
 

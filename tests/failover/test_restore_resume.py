@@ -144,7 +144,7 @@ class GoesOn(Stopped):
         self.nodes[0].command("SET", "since", "1")
         plan = self.plan("restore rdb", self.path, "--resume", nodes=self.nodes)
         self.assertEqual([step["id"] for step in plan["steps"]], ["replay", "compare"])
-        self.assertRegex(" ".join(plan["notes"]), r"continues after \d+ of 4000 keys")
+        self.assertRegex(" ".join(plan["notes"]), r"resumes after \d+ of 4000 keys")
         abort = self.ask_here("abort", change.operation)
         self.assertEqual(abort.code, 6, abort)
         self.assertIn(f"restore rdb {safety} --replace-all", abort.err)
@@ -164,7 +164,7 @@ class GoesOn(Stopped):
         self.follow(self.nodes[0], self.nodes[1])
         self.nodes[1].command("SET", "since", "1")
         plan = self.plan("restore rdb", self.path, "--resume", nodes=self.nodes)
-        self.assertRegex(" ".join(plan["notes"]), "starts again with the first key, without deleting anything and without a new safety backup")
+        self.assertRegex(" ".join(plan["notes"]), "starts again from the first key, without deleting anything and without a new safety backup")
         done = self.resume()
         self.assertEqual((done.result["to"], done.result["proof"]["resumed"]), (self.nodes[1].address, {"at": 0, "sameMaster": False}))
         self.assertEqual(done.steps(), ["replay", "compare"])
@@ -199,7 +199,7 @@ class Refused(Stopped):
         self.assert_says(change, "NOTHING_TO_RESUME", "no interrupted restore of this file found", cause, hint)
 
     def test_without_a_record(self):
-        self.refuses("this machine has no journal of one")
+        self.refuses("this machine has no journal of such a restore")
 
     def test_one_that_is_done(self):
         self.restore(self.path, nodes=self.nodes)
@@ -255,7 +255,7 @@ class InNobodysWay(Stopped):
         for words in (["resume"], ["resume", change.operation]):
             answer = self.ask_here(*words)
             self.assertEqual(answer.code, 6, answer)
-            self.assertIn("redisctl resume does not work for", answer.err)
+            self.assertIn("redisctl resume does not support operation", answer.err)
             self.assertIn(f"redisctl restore rdb {self.path} --resume", answer.err)
 
     def test_one_that_is_at_work(self):

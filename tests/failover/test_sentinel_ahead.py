@@ -117,7 +117,7 @@ class Planned(Ahead):
         self.assertEqual(len(lines), 3)
         for line, sentinel in zip(lines, self.sentinels):
             self.assertRegex(line, f"^{sentinel.address}> PUBLISH __sentinel__:hello 127.0.0.1,[0-9]+,[0-9a-f]{{40}},1,{NAME},127.0.0.1,{nodes[1].port},1$")
-        self.assertIn("if redisctl is killed after hand-over, its background process finishes the switch; without that the Sentinels would promote "
+        self.assertIn("if redisctl is killed after hand-over, its watchdog process finishes the switch; otherwise the Sentinels would promote "
                       "another node 25 s later", plan["notes"])
         self.assertEqual(self.epochs(), {"0"}, "a dry run changed something")
 
@@ -188,7 +188,7 @@ class Refused(Ahead):
         nodes = self.system()
         self.mislead(self.sentinels[2], nodes[1])
         change = self.ahead(nodes, code=6, outcome="refused")
-        self.assertRegex(str(change.result["errors"]), f"names 127.0.0.1:{nodes[1].port}", change)
+        self.assertRegex(str(change.result["errors"]), f"reports 127.0.0.1:{nodes[1].port}", change)
         self.assert_untouched(nodes)
 
     def test_one_that_does_not_take_our_word(self):
@@ -205,7 +205,7 @@ class Refused(Ahead):
     def test_without_sentinels(self):
         nodes = self.system(sentinels=0)
         change = self.ahead(nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the switch is refused by: sentinels", "no reachable Sentinel watches it", "omit --engine, or name a Sentinel")
+        self.assert_says(change, "CHECK_FAILED", "the switch is refused by preflight checks: sentinels", "no reachable Sentinel monitors it", "omit --engine, or specify a Sentinel")
         self.assert_untouched(nodes)
 
 
@@ -367,7 +367,7 @@ class Faults(Ahead):
             running.send(signal.SIGINT)
         change = self.read(running.finish())
         self.assertEqual((change.result["outcome"], change.result["to"]), ("incomplete", nodes[1].address), change)
-        self.assertIn("the background process of this change continues it: redisctl history", change.answer.err)
+        self.assertIn("the watchdog continues this change in the background: redisctl history", change.answer.err)
         for sentinel in self.sentinels[:2]:
             os.kill(sentinel.process.pid, signal.SIGCONT)
         eventually("its guardian has finished it", self.ended, 30)

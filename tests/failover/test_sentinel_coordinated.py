@@ -77,7 +77,7 @@ class Mixed(Coordinated):
         self.assertEqual(plan["engine"], "sentinel")
         self.assertRegex(str(plan["notes"]), f"COORDINATED is not used: {self.sentinels[2].address} is redis .*, but COORDINATED needs Valkey 9.0")
         change = self.change("failover", "--engine", "sentinel-coordinated", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: engine", "COORDINATED needs Valkey 9.0", "omit --engine: then a Sentinel makes the switch")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: engine", "COORDINATED needs Valkey 9.0", "omit --engine: then a Sentinel performs the switch")
         self.assert_untouched(nodes)
 
 
@@ -93,7 +93,7 @@ class Rights(Coordinated):
         self.assertEqual(plan["engine"], "sentinel")
         self.assertIn("COORDINATED is not used: the Sentinels lack +failover +client|pause +client|unpause", str(plan["notes"]))
         refused = self.change("failover", "--engine", "sentinel-coordinated", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(refused, "CHECK_FAILED", "refused by: engine", "the Sentinels lack .* as user watcher",
+        self.assert_says(refused, "CHECK_FAILED", "refused by preflight checks: engine", "the Sentinels lack .* as user watcher",
                          r"ACL SETUSER watcher \+failover \+client\|pause \+client\|unpause")
         self.assert_untouched(nodes)
         writer = self.writing(nodes)

@@ -47,7 +47,7 @@ class TheyDoNotAct(Dead):
         plan = self.plan("failover", nodes=nodes)
         self.assertEqual([step["id"] for step in plan["steps"]],
                          ["sentinel-failover", "tell-sentinels", "repoint", "replicas-linked", "write", "sentinels-agree", "persist"])
-        self.assertRegex(" ".join(plan["notes"]), "the Sentinels will notice it only in [0-9]+ s")
+        self.assertRegex(" ".join(plan["notes"]), "the Sentinels will not notice for another [0-9]+ s")
         began = time.monotonic()
         change = self.emergency(nodes)
         self.assertLess(time.monotonic() - began, 15, change)
@@ -118,7 +118,7 @@ class TheyDoNotAct(Dead):
         self.mislead(odd, nodes[1])
         self.kill(nodes)
         plan = self.plan("failover", nodes=nodes)
-        self.assertIn(f"{odd.address}: it names 127.0.0.1:{nodes[1].port}", self.check(plan, "sentinel-candidate", nodes[2].address)["value"])
+        self.assertIn(f"{odd.address}: it reports 127.0.0.1:{nodes[1].port}", self.check(plan, "sentinel-candidate", nodes[2].address)["value"])
         change = self.emergency(nodes, "--promote", nodes[2].address)
         eventually("all name it", lambda: {self.said(sentinel)["port"] for sentinel in self.sentinels} == {str(nodes[2].port)})
         self.assert_calm(nodes[1:], nodes[2], 12)
@@ -142,7 +142,7 @@ class TheyDoNotAct(Dead):
             replica.command("CONFIG", "SET", "replica-priority", "0")
         time.sleep(1.5)
         change = self.finished(running.go_on(), code=8, outcome="rolled-back")
-        self.assertRegex(str(change.result["errors"]), "NOGOODSLAVE|gave up the failover", change)
+        self.assertRegex(str(change.result["errors"]), "NOGOODSLAVE|aborted the failover", change)
         again = self.emergency(nodes, code=6, outcome="refused")
         self.assert_says(again, "REFUSED", "no node of .* can become the master", "it has replica-priority 0, so it must not become the master")
         self.assertEqual([is_master(node) for node in nodes[1:]], [False, False])
@@ -192,7 +192,7 @@ class TheyCannot(Dead):
         for sentinel in self.sentinels:
             sentinel.stop()
         refused = self.emergency(nodes, code=6, outcome="refused")
-        self.assert_says(refused, "CHECK_FAILED", "the switch is refused by: sentinels-silent", f"{self.sentinels[0].address}: .*at least one Sentinel answers", "--override sentinels-silent")
+        self.assert_says(refused, "CHECK_FAILED", "the switch is refused by preflight checks: sentinels-silent", f"{self.sentinels[0].address}: .*at least one Sentinel responds", "--override sentinels-silent")
         self.assertEqual([is_master(node) for node in nodes[1:]], [False, False])
         change = self.emergency(nodes, "--override", "sentinels-silent")
         self.assert_one_master(nodes[1:], self.new_master(nodes, change))
@@ -203,7 +203,7 @@ class TheyCannot(Dead):
         self.kill(nodes)
         self.silence()
         change = self.emergency(nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the switch is refused by: sentinels", "none watch it", "name a reachable Sentinel: --sentinel HOST:PORT")
+        self.assert_says(change, "CHECK_FAILED", "the switch is refused by preflight checks: sentinels", "no Sentinel monitors it", "specify a reachable Sentinel: --sentinel HOST:PORT")
 
 
 class LostRole(Dead):
@@ -253,7 +253,7 @@ class TheyAct(Dead):
         self.assertRegex(change.answer.err, f"{nodes[0].address} is down; waiting up to [0-9]+ s for the Sentinels to replace it")
         self.assertRegex(change.answer.err, f"the Sentinels made {change.result['to']} the master after [0-9.]+ s")
         self.assertEqual((change.result["engine"], change.result["changed"], change.result["mode"]), ("sentinel", False, "emergency"), change)
-        self.assert_unknown_loss(change, "the Sentinels made the switch, so it is unknown which of the old master's last writes no replica had received")
+        self.assert_unknown_loss(change, "the Sentinels performed the switch, so it is unknown which of the old master's last writes no replica had received")
         new = self.new_master(nodes, change)
         eventually("they all name it", lambda: {self.said(sentinel)["port"] for sentinel in self.sentinels} == {str(new.port)})
         self.assert_one_master(nodes[1:], new, seconds=12)
@@ -278,7 +278,7 @@ class TheyAct(Dead):
             if sentinel not in dead:
                 sentinel.command("SENTINEL", "SIMULATE-FAILURE", "help")
         change = self.finished(running)
-        self.assertRegex(change.answer.err, "the Sentinels did nothing for [0-9.]+ s: the Sentinels have considered it down for [0-9]+ s without starting a failover")
+        self.assertRegex(change.answer.err, "the Sentinels took no action for [0-9.]+ s: the Sentinels have marked it as down for [0-9]+ s without starting a failover")
         new = self.new_master(nodes, change)
         self.assertEqual(change.result["engine"], "sentinel", change)
         self.assert_one_master(nodes[1:], new)

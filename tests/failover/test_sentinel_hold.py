@@ -32,7 +32,7 @@ class Held(Watched):
                          ["probe", "verify", "hold", "catch-up", "sentinel-failover", "demote", "tell-sentinels", "move-clients", "old-follows", "write",
                           "sentinels-agree", "move-late-clients", "persist"])
         self.assertIn(f"{nodes[0].address}> CLIENT PAUSE 3000 WRITE", str(plan["steps"]))
-        self.assertRegex(str(plan["notes"]), "accepts them only while all its replicas follow")
+        self.assertRegex(str(plan["notes"]), "accepts them only while all its replicas are connected")
 
     def test_a_promotion_that_comes_late_finds_a_fence(self):
         """The pause would end before it, and what is acknowledged behind it would be lost."""
@@ -89,13 +89,13 @@ class Refused(Watched):
 
     def refused(self, nodes: list, *arguments, cause: str, hint: str) -> None:
         change = self.change("failover", "--hold", *arguments, "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: .*hold", cause, hint)
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: .*hold", cause, hint)
         self.assertEqual([is_master(node) for node in nodes], [True, *(False for _ in nodes[1:])])
         self.assertEqual(self.settings(nodes[0]), self.before[nodes[0]])
 
     def test_row_45b_a_pause_that_they_take_for_its_death(self):
         nodes = self.system()
-        self.refused(nodes, cause="the pause lasts 3000 ms, and the Sentinels consider the master down after 2000 ms", hint="use --handover-timeout 1500ms, or omit --hold")
+        self.refused(nodes, cause="the pause lasts 3000 ms, and the Sentinels mark the master as down after 2000 ms", hint="use --handover-timeout 1500ms, or omit --hold")
         change = self.change("failover", "--hold", "--handover-timeout", "1500ms", "--yes", nodes=nodes)
         self.assertEqual((change.result["outcome"], change.result["lostBytes"]), ("done", 0), change)
 
@@ -106,7 +106,7 @@ class Refused(Watched):
 
     def test_without_sentinels(self):
         nodes = self.system(replicas=1, sentinels=0)
-        self.refused(nodes, cause="no reachable Sentinel watches it", hint="omit --hold: with FAILOVER writers wait anyway")
+        self.refused(nodes, cause="no reachable Sentinel monitors it", hint="omit --hold: with FAILOVER writers wait anyway")
 
     def test_before_6_2(self):
         nodes = self.system(replicas=1, version="6.0")
@@ -119,4 +119,4 @@ class Refused(Watched):
             replica.wait_linked()
         self.kill(nodes)
         change = self.change("failover", "--hold", "--accept-data-loss", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "HOLD", "--hold needs a running master", "does not answer as a master", "omit --hold")
+        self.assert_says(change, "HOLD", "--hold needs a running master", "does not respond as a master", "omit --hold")

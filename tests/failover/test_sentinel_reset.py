@@ -61,7 +61,7 @@ class Ghosts(Resetting):
             self.assertTrue(sentinel.command("SENTINEL", "CKQUORUM", NAME).startswith(b"OK 3 usable Sentinels"))
         self.assertEqual(len(change.result["achieved"]), 3)
         for one in dead:
-            self.assertRegex(change.result["achieved"][0], rf"{names[0]} forgot .*{one.address} \(no answer for \d+ s\)")
+            self.assertRegex(change.result["achieved"][0], rf"{names[0]} forgot .*{one.address} \(no response for \d+ s\)")
         self.assertTrue(change.result["changed"])
         self.assert_journals_closed()
         self.assertEqual(council.master.command("EXISTS", "redisctl:lock"), 0, "the lock is given back")
@@ -91,7 +91,7 @@ class Ghosts(Resetting):
         eventually("it is silent for ten times that", lambda: all(int(one["last-ok-ping-reply"]) > 10_100 for sentinel in council.sentinels
                                                                   for one in known(sentinel, "REPLICAS") if one["port"] == str(gone.port)), 40)
         plan = self.plan("sentinel reset", *council.flags())
-        self.assertIn("no Sentinel corrects it", plan["notes"][0])
+        self.assertIn("no Sentinel will demote it", plan["notes"][0])
         change = self.change("sentinel reset", *council.flags(), "--yes")
         self.assert_remembers(council, council.sentinels, council.replicas[:2])
         self.assertIn(gone.address, change.result["achieved"][0])
@@ -103,7 +103,7 @@ class Ghosts(Resetting):
         self.assertEqual(answer.code, 0, answer)
         self.assertIn("sentinel reset of ", answer.out)
         self.assertIn("from reset-", answer.out)
-        self.assertRegex(answer.out, rf"(?m)^{council.sentinels[0].address} forgot {council.sentinels[3].address} \(no answer for \d+ s\)$")
+        self.assertRegex(answer.out, rf"(?m)^{council.sentinels[0].address} forgot {council.sentinels[3].address} \(no response for \d+ s\)$")
         self.assertRegex(answer.out, r"(?m)^done$")
 
 
@@ -115,7 +115,7 @@ class Refused(Resetting):
         self.assertEqual(dry.code, 6, dry)
         plan = json.loads(dry.out.splitlines()[0])
         change = self.change("sentinel reset", *council.flags(*sentinels), "--timeout", "1s", "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", f"sentinel reset is refused by: .*{check}")
+        self.assert_says(change, "CHECK_FAILED", f"sentinel reset is refused by preflight checks: .*{check}")
         self.assertEqual({one: len(known(one, "SENTINELS")) for one in sentinels}, {one: len(list_) for one, list_ in before.items()})
         return next(one["value"] for one in plan["checks"] if one["name"] == check and one["verdict"] == "block")
 
@@ -181,7 +181,7 @@ class Interrupted(Resetting):
         change = self.change("sentinel reset", *council.flags(*alive), "--yes", "--wait", "1s", code=9, outcome="incomplete")
         self.assertEqual(len(change.steps()), 1, "one was reset, and no other")
         first = next(one for one in alive if change.steps() == [f"reset-{one.address}"])
-        self.assert_says(change, "CONFLICT", f"find-{first.address}: {first.address} has no connection to the Sentinel .* yet")
+        self.assert_says(change, "CONFLICT", f"find-{first.address}: {first.address} has no connection to Sentinel .* yet")
         self.assertEqual([len(known(one, "SENTINELS")) for one in alive if one is not first], [3, 3])
         self.assertEqual(len(change.result["achieved"]), 1)
 

@@ -46,13 +46,13 @@ class Setting(Changing):
         flags = council.flags()
         council.sentinels[1].stop()
         change = self.change("sentinel set", "down-after-milliseconds", "9000", *flags, "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: sentinels", cause=council.sentinels[1].address)
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: sentinels", cause=council.sentinels[1].address)
         self.assertEqual({master(one)["down-after-milliseconds"] for one in (council.sentinels[0], council.sentinels[2])}, {"1000"})
 
     def test_what_no_sentinel_should_have(self):
         council = self.council()
         change = self.set(council, "quorum", "4", "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: quorum", cause="4 of 3 Sentinels")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: quorum", cause="4 of 3 Sentinels")
         self.assertRegex(change.answer.err, r"hint:  redisctl sentinel set quorum 2 --sentinel ")
         for words, said in ((("quorum", "many"), "invalid value 'many' for quorum"), (("down-after-milliseconds", "0"), "invalid value '0'"),
                             (("down-afer-milliseconds", "5s"), "down-after-milliseconds")):

@@ -57,8 +57,8 @@ class Planned(BySentinel):
         nodes = self.system()
         for engine in ("failover-command", "fenced"):
             change = self.change("failover", "--engine", engine, "--yes", nodes=nodes, code=6, outcome="refused")
-            self.assert_says(change, "CHECK_FAILED", "the switch is refused by: sentinels", f"sentinels: {engine}, required: they make the switch",
-                             "omit --engine: the Sentinels would revert a switch that they did not make, and may promote another replica")
+            self.assert_says(change, "CHECK_FAILED", "the switch is refused by preflight checks: sentinels", f"sentinels: {engine}, required: they perform the switch",
+                             "omit --engine: the Sentinels would revert a switch that they did not perform, and may promote another replica")
         self.assert_untouched(nodes)
 
     def test_sentinels_that_nobody_named_are_heard(self):
@@ -77,7 +77,7 @@ class Planned(BySentinel):
         nodes = self.system()
         self.silence()
         change = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "sentinels", "none watch it", "--sentinel HOST:PORT")
+        self.assert_says(change, "CHECK_FAILED", "sentinels", "no Sentinel monitors it", "--sentinel HOST:PORT")
         self.assert_untouched(nodes)
 
 
@@ -256,7 +256,7 @@ class Refused(BySentinel):
     def test_row_42_they_disagree(self):
         nodes = self.system()
         self.mislead(self.sentinels[2], nodes[1])
-        self.refused(nodes, "sentinel-agreement", f"names 127.0.0.1:{nodes[1].port}")
+        self.refused(nodes, "sentinel-agreement", f"reports 127.0.0.1:{nodes[1].port}")
 
 
 class Faults(BySentinel):
@@ -268,7 +268,7 @@ class Faults(BySentinel):
         nodes[1].command("CONFIG", "SET", "replica-priority", "0")
         time.sleep(1.2)  # until it has heard of that
         change = self.finished(running.go_on(), code=8, outcome="rolled-back")
-        self.assertRegex(str(change.result["errors"]), "NOGOODSLAVE|gave up the failover", change)
+        self.assertRegex(str(change.result["errors"]), "NOGOODSLAVE|aborted the failover", change)
         nodes[1].command("CONFIG", "SET", "replica-priority", "100")
         self.assert_untouched(nodes)
         self.assert_nothing_lost(writer, nodes[0])

@@ -57,7 +57,7 @@ class Settings(Syncing):
         for sentinel, value in zip(council.sentinels, ("1000", "2000", "3000")):
             sentinel.command("SENTINEL", "SET", NAME, "down-after-milliseconds", value)
         change = self.sync(council, "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: settings", cause="no majority for down-after-milliseconds")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: settings", cause="no majority for down-after-milliseconds")
         self.assertEqual([master(one)["down-after-milliseconds"] for one in council.sentinels], ["1000", "2000", "3000"])
         self.assertIn(f"redisctl sentinel sync --like {council.sentinels[0].address} ", change.answer.err)
         self.sync(council, "--like", council.sentinels[1].address, "--yes")
@@ -161,7 +161,7 @@ class Astray(Syncing):
         council.wait_settled()
         self.monitor(odd, free_port())
         change = self.sync(council, "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: scripts-elsewhere", cause="the others have a notification-script")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: scripts-elsewhere", cause="the others have a notification-script")
         self.assertNotEqual(master(odd)["port"], str(council.master.port))
         self.sync(council, "--yes", "--override", "scripts-elsewhere")
         self.assertEqual(master(odd)["port"], str(council.master.port))
@@ -172,7 +172,7 @@ class Astray(Syncing):
         odd.command("SENTINEL", "REMOVE", NAME)
         council.sentinels.append(odd)
         change = self.sync(council, "--master-name", NAME, "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: scripts", cause="it has a notification-script")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: scripts", cause="it has a notification-script")
         self.assertEqual(master(odd, "redis")["notification-script"], "/bin/true")
         answer = self.start("sentinel sync", *council.flags(), "--master-name", NAME, "--yes", "--override", "scripts").finish()
         self.assertEqual(answer.code, 2, answer)
@@ -182,7 +182,7 @@ class Astray(Syncing):
         council = self.council(master_options=('rename-command SCRIPT ""',))
         self.monitor(council.sentinels[0], free_port())
         change = self.sync(council, "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: renamed-commands", cause="renamed on the master: SCRIPT")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: renamed-commands", cause="renamed on the master: SCRIPT")
         self.sync(council, "--yes", "--override", "renamed-commands")
         self.assert_in_step(council)
 
@@ -191,6 +191,6 @@ class Astray(Syncing):
         for one in council.sentinels[1:]:
             one.command("SENTINEL", "REMOVE", NAME)
         change = self.sync(council, "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by: majority", cause="1 of 3 Sentinels that answer watch")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: majority", cause="1 of 3 Sentinels that respond monitor")
         self.sync(council, "--yes", "--override", "majority")
         self.assert_in_step(council)

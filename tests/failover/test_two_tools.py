@@ -26,7 +26,7 @@ class Two(Changing):
         # Both at once: each waits 15 s, and a holder that is frozen for 30 s has lost its lock.
         for running in [self.start(command, "--yes", nodes=nodes) for command in ("resume", "abort")]:
             change = self.finished(running, 6, "refused")
-            self.assert_says(change, "LOCKED", f"operation {operation} is still running", "the process that began or resumed it is still running", "redisctl history")
+            self.assert_says(change, "LOCKED", f"operation {operation} is still running", "the process that started or resumed it is still running", "redisctl history")
         history = self.start("history").finish().document["items"][0]
         self.assertEqual((history["operation"], history["running"], history["ended"]), (operation, True, None))
         self.finished(first.go_on())
@@ -38,7 +38,7 @@ class Two(Changing):
         nodes, writer, first = self.held()
         other = Path(self.state, "elsewhere")
         change = self.change("failover", "--promote", nodes[2].address, "--yes", nodes=nodes, code=6, outcome="refused", env={"XDG_STATE_HOME": str(other)})
-        self.assert_says(change, "CHECK_FAILED", "the switch is refused by: other-redisctl", f"other-redisctl: .*{first.events()[0]['operation']}, required: none running",
+        self.assert_says(change, "CHECK_FAILED", "the switch is refused by preflight checks: other-redisctl", f"other-redisctl: .*{first.events()[0]['operation']}, required: none running",
                          "if it was killed: redisctl resume")
         self.finished(first.go_on())
         self.assert_one_master(nodes, nodes[1])

@@ -35,7 +35,7 @@ class Left(Changing):
         self.assert_one_master(other, other[0], journal=False)
         answer = self.start("resume", first, "--yes", nodes=other).finish()
         self.assertEqual(answer.code, 6, answer)
-        self.assertIn(f"operation {first} belongs to another system", answer.err)
+        self.assertIn(f"operation {first} belongs to another instance", answer.err)
         self.assertEqual(self.change("resume", "--yes", nodes=one).operation, first)
         self.assert_one_master(one, one[1])
         self.assert_one_master(other, other[0])
@@ -80,7 +80,7 @@ class Left(Changing):
         operation = self.left(nodes)
         self.journal(operation).write_text("noise\n")
         change = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "UNFINISHED", f"operation {operation} is not finished, and its journal does not say of which instance it is")
+        self.assert_says(change, "UNFINISHED", f"operation {operation} is not finished, and its journal does not identify its instance")
         self.assert_status_tells(nodes, operation)
 
     def test_status_sends_to_the_end_of_one_that_was_stopped_and_nowhere_else(self):

@@ -71,6 +71,8 @@ def patched(thing: dict, operations: list) -> dict:
         place = thing
         for part in above:
             place = place[int(part) if isinstance(place, list) else part]
+        if operation["op"] == "copy":  # within one object
+            operation = {"op": "add", "path": operation["path"], "value": place[operation["from"].rpartition("/")[2]]}
         if operation["op"] != "add" and last not in place:
             raise LookupError(operation["path"])
         if operation["op"] == "test" and place[last] != operation["value"]:

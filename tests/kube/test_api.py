@@ -52,7 +52,7 @@ class Api(Looking):
     def test_a_server_error_without_retry_after_is_final(self):
         api = self.fake().on(PODS, status(500, "InternalError", "etcdserver: request timed out"))
         answer = self.look(api, code=4)
-        self.assertIn("the API server answered 500 to list pods", answer.err)
+        self.assertIn("the API server returned 500 for list pods", answer.err)
         self.assertIn("etcdserver: request timed out", answer.err)
 
     def test_a_broken_connection_is_tried_again(self):
@@ -155,7 +155,7 @@ class Api(Looking):
             api = self.fake()
             answer = self.look(api, "--request-timeout", "1s", code=4, config=api.kubeconfig(server=f"http://127.0.0.1:{silent.getsockname()[1]}"), verify=False)
         self.assertLess(answer.seconds, 4, answer)
-        self.assertIn("no answer from the API server to list pods within 1 s", answer.err)
+        self.assertIn("no response from the API server to list pods within 1 s", answer.err)
 
     def test_ctrl_c_while_the_list_is_under_way(self):
         with socket.socket() as silent:

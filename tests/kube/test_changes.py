@@ -16,7 +16,7 @@ PATCH = ("patch", "services", "default", "redis", "test", "/metadata/resourceVer
 OPS = [{"op": "test", "path": "/metadata/resourceVersion", "value": "7"},
        {"op": "replace", "path": "/spec/selector/statefulset.kubernetes.io~1pod-name", "value": "redis-1"}]
 PATCHED = Answer(200, {"kind": "Service", "metadata": {"name": "redis", "resourceVersion": "8"}})
-UNKNOWN = "unknown whether the API server applied: patch services redis"
+UNKNOWN = "the API server may or may not have applied: patch services redis"
 
 
 def drop(request) -> None:
@@ -45,7 +45,7 @@ class Changes(Calling):
 
     def test_an_object_that_would_be_invalid_is_no_conflict(self):
         self.on_patch(status(422, "Invalid", 'Service "redis" is invalid: spec.selector: Invalid value: "y z"'))
-        self.assertEqual(self.call(*PATCH, code=1).lines[:3], ["error SERVER_ERROR Invalid", "the API server answered 422 to patch services redis",
+        self.assertEqual(self.call(*PATCH, code=1).lines[:3], ["error SERVER_ERROR Invalid", "the API server returned 422 for patch services redis",
                                                                'Service "redis" is invalid: spec.selector: Invalid value: "y z"'])
 
     def test_a_change_that_was_overtaken(self):
@@ -66,8 +66,8 @@ class Changes(Calling):
     def test_a_server_error_leaves_the_outcome_open(self):
         self.on_patch(Answer(503, "upstream went away", {"Retry-After": "1"}))
         said = self.call(*PATCH, code=1)
-        self.assertEqual(said.lines, ["error SERVER_ERROR UNKNOWN_OUTCOME", UNKNOWN, "the API server answered 503 to patch services redis: upstream went away",
-                                      "check before you try again"])
+        self.assertEqual(said.lines, ["error SERVER_ERROR UNKNOWN_OUTCOME", UNKNOWN, "the API server returned 503 for patch services redis: upstream went away",
+                                      "check the object before you try again"])
         self.sent()
 
     def test_a_connection_that_breaks_after_it_was_sent_leaves_the_outcome_open(self):
@@ -137,7 +137,7 @@ class Changes(Calling):
         said = self.call("review", "create", "", "pods/portforward", "default", "", "patch", "", "services", "default", "redis",
                          "update", "coordination.k8s.io", "leases", "default", "")
         self.assertEqual(said.lines, ["create pods/portforward allowed: ", "patch services denied: no rule",
-                                      "update leases unknown: the API server answered 500 to create selfsubjectaccessreviews: etcd is down"])
+                                      "update leases unknown: the API server returned 500 for create selfsubjectaccessreviews: etcd is down"])
         key = lambda asked: asked["resource"]
         self.assertEqual(sorted(seen, key=key), [{"verb": "update", "group": "coordination.k8s.io", "resource": "leases", "namespace": "default"},
                                                  {"verb": "create", "group": "", "resource": "pods", "subresource": "portforward", "namespace": "default"},

@@ -96,8 +96,8 @@ class Deleting(unittest.TestCase):
         item, found = self.check("--instance", "cache")
         self.assertEqual(item["command"], f"kubectl --kubeconfig {API.kubeconfig} delete redisfailover cache -n {self.ns}")
         self.assertEqual([(volume["claim"], volume["pod"], volume["policy"], volume["data"], volume["why"]) for volume in item["volumes"]],
-                         [("data-rfr-cache-0", "rfr-cache-0", "Delete", "lost", "RedisFailover cache owns the claim"),
-                          ("data-rfr-cache-1", "rfr-cache-1", "Retain", "kept", "RedisFailover cache owns the claim")])
+                         [("data-rfr-cache-0", "rfr-cache-0", "Delete", "lost", "RedisFailover cache owns the PVC"),
+                          ("data-rfr-cache-1", "rfr-cache-1", "Retain", "kept", "RedisFailover cache owns the PVC")])
         self.assertEqual(set(found) & {"DELETE_WITHOUT_BACKUP", "DELETE_LOSES_DATA", "DELETE_TAKES_OTHERS"}, {"DELETE_WITHOUT_BACKUP", "DELETE_LOSES_DATA"})
         self.assertIn(f"kubectl patch pv {self.ns}-data-rfr-cache-0", found["DELETE_LOSES_DATA"]["hint"].replace(f"--kubeconfig {API.kubeconfig} ", ""))
         self.deleted_by(item)
@@ -105,7 +105,7 @@ class Deleting(unittest.TestCase):
     def test_with_keep_after_deletion_no_volume_goes(self):
         self.failover(keep=True)
         item, found = self.check("--instance", "cache")
-        self.assertEqual({(volume["data"], volume["why"]) for volume in item["volumes"]}, {("kept", "nothing that goes owns the claim")})
+        self.assertEqual({(volume["data"], volume["why"]) for volume in item["volumes"]}, {("kept", "the PVC is not owned by a deleted object")})
         self.assertNotIn("DELETE_LOSES_DATA", found)
         self.deleted_by(item)
 
@@ -129,8 +129,8 @@ class Deleting(unittest.TestCase):
         item, _ = self.check("--instance", "redis")
         self.assertEqual(item["command"], f"helm --kubeconfig {API.kubeconfig} uninstall shop -n {self.ns}")
         self.assertEqual({volume["claim"] or volume["pod"]: (volume["data"], volume["why"]) for volume in item["volumes"]},
-                         {"redis-1": ("lost", "the pod has no volume"), "of-the-chart": ("lost", "the release made the claim"),
-                          "redis-data-redis-0": ("kept", "nothing that goes owns the claim")})
+                         {"redis-1": ("lost", "the pod has no volume"), "of-the-chart": ("lost", "the Helm release created the PVC"),
+                          "redis-data-redis-0": ("kept", "the PVC is not owned by a deleted object")})
 
     def test_a_backup_of_today_and_clients(self):
         workload = self.workload("redis")
@@ -147,7 +147,7 @@ class Deleting(unittest.TestCase):
         self.assertNotIn("DELETE_WITHOUT_BACKUP", found)
         item, _ = self.check("namespace", code=0)
         self.assertEqual(item["command"], f"kubectl --kubeconfig {API.kubeconfig} delete namespace {self.ns}")
-        self.assertEqual({volume["why"] for volume in item["volumes"]}, {"the namespace goes", "the pod has no volume"})
+        self.assertEqual({volume["why"] for volume in item["volumes"]}, {"the namespace is deleted", "the pod has no volume"})
 
     def test_only_the_volume_with_the_data_counts(self):
         workload = self.workload("redis")

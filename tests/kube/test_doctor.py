@@ -111,7 +111,7 @@ class Doctor(Looking):
         self.cluster.change("pods", SECOND, with_labeller)
         found = self.examined()
         self.assertEqual((list(found), found["SIDECAR_NOT_RUNNING"]["node"]), (["SIDECAR_NOT_RUNNING"], SECOND))
-        self.assertIn("kubectl-shared of my-redis-1 does not run (ImagePullBackOff): it sets the role labels", found["SIDECAR_NOT_RUNNING"]["message"])
+        self.assertIn("kubectl-shared of my-redis-1 is not running (ImagePullBackOff): it sets the role labels", found["SIDECAR_NOT_RUNNING"]["message"])
 
     def test_a_pod_that_does_not_come_up(self):
         def stuck(pod):
@@ -136,7 +136,7 @@ class Doctor(Looking):
         self.addCleanup(third.command, "REPLICAOF", "127.0.0.1", master.port)
         found = self.examined(code=1)["NAME_NOT_IN_DNS"]
         self.assertEqual((found["node"], found["severity"]), (THIRD, "critical"))
-        self.assertEqual(found["message"], f"{THIRD} is configured to follow {name}, but no pod has this name in DNS: pod {FIRST} has the subdomain \"\"")
+        self.assertEqual(found["message"], f"{THIRD} is configured as a replica of {name}, but no pod has this name in DNS: pod {FIRST} has the subdomain \"\"")
 
     def test_a_cause_that_only_the_pods_log_shows(self):
         master, _, third = SERVERS

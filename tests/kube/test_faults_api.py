@@ -136,7 +136,7 @@ class Login(Switching):
 
     def test_the_login_hangs(self):
         """It is given a limit, and not once for each question."""
-        self.gives_up("exec sleep 1000", "did not end in time")
+        self.gives_up("exec sleep 1000", "timed out")
 
     def test_the_login_hangs_behind_the_promotion(self):
         """The roles are switched, but the Services cannot be observed any more."""

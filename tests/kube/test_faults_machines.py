@@ -104,7 +104,7 @@ class PodIsLeaving(Machines):
         self.write()
         self.terminate(FIRST)
         change = self.refused(self.failover(), "witness-alive")
-        self.assertEqual(change.result["errors"][0]["hint"], "the master's pod is being deleted and still serves: wait until it is gone")
+        self.assertEqual(change.result["errors"][0]["hint"], "the master's pod is being deleted and still serves clients: wait until it is gone")
 
     def test_a_terminating_master_that_nobody_writes_to_lives(self):
         self.terminate(FIRST)

@@ -110,7 +110,7 @@ class OldMasterWasNotTold(Tunnels):
         """Nobody hears the old master: it is not known, and not undone behind its back."""
         self.cluster.when(FIRST, FAILOVER, self.lose(FIRST), passed_on=False)
         change = self.left_open(self.switch(), "unknown")
-        self.assert_says(change, "UNCERTAIN", f"{FIRST} has not answered since FAILOVER began", f"{SECOND} is still a replica", "redisctl resume")
+        self.assert_says(change, "UNCERTAIN", f"{FIRST} has not responded since FAILOVER began", f"{SECOND} is still a replica", "redisctl resume")
         self.find_again()
         self.resume()
 

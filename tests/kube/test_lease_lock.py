@@ -175,7 +175,7 @@ class LeaseLock(Calling):
     def test_a_lock_that_somebody_took_is_lost_and_left_alone(self):
         process = self.held("pause", "check")
         self.stands("jane@laptop/7/op-2")
-        self.assertEqual(self.after_a_second(process), ["pause", "error CONFLICT LOCK_LOST", "the lock of redis was lost", "jane@laptop/7/op-2 holds it", "redisctl history"])
+        self.assertEqual(self.after_a_second(process), ["pause", "error CONFLICT LOCK_LOST", "the lock of redis was lost", "it is held by jane@laptop/7/op-2", "redisctl history"])
         self.assertEqual(self.lease["spec"]["holderIdentity"], "jane@laptop/7/op-2")
         self.assertEqual(self.methods(), ["POST", "PUT"])
 
@@ -199,7 +199,7 @@ class LeaseLock(Calling):
         process = self.held("pause", "check")
         self.before_put = self.fails
         time.sleep(19)
-        self.assertEqual(self.after_a_second(process)[:3], ["pause", "error SERVER_ERROR UNKNOWN_OUTCOME", "unknown whether the API server applied: update leases redisctl-redis"])
+        self.assertEqual(self.after_a_second(process)[:3], ["pause", "error SERVER_ERROR UNKNOWN_OUTCOME", "the API server may or may not have applied: update leases redisctl-redis"])
 
     def test_a_renewal_that_fails_is_no_error_while_enough_is_left(self):
         process = self.held("pause", "check")

@@ -98,7 +98,7 @@ class Owners(unittest.TestCase):
         target = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "redis"}
         self.create("autoscaling/v2", "HorizontalPodAutoscaler", "by-load", {"scaleTargetRef": target, "maxReplicas": 5})
         plan = self.plan("scale", "replicas", "2")
-        self.assertIn("HorizontalPodAutoscaler by-load sets the number too", plan)
+        self.assertIn("HorizontalPodAutoscaler by-load also sets the replica count", plan)
         self.assertIn("the volumes of 1 removed pod will be DELETED", plan)
         self.assertNotIn("Switch from", plan, "the master's pod has the lowest ordinal, and stays")
         self.assertNotRegex(self.plan("scale", "sentinels", "5"), "DELETED|utoscaler")

@@ -60,7 +60,7 @@ class PortForward(Looking):
         self.assertEqual((nodes["redis-0"]["role"], nodes["redis-1"]["role"]), ("master", "unknown"))
 
     def test_the_port_of_another(self):
-        self.broken(trap(port_frames(6380), then=hold), "PROTOCOL", "another port than 6379")
+        self.broken(trap(port_frames(6380), then=hold), "PROTOCOL", "a port other than 6379")
 
     def test_text_on_the_error_channel(self):
         self.broken(trap(port_frames(6379), frame(2, b"\1error forwarding port 6379 to pod x: connect: connection refused")), "PORT_REFUSED", "port 6379 of pod redis-1", "connection refused")
@@ -69,7 +69,7 @@ class PortForward(Looking):
         self.broken(trap(port_frames(6379), frame(2, b"\0" + b"x" * 100)[:50]), "CLOSED")
 
     def test_half_a_frame_and_silence(self):
-        self.broken(trap(port_frames(6379), frame(2, b"\0+PONG\r\n")[:4], then=hold), "NO_ANSWER", "no answer")
+        self.broken(trap(port_frames(6379), frame(2, b"\0+PONG\r\n")[:4], then=hold), "NO_ANSWER", "no response")
 
     def test_a_frame_of_an_unknown_kind(self):
         self.broken(trap(port_frames(6379), frame(3, b"\0x"), then=hold), "PROTOCOL", "WebSocket")

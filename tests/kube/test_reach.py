@@ -155,7 +155,7 @@ class Reaching(unittest.TestCase):
     def test_somebody_who_takes_the_connection_and_says_nothing(self):
         with socket.create_server(("127.0.0.88", MASTER.port)):
             found = self.reach({self.name: "127.0.0.88"}, code=1)
-        self.assertEqual((found["writes"]["failedAt"], found["writes"]["says"][:15]), ("connection", "nothing answers"))
+        self.assertEqual((found["writes"]["failedAt"], found["writes"]["says"][:15]), ("connection", "the connection "))
 
     def test_another_password(self):
         with Server(password="another") as other:
@@ -168,13 +168,13 @@ class Reaching(unittest.TestCase):
             API.pod("sentinel-0", sentinel.port, {"app.kubernetes.io/name": "sentinel"}, namespace=self.ns, program="redis-sentinel")
             found = self.reach({})
             self.assertEqual(found["sentinel"]["address"], sentinel.address)
-            self.assertEqual(found["sentinel"]["says"], f"it names the master 127.0.0.1:{MASTER.port}: reached")
+            self.assertEqual(found["sentinel"]["says"], f"it reports the master 127.0.0.1:{MASTER.port}: reached")
             self.assertNotIn("writes", found)
 
     def test_the_service_leads_to_a_replica(self):
         self.service("redis-master", "redis-0", REPLICA.port)
         found = self.reach({self.name: "127.0.0.1"}, code=1)
-        self.assertEqual((found["writes"]["failedAt"], found["writes"]["says"]), ("role", "it leads to a replica, which refuses writes"))
+        self.assertEqual((found["writes"]["failedAt"], found["writes"]["says"]), ("role", "it routes to a replica, which refuses writes"))
 
     def test_killed_at_work_nothing_stays(self):
         process = subprocess.Popen([REDISCTL, "reach", "--from", self.shop, *map(str, self.way()), "--wait", "2s"], env=environment(), stdin=subprocess.DEVNULL,

@@ -46,6 +46,6 @@ class Sentinels(Looking):
             plan = self.look(api, "reset", "--via", "direct", "--json", "--dry-run", command="sentinel").document
             self.assertEqual([step["id"] for step in plan["steps"]], [f"{what}-cache-sentinel-{i}" for i in range(3) for what in ("reset", "find")])
             self.assertEqual({after["type"]: after for after in plan["steps"][0]["after"]}["sentinelForgot"]["addresses"], [council.sentinels[4].address])
-            self.assertIn("cache-sentinel-3 is skipped: it does not answer", plan["notes"])
-            self.assertIn("cache-sentinel-3 does not answer now and is removed too; it is added again when it comes back", plan["notes"])
+            self.assertIn("cache-sentinel-3 is skipped: it does not respond", plan["notes"])
+            self.assertIn("cache-sentinel-3 does not respond now and is removed too; it is added again when it comes back", plan["notes"])
             self.assertEqual({len(known(one, "SENTINELS", NAME)) for one in council.sentinels[:3]}, {4}, "a dry run changes nothing")

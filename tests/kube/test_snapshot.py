@@ -146,7 +146,7 @@ class Snapshot(unittest.TestCase):
         self.system()
         self.cluster.on("GET", "/apis/snapshot.storage.k8s.io/", no_group, for_ever=True)
         error = self.refusal("NO_SNAPSHOT_API")
-        self.assertEqual(error["message"], "this cluster has no VolumeSnapshots")
+        self.assertEqual(error["message"], "this cluster does not support VolumeSnapshots")
         self.assertRegex(error["hint"], r"^to back up without them: redisctl backup rdb --kubeconfig \S+ --via port-forward$")
         self.assertEqual(self.ask("list", "--json", code=6).document["errors"][0]["code"], "NO_SNAPSHOT_API")
 
@@ -161,7 +161,7 @@ class Snapshot(unittest.TestCase):
         self.cluster.change("pods", SECOND, lambda pod: self.cluster.mount(pod, folder, {"emptyDir": {}}))
         error = self.refusal("NO_CLAIM")
         self.assertIn("emptyDir, which is deleted with the pod", error["cause"])
-        self.assertRegex(error["hint"], r"^a backup without a volume: redisctl backup rdb --kubeconfig \S+ --via port-forward$")
+        self.assertRegex(error["hint"], r"^to back up without a snapshot: redisctl backup rdb --kubeconfig \S+ --via port-forward$")
         self.cluster.change("pods", SECOND, lambda pod: self.cluster.mount(pod, "/elsewhere", {"persistentVolumeClaim": {"claimName": f"data-{SECOND}"}}))
         self.assertIn(f"no volume is mounted at {folder}", self.refusal("NO_VOLUME")["cause"])
 

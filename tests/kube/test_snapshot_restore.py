@@ -213,14 +213,14 @@ class Restore(unittest.TestCase):
             file.write_bytes(b"no RDB at all")
         cluster.on("GET", "/pods/redisctl-restore-[^/]+/log", refused(403, "Forbidden"))
         error = self.failed("NOT_LOADED", name, "--merge", code=6)
-        self.assertIn("it ended with exit code 1", error["cause"])
+        self.assertIn("it exited with code 1", error["cause"])
 
     def test_a_copy_without_the_data(self):
         cluster = self.system()
         name = self.snapshot()
         (cluster.copies[name] / "dump.rdb").unlink()
         error = self.failed("EMPTY_COPY", name, "--merge", code=6)
-        self.assertEqual(error["cause"], "there were 3 keys when it was made")
+        self.assertEqual(error["cause"], "there were 3 keys when the snapshot was taken")
 
     def test_no_temporary_directory(self):
         self.system()

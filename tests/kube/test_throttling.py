@@ -35,6 +35,6 @@ class Throttling(Looking):
         for behaviour in (plain_text, refused(429, "TooManyRequests", ("Retry-After", "600"))):
             rule = self.cluster.on("GET", "/portforward", behaviour, for_ever=True)
             answer = self.look(self.cluster, command="ping", code=1)
-            self.assertIn("the API server answered 429 to get pods/portforward", answer.err)
+            self.assertIn("the API server returned 429 for get pods/portforward", answer.err)
             self.assertNotRegex(answer.out + answer.err, "logs|unreachable|UNREACHABLE")
             rule.clear()

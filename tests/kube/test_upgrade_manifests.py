@@ -135,7 +135,7 @@ class Manifests(unittest.TestCase):
         eventually("it follows", lambda: SERVERS[0].info()["master_link_status"] == "up")
         _, found = self.check(chart(replicas=1), code=1)
         self.assertEqual(set(found), {"MANIFEST_MOVES_SERVICE", "MANIFEST_REMOVES_MASTER"})
-        self.assertIn("Service redis-master would lead to redis-0, but the master is redis-1", found["MANIFEST_MOVES_SERVICE"]["message"])
+        self.assertIn("Service redis-master would route to redis-0, but the master is redis-1", found["MANIFEST_MOVES_SERVICE"]["message"])
         self.assertIn("redisctl return-home", found["MANIFEST_MOVES_SERVICE"]["hint"])
 
     def test_yaml_as_people_write_it(self):

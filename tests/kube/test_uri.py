@@ -64,9 +64,9 @@ class Outside(Looking):
     def test_no_way_in(self):
         item, found = self.settings("--outside")
         self.assertEqual((item["way"], item["uris"]), ("none", []))
-        self.assertEqual(found["CLIENTS_NO_WAY_IN"]["message"], "no Service leads from outside the cluster to the master")
+        self.assertEqual(found["CLIENTS_NO_WAY_IN"]["message"], "no Service exposes the master outside the cluster")
         item, found = self.settings("--outside", "--reads")
-        self.assertEqual((item["replicas"], found["CLIENTS_NO_WAY_IN"]["message"]), ([], "no Service leads from outside the cluster to the replicas"))
+        self.assertEqual((item["replicas"], found["CLIENTS_NO_WAY_IN"]["message"]), ([], "no Service exposes the replicas outside the cluster"))
         self.assertIn("redisctl haproxy generate", found["CLIENTS_NO_WAY_IN"]["hint"])
 
     def test_a_load_balancer_for_each_pod(self):

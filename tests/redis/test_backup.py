@@ -142,7 +142,7 @@ class Sources(Backup):
         with Server() as one, Server() as other:
             asked = ["--host", one.address, "--host", other.address]
             error = self.failed(*asked, code=6)
-            self.assertIn("it is unclear which data", error["message"])
+            self.assertIn("cannot determine which node", error["message"])
             self.assertEqual(self.back_up(*asked, "--node", other.address)["node"], other.address)
 
     def test_a_folder_with_a_blank_in_its_name(self):
@@ -251,7 +251,7 @@ class Failing(Backup):
         server = self.slow()
         error = self.interfere(server, server.stop)
         self.assertIn("was interrupted", error["message"])
-        self.assertIn("it does not answer any more; the incomplete file was removed", error["cause"])
+        self.assertIn("it no longer responds; the incomplete file was removed", error["cause"])
 
     def test_the_replica_is_promoted(self):
         master = self.enterContext(Server("repl-diskless-sync yes"))
@@ -260,7 +260,7 @@ class Failing(Backup):
                 client.command("SET", f"key:{i}", os.urandom(300))
         replica = self.slow(replica_of=master).wait_linked()
         error = self.interfere(replica, lambda: replica.command("REPLICAOF", "NO", "ONE"))
-        self.assertIn("it was a replica and is a master now", error["cause"])
+        self.assertIn("its role changed from replica to master", error["cause"])
 
     def test_the_child_of_the_server_dies(self):
         server = self.slow()
@@ -276,7 +276,7 @@ class Failing(Backup):
     def test_a_server_that_says_nothing_more(self):
         server = self.slow()
         error = self.interfere_frozen(server)
-        self.assertIn("sent nothing more in time", error["message"])
+        self.assertIn("stopped sending data", error["message"])
 
     def interfere_frozen(self, server) -> dict:
         def wait_and_act():

@@ -236,7 +236,7 @@ class Ending(Aof):
             document = self.end(process, 7)
         item, error = self.only(document["items"]), self.only(document["errors"])
         self.assertEqual((item["aof"]["ended"], error["code"]), ("broken", "CLOSED"))
-        self.assertIn("ends early", error["message"])
+        self.assertIn("ended early", error["message"])
         self.assertIn(f"the AOF is complete up to offset {item['aof']['offset']}", error["cause"])
         self.check_files(item)
         # What it had not told its writer of may have come to us.
@@ -250,7 +250,7 @@ class Ending(Aof):
         self.follows()
         replica.command("REPLICAOF", "NO", "ONE")
         document = self.end(process, 7)
-        self.assertIn("it was a replica and is a master now", self.only(document["errors"])["cause"])
+        self.assertIn("its role changed from replica to master", self.only(document["errors"])["cause"])
         self.check_files(self.only(document["items"]))
 
     def test_a_reader_that_is_too_slow(self):
@@ -346,7 +346,7 @@ class Kept(Aof):
     def test_a_restore_says_that_it_leaves_its_commands_out(self):
         with Server() as empty:
             answer = self.ask("restore", "rdb", self.item["id"], "--dir", self.folder, "--host", empty.address, "--dry-run")
-            self.assertRegex(answer.out, r"commands .*1 command after the RDB, up to .*, is not restored", answer)
+            self.assertRegex(answer.out, r"commands .*1 command after the RDB, up to .*, will not be restored", answer)
 
     def test_its_commands_can_be_printed(self):
         self.assertIn("SELECT", self.ask("backup", "show", self.item["id"], "incr", "--dir", self.folder).out)

@@ -191,7 +191,7 @@ class Settings(Backup):
         with Server() as server:
             item = self.item("--host", server.address)
             answer = self.ask("restore", "rdb", item["id"], "--dir", self.folder, "--host", server.address, "--dry-run", code=3)
-            self.assertIn("has no RDB", answer.err)
+            self.assertIn("contains no RDB", answer.err)
 
 
 class Damaged(Backup):
@@ -242,6 +242,7 @@ class Sealed(Backup):
         self.assertTrue(part["encrypted"])
         content = (self.folder / part["file"]).read_bytes()
         self.assertNotIn(b"maxmemory", content)
+        self.assertTrue(content.startswith(b"redisctl sealed 2\n"), "the key derivation that needs 32 MiB")
         text = self.shown(item["id"], part["name"], "--passphrase-file", self.passphrase, secret=True).stdout
         self.assertIn(f"\nrequirepass {PASSWORD}\n", text)
         self.assertIn(f"\nmasterauth {OTHER}\n", text)

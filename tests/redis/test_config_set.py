@@ -104,7 +104,7 @@ class ConfigSet(Asking):
         self.assertIn("unknown parameter maxmemroy", self.set("maxmemroy", "1", "--yes", code=6).err)
         self.assertIn("read-only mode: nothing was changed", self.set("hz", "20", "--yes", "--read-only", code=6).err)
         self.replica.freeze()
-        self.assertIn(f"{self.replica.address} does not answer", self.set("hz", "20", "--yes", "--timeout", "2s", code=6).err)
+        self.assertIn(f"{self.replica.address} does not respond", self.set("hz", "20", "--yes", "--timeout", "2s", code=6).err)
         self.assertEqual(self.master.command("CONFIG", "GET", "hz")[1], b"10")
 
     def test_usage(self):

@@ -32,7 +32,7 @@ class Doctor(Asking):
 
     def test_a_server_without_a_password(self):
         self.examined()
-        self.assertEqual(self.open["message"], f"{self.master.address}, {self.replica.address} need no password: whoever reaches the port can read and delete all keys")
+        self.assertEqual(self.open["message"], f"{self.master.address}, {self.replica.address} need no password: any client that reaches the port can read and delete all keys")
         self.assertRegex(self.open["hint"], r"^redisctl password rotate --new-password-file FILE --host \S+$")
         secret = self.master.folder / "secret"
         secret.write_text(PASSWORD, encoding="utf-8")
@@ -45,7 +45,7 @@ class Doctor(Asking):
         found = self.examined(code=1)
         self.assertEqual(set(found), {"MASTER_NOT_PERSISTENT", "SETTINGS_DIFFER"})
         self.assertEqual((found["MASTER_NOT_PERSISTENT"]["severity"], found["MASTER_NOT_PERSISTENT"]["node"]), ("critical", self.master.address))
-        self.assertIn("after a restart it is empty, and its replicas copy that", found["MASTER_NOT_PERSISTENT"]["message"])
+        self.assertIn("after a restart it is empty, and its replicas lose their data too", found["MASTER_NOT_PERSISTENT"]["message"])
         self.assertEqual(self.areas["Condition"], "critical")
         self.assertTrue(found["MASTER_NOT_PERSISTENT"]["hint"].startswith("redisctl failover "), found)
 
@@ -147,7 +147,7 @@ class Risks(Asking):
             said = self.said(council)
             master = council.master.address
             self.assertEqual((said["severity"], said["node"], said["message"]), (
-                "info", master, f"min-replicas-to-write is 0: cut off from its replicas, {master} goes on taking writes, and a failover (after 5 s) loses them"))
+                "info", master, f"min-replicas-to-write is 0: cut off from its replicas, {master} keeps accepting writes, and a failover (after 5 s) loses them"))
             self.assertTrue(said["hint"].startswith("redisctl config set min-replicas-to-write 1 --sentinel "), said)
             with self.subTest("with one replica left the line would stop all writes"):
                 council.replicas[1].command("REPLICAOF", "NO", "ONE")

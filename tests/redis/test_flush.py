@@ -84,7 +84,7 @@ class Flush(Asking):
     def test_a_disabled_command_is_named(self):
         with Server('rename-command FLUSHALL ""') as disabled:
             answer = self.ask("flush", "--host", disabled.address, "--all", "--confirm", disabled.address, code=6)
-            self.assertIn(f"{disabled.address} does not know the command FLUSHALL", answer.err)
+            self.assertIn(f"FLUSHALL is not available on {disabled.address}", answer.err)
             self.assertIn("disableCommands", answer.err)
 
     def test_a_replica_that_does_not_follow_is_said(self):
@@ -106,7 +106,7 @@ class Flush(Asking):
     def test_only_the_master_of_one_instance(self):
         self.replica.command("REPLICAOF", "NO", "ONE")
         answer = self.flush("--all", "--confirm", self.master.address, code=6)
-        self.assertIn("cannot tell which node of", answer.err)
+        self.assertIn("cannot determine the master of", answer.err)
         self.untouched()
 
     def test_usage(self):

@@ -48,7 +48,7 @@ class Replication(Diagnosing):
             replica.wait_linked()
             self.assertEqual(self.findings("status", "--host", main.address), {})
             found = self.findings("doctor", "--host", main.address)["LINK_MISCONFIGURED"]
-            self.assertEqual(found["message"], f"after a failover {main.address} could not follow {replica.address}: "
+            self.assertEqual(found["message"], f"after a failover {main.address} could not replicate from {replica.address}: "
                                                f"the ACL user replicator lacks +psync on {replica.address}")
             self.paste(found["hint"], main.address)
             self.ask("doctor", "--host", main.address, "--fail-on", "warning")
@@ -70,7 +70,7 @@ class Replication(Diagnosing):
             eventually("it has tried twice", lambda: int(main.info("stats")["sync_full"]) >= 2)
             down = self.finding("REPLICA_LINK_DOWN", "doctor", "--host", replica.address)
             self.assertIn("settings and statistics do not show the cause", down["message"])
-            self.assertEqual(down["hint"], f"read the log of {replica.address}")
+            self.assertEqual(down["hint"].splitlines()[0], f"read the log of {replica.address}")
 
 
 class Sentinels(Diagnosing):

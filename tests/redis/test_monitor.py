@@ -155,7 +155,7 @@ class Monitor(Asking):
     def test_a_node_that_falls_silent_is_given_up(self):
         with Server() as only:
             answer = self.monitor("--host", only.address, "--master", "--duration", "25s", on=[only], do=only.freeze, code=4)
-            self.assertIn("did not answer for too long", answer.err)
+            self.assertIn("stopped responding to PING", answer.err)
             self.assertIn("ended after 0 commands: no node is left", answer.err)
             self.assertLess(answer.seconds, 15)
 

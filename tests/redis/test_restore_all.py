@@ -123,7 +123,7 @@ class RestoreAll(Asking):
     def test_a_node_that_does_not_answer(self):
         self.replica.freeze()
         refused = self.restore("--confirm", self.master.address, "--timeout", "1s", code=6)
-        self.assertIn(f"{self.replica.address} does not answer", refused.err)
+        self.assertIn(f"{self.replica.address} does not respond", refused.err)
         self.assertRegex(refused.err, f"to restore only the data: redisctl restore rdb {self.backup} --dir {self.folder} ")
         self.assertEqual(self.master.command("DBSIZE"), 0)
 

@@ -110,7 +110,7 @@ class RestoreConfig(Asking):
         self.assertEqual(self.value(self.master, "hz"), "50")
         self.replica.freeze()
         refused = self.ask("restore", "config", *self.hosts, backup, "--dir", self.folder, "--yes", code=6, **self.way)
-        self.assertIn(f"{self.replica.address} does not answer", refused.err)
+        self.assertIn(f"{self.replica.address} does not respond", refused.err)
         self.ask("restore", "config", *self.hosts, backup, "--dir", self.folder, "--yes", "--node", self.master.address, **self.way)
         self.assertEqual(self.value(self.master, "hz"), "10")
 

@@ -176,7 +176,7 @@ class Astray(Viewing):
             self.assertEqual(item["master"], council.master.address, "what most of them say, and it is a master")
             crossed = self.finding(item, "SENTINEL_CROSSED")
             self.assertEqual((crossed["severity"], crossed["node"]), ("critical", odd.address))
-            self.assertIn(f"watches {other.master.address}, which is a master with its own history, not {council.master.address}", crossed["message"])
+            self.assertIn(f"monitors {other.master.address}, which is a master with its own history, not {council.master.address}", crossed["message"])
             self.assertIn(f"{other.master.address} on {odd.address}", self.finding(item, "SENTINEL_DISAGREEMENT")["message"])
             sentinels = by_name(item["sentinels"])
             self.assertEqual(set(sentinels), {one.address for one in council.sentinels}, "the other system's Sentinels are not ours")
@@ -190,7 +190,7 @@ class Astray(Viewing):
             item = self.check(council, code=1)
             finding = self.finding(item, "SENTINEL_DEAD_ADDRESS")
             self.assertEqual((finding["severity"], finding["node"]), ("critical", odd.address))
-            self.assertIn(f"names {dead} as the master, but nothing answers there", finding["message"])
+            self.assertIn(f"reports {dead} as the master, but that address does not respond", finding["message"])
             self.assertEqual((item["master"], item["canFailOver"]), (council.master.address, True))
 
     def test_a_sentinel_that_watches_nothing(self):

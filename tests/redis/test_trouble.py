@@ -158,7 +158,7 @@ class Busy(Asking):
             way_out = f"redisctl exec --node {master.address} -- SCRIPT KILL"
             eventually("it is busy", lambda: "busy with a script" in self.ask("status", *host, code=1).out)
             self.assertIn("SCRIPT KILL", self.ask("status", *host, code=1).out)
-            self.assertIn("cannot be asked (the node is busy with a script)", self.ask("heal", *host, code=1).out)
+            self.assertIn("cannot be queried (the node is busy with a script)", self.ask("heal", *host, code=1).out)
             self.ask(*way_out.split()[1:4], *host, "--confirm", master.address, *way_out.split()[4:])
             self.ask("status", *host)
 
@@ -171,7 +171,7 @@ class Paused(Asking):
             self.assertIn("its clients are paused", self.ask("doctor", *host, code=1).out)
             writer.connection.sendall(b"SET key value\r\n")
             eventually("the writer waits", lambda: b"blocked_clients:1" in master.command("INFO", "clients"))
-            self.assertIn("holds every write: its clients are paused", self.ask("status", *host, code=1).out)
+            self.assertIn("blocks every write: its clients are paused", self.ask("status", *host, code=1).out)
             self.ask("heal", "--apply", "--yes", *host)
             self.assertEqual(writer.reply(), b"OK")
             self.ask("status", *host)
@@ -196,7 +196,7 @@ class Silent(Asking):
             answer = self.ask("replication-info", "--host", server.address, "--json", "--timeout", "1s", code=4)
             error = self.error(answer)
             self.assertEqual((error["code"], error["node"]), ("NO_ANSWER", server.address))
-            self.assertIn("does not answer", error["cause"])
+            self.assertIn("does not respond", error["cause"])
             self.assertLess(answer.seconds, 2)
 
     def test_one_of_three_is_frozen_and_the_others_answer(self):
@@ -270,7 +270,7 @@ class Strangers(Asking):
         self.check(b"+OK\r\n$100\r\n# Server\r\nredis_ver", "CLOSED", "closed")
 
     def test_half_a_reply_and_then_silence(self):
-        self.check(b"+OK\r\n$100\r\n# Server\r\nredis_ver", "NO_ANSWER", "does not answer", hang_up=False)
+        self.check(b"+OK\r\n$100\r\n# Server\r\nredis_ver", "NO_ANSWER", "does not respond", hang_up=False)
 
     def test_protected_mode(self):
         # A real one refuses only those from elsewhere, and we come from its own host: it says this and hangs up.

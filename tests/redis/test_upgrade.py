@@ -46,7 +46,7 @@ class Upgrade(Asking):
 
     def test_a_healthy_system_can_be_upgraded(self):
         item = self.judge(CHECK)
-        self.assertEqual((item["master"], gates(item)["replicas"]["value"], gates(item)["findings"]["value"]), (self.master.address, "2 of 2 linked", "none"))
+        self.assertEqual((item["master"], gates(item)["replicas"]["value"], gates(item)["findings"]["value"]), (self.master.address, "2 of 2 connected", "none"))
         self.assertEqual({node["keys"]["db0"] for node in item["nodes"]}, {100})
         answer = self.ask("upgrade", "check", *self.hosts, **self.way)
         self.assertIn("backups were not checked; to check them: --dir FOLDER", answer.err)
@@ -72,7 +72,7 @@ class Upgrade(Asking):
 
     def test_one_server_alone_would_be_an_outage(self):
         self.hosts = ["--host", self.enterContext(Server("save 3600 1", password=PASSWORD)).address]
-        self.assertEqual(self.closed(CHECK)["replicas"]["value"], "0 of 0 linked")
+        self.assertEqual(self.closed(CHECK)["replicas"]["value"], "0 of 0 connected")
 
     def test_one_that_does_not_answer_is_not_good(self):
         self.replicas[1].stop()

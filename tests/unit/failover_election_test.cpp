@@ -83,18 +83,17 @@ TEST_CASE("Why a Sentinel does not promote a replica") {
     };
     const Case cases[] = {
         {"it has replica-priority 0", [](SentinelWord& word) { word.replicas[0].priority = 0; }},
-        {"the Sentinel considers it down (s_down)",
-         [](SentinelWord& word) { word.replicas[0].flags = "slave,s_down"; }},
+        {"the Sentinel marks it as down (s_down)", [](SentinelWord& word) { word.replicas[0].flags = "slave,s_down"; }},
         {"the Sentinel has no connection to it",
          [](SentinelWord& word) { word.replicas[0].flags = "slave,disconnected"; }},
-        {"it has not answered a PING for 6 s", [](SentinelWord& word) { word.replicas[0].silent_ms = 5'100; }},
+        {"it has not responded to PING for 6 s", [](SentinelWord& word) { word.replicas[0].silent_ms = 5'100; }},
         {"its last INFO is 31 s old (limit 30 s)", [](SentinelWord& word) { word.replicas[0].info_age_ms = 31'000; }},
         {"its last INFO is 6 s old (limit 5 s)",
          [&](SentinelWord& word) { down(word), word.replicas[0].info_age_ms = 6'000; }},
         {"its link to the master has been down for 602 s (limit 601 s)",
          [&](SentinelWord& word) { down(word), word.replicas[0].link_down_ms = 602'000; }},
         {"it has not discovered this replica", [](SentinelWord& word) { word.replicas.erase(word.replicas.begin()); }},
-        {"it never answered an INFO",
+        {"it never responded to INFO",
          [](SentinelWord& word) { word.replicas[0].id.clear(), word.replicas[0].offset.reset(); }}};
     for (const Case& one : cases) {
         CAPTURE(one.why);

@@ -98,12 +98,12 @@ Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch) {
     for (const Deadline end = Deadline::after(Millis(watch.duration_ms)); !end.passed();) {
         TRY(client.pause(Millis(100)));
         if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted");
+        // Taken before the request, so an entry from before the start never counts.
+        const std::chrono::duration<double> elapsed = SteadyClock::now() - started;
         TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask_one(ask, Millis(3'000)));
         if (replies[0].is_error() || redis::config_get_value(replies[1]) == "0")
             return fail(ErrorCode::refused, fmt::format("cannot read failed logins on {}", watch.node),
                         replies[0].is_error() ? replies[0].text : "acllog-max-len is 0", Hint::again("--trial", "0s"));
-        // Both are rounded down, so an entry from before the start never counts.
-        const auto elapsed = std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - started);
         for (const redis::AclDenial& denial : redis::read_acl_log(replies[0]))
             if (denial.reason == "auth" && denial.user == watch.user && denial.age_seconds < elapsed.count())
                 return fail(
