@@ -64,10 +64,11 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
     }
     const char* role = from == BackupFrom::best ? "node" : from == BackupFrom::replica ? "replica" : "master";
     if (!chosen)
-        return fail({ErrorCode::unreachable, fmt::format("no {} of {} can be backed up", role, picture.full_name()),
-                     unfit.empty() ? "there is none" : unfit,
-                     from == BackupFrom::replica && !masters.empty() ? Hint::again("--from", "master") : Hint("status"),
-                     "NO_SOURCE"});
+        return fail(
+            {ErrorCode::unreachable, fmt::format("no {} of {} can be backed up", role, picture.full_name()),
+             unfit.empty() ? "there is none" : unfit,
+             from == BackupFrom::replica && !masters.empty() ? Hint::again("--source", "master") : Hint("status"),
+             "NO_SOURCE"});
     const auto node = std::ranges::find(instance.nodes, chosen->name, &fleet::Node::name);
     if (node == instance.nodes.end())
         return fail(ErrorCode::internal, fmt::format("{} is missing from the inventory", chosen->name));

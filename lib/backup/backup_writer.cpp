@@ -58,7 +58,7 @@ void BackupWriter::miss(std::string_view kind, std::string_view name, const Erro
 }
 
 Result<void> BackupWriter::keep() {
-    // Only a further signal stops this: Ctrl-C is the normal end of `backup aof --for`.
+    // Only a further signal stops this: Ctrl-C is the normal end of `backup aof --duration`.
     const interrupt::Patience until_second_signal(2);
     TRY_ASSIGN(storage::FileWriter * last, create(manifest_name(manifest_), {}));
     TRY(last->write(manifest_text(manifest_)));

@@ -1,5 +1,5 @@
 // What is wrong with a haproxy.cfg for Redis: by the file alone, and compared with the nodes that were found. Pure.
-// The codes: docs/findings.md. What each mistake costs: tests/redis/test_haproxy.py.
+// The codes: docs/reference/findings.md. What each mistake costs: tests/redis/test_haproxy.py.
 #pragma once
 
 #include "base/finding.h"

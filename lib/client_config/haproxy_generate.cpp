@@ -99,7 +99,7 @@ class Writer {
 #
 # Run at least two HAProxys, because clients lose their connections if the only one fails. Clients must reconnect and
 # retry when a connection ends or a write gets READONLY: this happens during a switch.
-# For client settings that do: redisctl uri --haproxy HOST:{3} --for LIBRARY)",
+# For client settings that do: redisctl uri --haproxy HOST:{3} --library NAME)",
              printable(upstream_.full_name()), names,
              std::max<int64_t>(1, 1000 / std::max<int64_t>(1, options_.interval.count())), options_.write_port,
              options_.read_port);

@@ -28,7 +28,7 @@ std::string uri_lines(const Access& access) {
 }
 
 constexpr std::string_view kNameTheLibrary =
-    "for settings that do this, specify your library with --for: redis-py, celery, lettuce, go-redis or ioredis";
+    "for settings that do this, specify your library with --library: redis-py, celery, lettuce, go-redis or ioredis";
 
 constexpr std::array<Library, 8> kLibraries{
     {{"uri", uri_lines<uris_of>, uri_lines<read_uris_of>, false, kNameTheLibrary},

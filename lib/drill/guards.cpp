@@ -55,7 +55,7 @@ std::string allowance_text(const Allowance& allowance) {
 
 // Is this the system that is meant?
 void guard_target(const GuardFacts& facts, Checks& out) {
-    Verdicts(out, "allowed", {}, "drills are allowed on this instance", Hint("drill allow", "--for", "8h"))
+    Verdicts(out, "allowed", {}, "drills are allowed on this instance", Hint("drill allow", "--duration", "8h"))
         .good_if(facts.allowance.is == Allowance::Is::given, allowance_text(facts.allowance));
     Verdicts(out, "target", {}, "--context, --host or --sentinel is given",
              "the current context may not be the one you expect: --context NAME")
@@ -106,7 +106,7 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
 void guard_data(const GuardFacts& facts, Checks& out) {
     Verdicts(out, "backup", {}, "less than a day old", Hint("backup rdb"))
         .good_if(facts.backup_age && *facts.backup_age <= oldest_backup,
-                 facts.backup_age ? fmt::format("{} h old", *facts.backup_age / 3600) : "none in --backups");
+                 facts.backup_age ? fmt::format("{} h old", *facts.backup_age / 3600) : "none in --dir");
     Verdicts(out, "persistence", facts.system->picture.master, "the master persists its data",
              "if it restarts before a failover, its replicas are emptied too: " + Hint("doctor"))
         .good_if(facts.unsaved.empty(), facts.unsaved.empty() ? "yes" : facts.unsaved);

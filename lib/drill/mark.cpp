@@ -34,7 +34,7 @@ std::set<std::string> known_by(const failover::Facts& system) {
 
 Result<changes::Ended> allow(Context& context, Millis time, changes::ChangeObserver& observer) {
     if (time > longest_allowed)
-        return fail(ErrorCode::usage, "--for must be at most 7 days", {}, Hint::again("--for", "8h"));
+        return fail(ErrorCode::usage, "--duration must be at most 7 days", {}, Hint::again("--duration", "8h"));
     changes::Change change(context, "drill allow", observer);
     TRY_ASSIGN(const Subject subject, find_subject(context, std::nullopt));
     change.examined(subject.instance(), subject.picture());

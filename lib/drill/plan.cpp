@@ -44,7 +44,7 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
                     Hint::again("--baseline", "10s"));
     // Each by itself first: their sum may not fit.
     if (std::max({times.baseline, times.hold, times.settle}) > longest_drill || times.whole() > longest_drill)
-        return fail(ErrorCode::usage, "--baseline, --hold and --settle must add up to at most 30 minutes",
+        return fail(ErrorCode::usage, "--baseline, --duration and --observe must add up to at most 30 minutes",
                     "the drill's keys expire after an hour and would count as lost");
     return times;
 }

@@ -52,7 +52,7 @@ void check_k8s_node(const Facts& facts, const std::string& target, Checks& out) 
     const auto i = facts.index_of(target);
     const std::string name = i ? facts.instance.nodes[*i].k8s_node : std::string();
     Verdicts machine(out, "k8s-node", target, "Ready, schedulable, no NoExecute taint",
-                     Hint::kubectl("describe node", name));
+                     name.empty() ? Hint("events", target) : Hint::kubectl("describe node", name));
     const auto found = facts.kubernetes->k8s_nodes.find(name);
     if (found == facts.kubernetes->k8s_nodes.end())
         return machine.unknown("the pod is not scheduled to a Kubernetes node");

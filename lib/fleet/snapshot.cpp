@@ -51,7 +51,7 @@ Result<void> check(const Node& node, const ReplicationAnswers& answers, bool rdb
         return fail(
             Error{ErrorCode::refused, fmt::format("cannot stream commands from {}", node.name),
                   "min-replicas-to-write is set, and the server would count redisctl as a replica for that time",
-                  "use a replica: --from replica", "MIN_REPLICAS"});
+                  "use a replica: --source replica", "MIN_REPLICAS"});
     return {};
 }
 

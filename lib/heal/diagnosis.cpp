@@ -434,7 +434,7 @@ void check_saving(const Facts& facts, Diagnosis& diagnosis, const std::vector<st
                  can == Ability::denied ? fmt::format("{} is denied on this node", command)
                                         : fmt::format("{} is renamed or disabled on this node", command),
                  "its divergent writes can be saved",
-                 fmt::format("allow the command; or discard those writes: --give-up {}", loser)});
+                 fmt::format("allow the command; or discard those writes: --discard {}", loser)});
             break;
         }
     }

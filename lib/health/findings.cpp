@@ -101,7 +101,7 @@ class Examination {
             fmt::format("{}\ndepending on the log, free up disk space or memory, or make {} writable on {}, then: {}",
                         out_.read_log(facts_.instance.nodes[i], {}),
                         directory != nullptr ? printable(*directory) : "its dir", name(i),
-                        out_.command("bgsave", "--node", name(i), "--wait")));
+                        out_.command("bgsave", "--node", name(i), "--until-done")));
     }
 
     // A node that saves can take over. Where none does, all are to; until the first save a crash still empties them.
@@ -110,7 +110,7 @@ class Examination {
                                 [](const NodeFacts& node) { return node.view && persists(node) != false; }))
             return out_.command("failover", "--dry-run");
         return fmt::format("{}; {}", out_.command("config set", "save", "3600 1 300 100 60 10000"),
-                           out_.command("bgsave", "--wait"));
+                           out_.command("bgsave", "--until-done"));
     }
 
     // A Sentinel replaces a master that is away for down-after-milliseconds; a supervisor has it back sooner.

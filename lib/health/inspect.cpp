@@ -54,20 +54,6 @@ Result<Inspection> read_inspection(const std::vector<Value>& replies) {
     return found;
 }
 
-// From 7.0 on, the entries of these commands contain the key specifications of their subcommands, which are nested
-// more deeply than hiredis reads. One subcommand stands for each.
-Request command_info_of(const std::set<std::string>& names, const Inspection& server) {
-    static const std::map<std::string, std::string> stand_ins{{"memory", "memory|usage"},
-                                                              {"object", "object|encoding"},
-                                                              {"xgroup", "xgroup|create"},
-                                                              {"xinfo", "xinfo|stream"}};
-    const bool has_subcommands = failover::at_least(redis::server_facts(server.info).version, "7.0") == true;
-    Request request{"COMMAND", "INFO"};
-    for (const std::string& name : names)
-        request.push_back(has_subcommands && stand_ins.contains(name) ? stand_ins.at(name) : name);
-    return request;
-}
-
 class Inspector {
   public:
     Inspector(Context& context, failover::Facts& facts) : context_(context), facts_(facts) {}
@@ -132,7 +118,9 @@ class Inspector {
         for (const std::string& name : std::set(names)) names.insert(name.substr(0, name.find('|')));
         std::vector<fleet::Call> calls;
         calls.reserve(nodes_.size());
-        for (const fleet::Node* node : nodes_) calls.push_back({node, {command_info_of(names, of(*node)), {"INFO"}}});
+        Request command_info{"COMMAND", "INFO"};
+        command_info.insert(command_info.end(), names.begin(), names.end());
+        for (const fleet::Node* node : nodes_) calls.push_back({node, {command_info, {"INFO"}}});
 
         const auto elapsed = std::chrono::duration_cast<Millis>(SteadyClock::now() - first_read_);
         TRY_ASSIGN(const std::vector<fleet::Outcome> outcomes, ask(calls));

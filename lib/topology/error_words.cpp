@@ -41,7 +41,7 @@ std::vector<FindingCode> error_words() {
          critical,
          "the last save failed, and `stop-writes-on-bgsave-error` makes the master refuse writes",
          "check for a full or read-only disk; the server's log has the reason",
-         {"redisctl persistence", "redisctl logs --since 1h", "redisctl bgsave --wait"}},
+         {"redisctl persistence", "redisctl logs --since 1h", "redisctl bgsave --until-done"}},
         {"MOVED",
          warning,
          "the server belongs to a Redis Cluster, and the key is on another of its nodes",

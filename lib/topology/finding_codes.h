@@ -1,5 +1,5 @@
 // Every code that a finding may have, and what its owner should know about it: `redisctl explain` prints this table,
-// and docs/findings.md is made from it. The codes are stable: they change only by adding.
+// and docs/reference/findings.md is made from it. The codes are stable: they change only by adding.
 #pragma once
 
 #include "base/finding.h"

@@ -111,7 +111,7 @@ std::vector<FindingCode> client_finding_codes() {
          "run `SENTINEL SET NAME auth-pass …` on each Sentinel"},
         {"CLIENTS_PASSWORDS_DIFFER", warning, "after a switch clients cannot log in", "use one password for all nodes"},
         {"CLIENTS_MUST_RETRY", info, "a client sees a switch as READONLY or as a closed connection, and has to retry",
-         "use settings that retry: `--for redis-py`, `--for go-redis`"},
+         "use settings that retry: `--library redis-py`, `--library go-redis`"},
         {"CLIENTS_PROXY", info, "the instance has a proxy, so clients do not need the Sentinels",
          "`redisctl uri` prints its address"},
         {"CLIENTS_INSIDE_ONLY", info, "the addresses work only inside the cluster", "use `redisctl uri --outside`"},

@@ -23,7 +23,7 @@ std::vector<FindingCode> condition_finding_codes() {
          "the master has no persistence: after a restart it is empty, and its replicas resync and lose their data too",
          "before any restart, switch to a node with persistence, or enable persistence on all nodes",
          {"redisctl failover --dry-run", "redisctl config set save \"3600 1 300 100 60 10000\"",
-          "redisctl bgsave --wait"},
+          "redisctl bgsave --until-done"},
          "warning if Sentinels or an operator elect another master, or if it has no replicas"},
         {"SAVE_FAILED",
          critical,

@@ -1,4 +1,4 @@
-// What the owner of an instance should know, from the joined picture. Every code: docs/findings.md.
+// What the owner of an instance should know, from the joined picture. Every code: docs/reference/findings.md.
 #pragma once
 
 #include "base/finding.h"

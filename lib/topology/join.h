@@ -12,7 +12,7 @@
 
 namespace redisctl::topology {
 
-// What came of a connection through a proxy. Neither is set if it was not probed, or was silent.
+// The result of a connection through a proxy. Neither is set if it was not probed, or was silent.
 struct ProxyAnswer {
     std::string run_id;   // of the server that answered
     bool closes = false;  // it refused or closed the connection, as HAProxy does without a healthy backend

@@ -102,7 +102,7 @@ class Performer {
                                               not_saved, error.cause),
                                   error.cause,
                                   "make the configuration file and its directory writable, then: " +
-                                      Hint("exec", "--all", "--", "CONFIG", "REWRITE"),
+                                      Hint("exec", "--all-nodes", "--", "CONFIG", "REWRITE"),
                                   not_saved_reason};
                 } else if (!worst) {
                     worst = at_node(send.to[i].node, std::move(error));
@@ -293,7 +293,7 @@ class Performer {
         Error& error = unshared.error();
         if (save.must || error.code == ErrorCode::interrupted) {
             error.message = fmt::format("the writes that only {} has cannot be saved: {}", save.node, error.message);
-            if (error.hint.empty()) error.hint = fmt::format("to discard them: --give-up {}", save.node);
+            if (error.hint.empty()) error.hint = fmt::format("to discard them: --discard {}", save.node);
             return fail(std::move(error));
         }
         DivergentWrites& lost = readings_.saved.emplace_back(DivergentWrites{save.node, save.versus});
