@@ -97,6 +97,10 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
     } else if (node.view->wanted_replicas >= redis::fencing_minimum) {
         why = "an interrupted change left the writes blocked";
         fix = out.command("heal");
+    } else if (picture.master != node.name) {
+        // Lowering the setting would let a deposed master accept writes that are then lost.
+        why = "it has too few replicas for min-replicas-to-write, and is not the agreed master";
+        fix = out.command("heal");
     } else {
         const int64_t follow = node.view->good_replicas.value_or(0);
         why = fmt::format("min-replicas-to-write needs {1} replicas, and only {0} are within min-replicas-max-lag",

@@ -33,6 +33,13 @@ class RefusedWrites(Asking):
         master.command("CONFIG", "SET", "min-replicas-to-write", "1")
         self.ask("status", "--host", master.address)
 
+    def test_a_deposed_master_is_not_told_to_accept_writes(self):
+        old, new = self.enterContext(Server("min-replicas-to-write 1")), self.enterContext(Server())
+        self.enterContext(Server(replica_of=new)).wait_linked()
+        out = self.ask("status", "--host", old.address, "--host", new.address, code=1).out
+        self.assertIn("NOREPLICAS", out)
+        self.assertNotIn("config set min-replicas-to-write", out)
+
     def test_a_full_memory(self):
         master = self.enterContext(Server("maxmemory 500kb"))
         self.refuses(master, "OOM")
