@@ -38,8 +38,7 @@ class Planner : SwitchSteps {
         probe_before();
         try_hello();
         known_as_replica();
-        route_services();
-        await_endpoints(options_.settle.count());
+        route_ahead();
         last_look().already = {HandsOver{cast_.old.name, true}};
         hand_over();
         redirect_clients();
@@ -54,8 +53,7 @@ class Planner : SwitchSteps {
         const Condition detached = FollowsAddress{cast_.old.name, redis::parking_host, redis::parking_port};
         ready_to_follow();
         probe_before();
-        route_services();
-        await_endpoints(options_.settle.count());
+        route_ahead();
         last_look().already = {detached};
         fence(fenced_engine_pauses());
         detach_old_master();

@@ -38,6 +38,8 @@ struct MovedLabel {
     std::string old_value, new_value;   // what old and new master's pods carry now
     std::vector<std::string> wrongly;   // other pods that are called master too
     std::vector<std::string> services;  // that the label leads: it is moved before the switch then, as a selector is
+    // An operator sets it from the nodes' roles, and would revert it if it were moved before the promotion.
+    bool is_reconciled = false;
 };
 
 struct SwitchInput {

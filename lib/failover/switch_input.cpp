@@ -229,8 +229,10 @@ std::vector<MovedLabel> labels_to_move(const Facts& facts, size_t old, size_t ta
             label.wrongly.push_back(facts.instance.nodes[i].pod);
     for (const kube::Service& service : facts.instance.services) {
         const auto selected = service.selector.find(label.key);
-        if (selected != service.selector.end() && selected->second == label.master)
-            label.services.push_back(service.meta.name);
+        if (selected == service.selector.end() || selected->second != label.master) continue;
+        label.services.push_back(service.meta.name);
+        if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller))
+            label.is_reconciled = !facts.picture.traits().has_operator();
     }
     return {label};
 }

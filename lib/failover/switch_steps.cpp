@@ -131,6 +131,16 @@ void SwitchSteps::route_services() {
         if (!label.services.empty()) move_label(label);
 }
 
+bool SwitchSteps::routes_after_promotion() const {
+    return sentinel_failover_of(plan_) != nullptr || std::ranges::any_of(cast_.labels, &MovedLabel::is_reconciled);
+}
+
+void SwitchSteps::route_ahead() {
+    if (routes_after_promotion()) return;
+    route_services();
+    await_endpoints(options_.settle.count());
+}
+
 void SwitchSteps::await_endpoints(int64_t settle_ms) {
     const std::vector<std::string> led = services_that_lead();
     for (const std::string& name : led)
@@ -292,7 +302,7 @@ Send SwitchSteps::repoint_before_close() const {
 
 void SwitchSteps::redirect_clients() {
     notify_sentinels();
-    const bool routed = sentinel_failover_of(plan_) == nullptr;
+    const bool routed = !routes_after_promotion();
     if (!routed) route_selectors(false);
     for (const MovedLabel& label : cast_.labels) {
         if (label.services.empty() || !routed)
@@ -332,8 +342,8 @@ void SwitchSteps::confirm_redirection() {
         agree.essential = false;
     }
     if (!planned) return;
-    if (cast_.has_operator)
-        for (const MovedLabel& label : cast_.labels) move_label(label, "-again");
+    for (const MovedLabel& label : cast_.labels)
+        if (cast_.has_operator || label.is_reconciled) move_label(label, "-again");
     if (!cast_.watch && cast_.proxy_interval_ms == 0 && services_that_lead().empty()) return;
     Step& late = add_step(plan_, "move-late-clients",
                           "Disconnect applications that connected to the old master during the switch.", cast_.old.name,

@@ -31,6 +31,8 @@ class SwitchSteps {
     // Clients that connect from now on come to the new master at once; those that are connected stay where they are
     // until the few milliseconds of the switch.
     void route_services();
+    bool routes_after_promotion() const;
+    void route_ahead();  // route_services() and await_endpoints(), unless routes_after_promotion()
     void route_selectors(bool before_promotion);
     void await_endpoints(int64_t settle_ms);  // behind the last of them
 

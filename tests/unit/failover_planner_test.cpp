@@ -118,6 +118,14 @@ TEST_CASE("By FAILOVER: Services before, clients and the other replicas after") 
           Lines{"wait until Service redis-master leads to redis-1 alone, then 1200 ms"});
 }
 
+TEST_CASE("A label that an operator sets from the roles moves after the promotion, and before the clients") {
+    SwitchInput input = three();
+    input.labels = {MovedLabel{"role", "master", "slave", "master", "slave", {}, {"leader"}, true}};
+    CHECK(
+        ids(plan_failover_command(input, {})).find("hand-over unlabel-role label-role endpoints-leader move-clients") !=
+        std::string::npos);
+}
+
 TEST_CASE("Where the Services' own addresses can be reached, a write goes through each that moves") {
     SwitchInput input = three();
     input.services = {pinned("redis"), pinned("redis-headless")};
