@@ -3,6 +3,7 @@
 #include "backup/reapply.h"
 #include "backup/redact_objects.h"
 #include "base/text.h"
+#include "fleet/grouping.h"
 #include "kube/json_fields.h"
 #include "kube/ownership.h"
 #include "kube/request.h"
@@ -76,6 +77,7 @@ class Adding {
         for (const kube::Service& service : instance_.services) want(kube::resource::services, service.meta.name);
         for (const kube::Pod* pod : instance_.pods) want_of(*pod);
         for (const kube::Pod* pod : instance_.helpers) want_of(*pod);
+        want_idle_deployments();
         if (const std::string name = failover_name(instance_); !name.empty())
             want(kube::resource::redis_failovers, name);
         TRY(read_wanted());
@@ -116,6 +118,20 @@ class Adding {
         if (!known_.emplace(resource.plural, name).second) return;
         kube::Question question = kube::get_question(resource, instance_.ns, name);
         wanted_.push_back({&resource, name, std::make_unique<kube::Request>(client_, std::move(question), deadline_)});
+    }
+
+    // A proxy that is scaled to zero has no pod that names it. Users who may not list Deployments get none.
+    void want_idle_deployments() {
+        const Resource& deployments = kube::resource::deployments;
+        const auto listed = kube::ask(client_, kube::list_question(deployments, instance_.ns), deadline_);
+        const json document = json::parse(listed.value_or(""), nullptr, false);
+        for (const json& deployment : kube::list_at(document, "items")) {
+            const json& spec = kube::member(deployment, "spec");
+            const kube::Labels labels = kube::meta_of(kube::member(spec, "template")).labels;
+            const auto selects_it = [&](const kube::Service& one) { return fleet::selects(one.selector, labels); };
+            if (kube::member(spec, "replicas") == 0 && std::ranges::any_of(instance_.services, selects_it))
+                want(deployments, kube::meta_of(deployment).name);
+        }
     }
 
     // What the pods' accounts may do, as the sidecar that labels the master: their bindings, and the Roles of those.

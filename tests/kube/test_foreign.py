@@ -92,6 +92,19 @@ listen master
             shown = redisctl("backup", "show", saved, "deployments", "--dir", folder).out
         self.assertEqual([one["metadata"]["name"] for one in json.loads(shown)["items"]], ["front"])
 
+    def test_it_is_saved_when_scaled_to_zero(self):
+        cluster = self.enterContext(Cluster([self.master, self.replica]))
+        selector = {"app.kubernetes.io/name": "haproxy"}
+        for name, labels in (("front", selector), ("unrelated", {"app": "shop"})):
+            spec = {"replicas": 0, "template": {"metadata": {"labels": labels}}}
+            cluster.store("deployments", {"apiVersion": "apps/v1", "metadata": {"name": name}, "spec": spec})
+        cluster.store("services", Cluster.service_of("front", selector))
+        cluster.reconcile()
+        with tempfile.TemporaryDirectory() as folder:
+            self.look(cluster, "k8s", *DIRECT, "--dir", folder, command="backup")
+            shown = redisctl("backup", "show", "latest", "deployments", "--dir", folder).out
+        self.assertEqual([one["metadata"]["name"] for one in json.loads(shown)["items"]], ["front"])
+
     def test_it_checks_with_an_old_password(self):
         self.start("the-old-one")
 
