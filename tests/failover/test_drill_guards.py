@@ -19,7 +19,7 @@ class Guards(Drilled):
     def test_no_drill_begins_without_its_mark(self):
         council = self.enterContext(Council())
         flags = [*council.flags(), "--confirm", council.sentinels[0].address]
-        self.assertIn("hint:  redisctl drill allow --for 8h", self.refused("allowed", "hang", *flags))
+        self.assertIn("hint:  redisctl drill allow --duration 8h", self.refused("allowed", "hang", *flags))
         self.assertIn("check allowed cannot be overridden", self.drill("hang", *flags, "--override", "allowed", code=2).err)
         self.assertIn("'another' is not the name", self.drill("allow", *council.flags(), "--confirm", "another", code=6).err)
         self.assertIn("at most 7 days", self.drill("allow", *flags, "--for", "200h", code=2).err)
@@ -122,10 +122,10 @@ class Guards(Drilled):
     def test_flags_that_make_no_sense(self):
         nodes, flags = self.marked()
         here = nodes[0].address
-        for words, said in ((["--expect", "away>1"], "'away>1' is not understood"),
-                            (["--client", f"node={here}"], "there is a client called 'node' already"),
-                            (["--client", f"a={here}", "--client", f"a={here}"], "there is a client called 'a' already"),
-                            (["--client", here], "is not understood"),
+        for words, said in ((["--expect", "away>1"], "invalid value 'away>1'"),
+                            (["--client", f"node={here}"], "the name 'node' is already in use"),
+                            (["--client", f"a={here}", "--client", f"a={here}"], "the name 'a' is already in use"),
+                            (["--client", here], "invalid value"),
                             (["--hold", "2h"], "must add up to at most 30 minutes"),
                             (["--hold", "106751991167d", "--settle", "106751991167d"], "must add up to at most 30 minutes"),
                             (["--baseline", "0s"], "--baseline must be at least 1s")):

@@ -259,7 +259,7 @@ class Split(Healing):
         self.assertEqual(answer.code, 0, answer)
         self.assertIn(f"\ndone: {other.address} is the master\n{one.address} follows {other.address} (full resync)\n"
                       f"discarded: an unknown number of writes that only {one.address} had, saved with all data of that node in ", answer.out)
-        self.assertRegex(answer.out, rf"to write them again: redisctl restore rdb \S+\.rdb --merge --host {other.address}\n")
+        self.assertRegex(answer.out, rf"to replay them: redisctl restore rdb \S+\.rdb --merge --host {other.address}\n")
         self.assertNotIn("writes stopped", answer.out)
         self.assert_one_master([one, other], other)
 

@@ -278,7 +278,7 @@ class Refused(Aof):
 
     def test_nobody_to_ask(self):
         change = self.finished(self.start("restore aof", *self.what, "--work-dir", self.work, "--server", self.marking, nodes=self.nodes, inside=["setsid", "--wait"]), 6, "refused")
-        self.assert_says(change, "NOT_CONFIRMED", "there is no terminal")
+        self.assert_says(change, "NOT_CONFIRMED", "stdin is not a terminal")
         self.assertFalse(self.mark.exists())
         self.assert_nothing_left()
 
@@ -409,7 +409,7 @@ class Broken(Aof):
         answer = self.start("restore aof", self.item["id"], "--dir", self.folder, "--work-dir", self.work, "--confirm", self.nodes[0].address, nodes=self.nodes, inside=inside).finish()
         self.assertEqual(answer.code, 74, answer)
         self.assertIn("could not be written", answer.err)
-        self.assertIn("--work-dir FOLDER", answer.err)
+        self.assertIn("--work-dir DIR", answer.err)
         self.assert_nothing_left()
 
 

@@ -83,7 +83,7 @@ class Refused(Restoring):
     def test_nobody_agreed(self):
         path = self.backed_up(keys=5)
         change = self.refused(path, nodes=self.nodes, error="NOT_CONFIRMED")
-        self.assert_says(change, "NOT_CONFIRMED", "there is no terminal", hint="--confirm")
+        self.assert_says(change, "NOT_CONFIRMED", "stdin is not a terminal", hint="--confirm")
         change = self.refused(path, "--confirm", "another", nodes=self.nodes, error="NOT_CONFIRMED")
         self.assert_says(change, "NOT_CONFIRMED", "'another' is not the name of the instance")
 

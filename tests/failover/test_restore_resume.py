@@ -229,7 +229,7 @@ class Refused(Stopped):
     def test_nobody_agreed(self):
         self.stopped()
         change = self.change("restore rdb", self.path, "--resume", nodes=self.nodes, code=6, outcome="refused")
-        self.assert_says(change, "NOT_CONFIRMED", "there is no terminal", hint="--confirm")
+        self.assert_says(change, "NOT_CONFIRMED", "stdin is not a terminal", hint="--confirm")
 
 
 class InNobodysWay(Stopped):

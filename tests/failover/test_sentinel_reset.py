@@ -51,7 +51,7 @@ class Ghosts(Resetting):
         self.assertEqual(len(known(alive[0], "SENTINELS")), 4, "a dry run changes nothing")
 
         refused = self.change("sentinel reset", *flags, code=6, outcome="refused")
-        self.assert_says(refused, "NOT_CONFIRMED", "there is no terminal", hint="--yes")
+        self.assert_says(refused, "NOT_CONFIRMED", "stdin is not a terminal", hint="--yes")
         self.assertEqual(len(known(alive[0], "SENTINELS")), 4)
 
         change = self.change("sentinel reset", *flags, "--yes")

@@ -46,7 +46,7 @@ class Settings(Syncing):
         self.assertEqual(step["undo"][0]["commands"], [f"{odd.address}> SENTINEL SET {NAME} down-after-milliseconds 30000 failover-timeout 5000 parallel-syncs 4 quorum 3"])
         self.assertEqual(master(odd)["quorum"], "3", "a dry run changes nothing")
         refused = self.sync(council, code=6, outcome="refused")
-        self.assert_says(refused, "NOT_CONFIRMED", "there is no terminal", hint="--yes")
+        self.assert_says(refused, "NOT_CONFIRMED", "stdin is not a terminal", hint="--yes")
         change = self.sync(council, "--yes")
         self.assertEqual(change.result["achieved"], [f"{odd.address} has down-after-milliseconds 1000, failover-timeout 20000, parallel-syncs 1, quorum 2 "
                                                      "(previously down-after-milliseconds 30000, failover-timeout 5000, parallel-syncs 4, quorum 3)"])

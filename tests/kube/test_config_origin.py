@@ -75,7 +75,7 @@ class Origin(Looking):
     def test_plain_hosts_have_no_such_objects(self):
         answer = redisctl("config", "origin", "--host", self.server.address)
         self.assertEqual(answer.code, 3, answer)
-        self.assertIn("plain hosts have no Kubernetes objects with settings", answer.err)
+        self.assertIn("config origin needs Kubernetes", answer.err)
         self.assertIn("redisctl config get", answer.err)
 
 

@@ -174,7 +174,7 @@ class Deleting(unittest.TestCase):
     def test_what_cannot_be_asked(self):
         answer = redisctl("delete-check", "--host", SERVERS[0].address)
         self.assertEqual(answer.code, 2)
-        self.assertIn("delete-check is about objects of Kubernetes", answer.err)
+        self.assertIn("delete-check needs Kubernetes", answer.err)
         answer = redisctl("delete-check", "galaxy")
         self.assertEqual(answer.code, 2)
         self.assertIn("instance, crd, namespace", answer.err)

@@ -72,7 +72,7 @@ class Events(Looking):
         self.assertIn('{apiGroups: [""], resources: [events], verbs: [list', answer.err)
         answer = redisctl("events", "--host", "127.0.0.1:1")
         self.assertEqual(answer.code, 3, answer)
-        self.assertIn("plain hosts have no events", answer.err)
+        self.assertIn("events needs Kubernetes", answer.err)
 
     def follow(self, may_watch: bool):
         known = [event("a", "Pod/redis-0", "Pulled")]

@@ -85,7 +85,7 @@ class LabelSync(Changing):
     def test_without_consent_nothing_is_changed(self):
         self.label(second="true")
         change = self.sync(code=6, outcome="refused")
-        self.assert_says(change, "NOT_CONFIRMED", "there is no terminal", hint="--yes")
+        self.assert_says(change, "NOT_CONFIRMED", "stdin is not a terminal", hint="--yes")
         self.assertEqual(self.labels(), [None, "true", None])
 
     def test_two_masters_are_nothing_for_labels(self):

@@ -185,7 +185,7 @@ class Logs(Looking):
         self.assertIn("cannot be used together", self.logs(api, "-f", "--previous", code=2, verify=False).err)
         answer = redisctl("logs", "--host", "127.0.0.1:1")
         self.assertEqual(answer.code, 3, answer)
-        self.assertIn("plain hosts have no logs that redisctl can read", answer.err)
+        self.assertIn("logs needs Kubernetes", answer.err)
 
     def following(self, api, *arguments: str) -> Following:
         return self.enterContext(Following("logs", "-f", "--kubeconfig", api.kubeconfig(), *arguments))

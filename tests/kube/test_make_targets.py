@@ -10,7 +10,7 @@ class MakeTargets(Looking):
         for path, kind in ((PODS, "Pod"), (SERVICES, "Service"), (SLICES, "EndpointSlice")):
             api.on(path.replace("default", "staging"), listing(kind, []))
         answer = self.look(api, "NAMESPACE=staging", code=3, command="redis-keys")
-        self.assertIn("redisctl: without make this is: redisctl keys --kubeconfig ", answer.err)
+        self.assertIn("redisctl: the equivalent command is: redisctl keys --kubeconfig ", answer.err)
         self.assertIn(" --namespace staging\n", answer.err)
         self.assertIn("staging", answer.err.split("error:")[1])
 

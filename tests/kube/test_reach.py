@@ -145,7 +145,7 @@ class Reaching(unittest.TestCase):
         found = self.reach({}, code=1)
         self.assertEqual((found["writes"]["reached"], found["writes"]["failedAt"]), (False, "name"))
         finding, = (one for one in self.findings if one["code"] == "CLIENTS_CANNOT_REACH")
-        self.assertIn(f"from namespace {self.shop} clients do not get to {self.name}:{MASTER.port}", finding["message"])
+        self.assertIn(f"clients in namespace {self.shop} cannot reach {self.name}:{MASTER.port}", finding["message"])
         self.assertEqual(redisctl("status", *self.way()).code, 0)
 
     def test_nobody_behind_the_service(self):

@@ -101,7 +101,7 @@ class Services(Looking):
     def test_plain_hosts_have_none(self):
         answer = redisctl("services", "--host", SERVERS[0].address)
         self.assertEqual((answer.code, answer.out), (3, ""), answer)
-        self.assertIn("redisctl: error: plain hosts have no Services\n", answer.err)
+        self.assertIn("redisctl: error: services needs Kubernetes\n", answer.err)
         self.assertIn("hint:  redisctl services -n NAMESPACE", answer.err)
 
 

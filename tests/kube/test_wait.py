@@ -29,7 +29,7 @@ class Wait(Looking):
         self.addCleanup(timer.join)
         answer = self.wait(cluster, "--for", "replicas=1", "--for", f"master={FIRST}", *ENOUGH)
         self.assertGreater(answer.seconds, 0.8)
-        self.assertIn(f"redisctl: waiting: default/{NAME}: not replicas=1: 0 of 1 replicas are linked", answer.err)
+        self.assertIn(f"redisctl: waiting: default/{NAME}: not replicas=1: 0 of 1 replicas are connected", answer.err)
 
     def test_pods_that_never_come(self):
         api = self.fake().on(PODS, listing("Pod", []))

@@ -127,7 +127,7 @@ class Sources(Backup):
         with Server() as server:
             error = self.failed("--host", server.address, "--from", "replica", code=4)
             self.assertEqual(error["code"], "NO_SOURCE")
-            self.assertRegex(error["hint"], rf"\Aredisctl backup rdb --from master .*--host {server.address}\Z")
+            self.assertRegex(error["hint"], rf"\Aredisctl backup rdb --source master .*--host {server.address}\Z")
 
     def test_a_replica_without_link_is_passed_over(self):
         with Server() as master, Server(replica_of=master) as replica:

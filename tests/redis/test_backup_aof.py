@@ -304,7 +304,7 @@ class Ending(Aof):
         self.assertEqual(self.names(), [])
         replicas = [self.enterContext(Server(replica_of=self.master)).wait_linked() for _ in range(2)]
         answer = self.ask("backup", "aof", "--host", self.master.address, "--from", "master", "--dir", self.folder, "--json", code=6)
-        self.assertEqual((self.error(answer)["code"], self.error(answer)["hint"]), ("MIN_REPLICAS", "use a replica: --from replica"))
+        self.assertEqual((self.error(answer)["code"], self.error(answer)["hint"]), ("MIN_REPLICAS", "use a replica: --source replica"))
         self.assertIn(self.back_up("--host", self.master.address)["node"], [replica.address for replica in replicas])
 
 

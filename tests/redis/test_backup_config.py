@@ -168,7 +168,7 @@ class Settings(Backup):
 
     def test_plain_hosts_have_no_objects(self):
         answer = self.ask("backup", "k8s", "--dir", self.folder, "--host", "127.0.0.1:1", code=3)
-        self.assertIn("plain hosts have no Kubernetes objects", answer.err)
+        self.assertIn("backup k8s needs Kubernetes", answer.err)
 
     def test_a_full_disk(self):
         with Server() as server:

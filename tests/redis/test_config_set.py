@@ -79,7 +79,7 @@ class ConfigSet(Asking):
     def test_the_password_itself(self):
         self.set("requirepass", "--value-stdin", "--yes", input=SECRET, code=6)
         answer = self.set("requirepass", "--value-stdin", "--confirm", self.master.address, input=SECRET)
-        self.assertIn("every login needs it from then on", answer.out)
+        self.assertIn("will need the new password", answer.out)
         for server in (self.master, self.replica):
             server.password = SECRET
             server.command("PING")

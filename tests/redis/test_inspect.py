@@ -105,10 +105,10 @@ class Inspecting(Asking):
             burning.join()
         self.assertGreater(master["cpuPercent"], 10 + replica["cpuPercent"], (master, replica))
         self.assertAlmostEqual(master["memoryBytes"], int(MASTER.info("memory")["used_memory_rss"]), delta=4 << 20)
-        self.assertRegex(self.ask("top", *HOSTS, "--over", "50ms", **WAY).out, r"NODE +ROLE +CPU +MEMORY")
+        self.assertRegex(self.ask("top", *HOSTS, "--over", "50ms", **WAY).out, r"NODE +ROLE +CPU +RSS")
 
     def test_stats_over_nothing_is_a_wrong_word(self):
-        self.assertIn("--over 1s", self.ask("stats", *HOSTS, "--over", "0s", code=2, **WAY).err)
+        self.assertIn("--interval 1s", self.ask("stats", *HOSTS, "--over", "0s", code=2, **WAY).err)
 
     def test_stats_again_and_again(self):
         began = time.monotonic()

@@ -50,7 +50,7 @@ class MakeArguments(Asking):
     def typed(self, *words: str, ours: str, code: int = 0):
         """One line on stderr says what it is without make."""
         answer = self.ask(*words, *HOSTS, code=code, **WAY)
-        self.assertIn(f"redisctl: without make this is: redisctl {ours}\n", answer.err)
+        self.assertIn(f"redisctl: the equivalent command is: redisctl {ours}\n", answer.err)
         return answer
 
     def test_a_pod(self):
@@ -71,7 +71,7 @@ class MakeArguments(Asking):
     def test_a_command_in_one_variable(self):
         self.assertEqual(self.typed("redis-cli", "CMD=SET 'a key' \"it's\"", ours="exec " + " ".join(HOSTS) + " -- SET 'a key' 'it'\\''s'").out, "OK\n")
         self.assertEqual(MASTER.command("GET", "a key"), b"it's")
-        self.assertIn("a quote in CMD has no end", self.ask("redis-cli", "CMD=GET 'a key", *HOSTS, code=2, **WAY).err)
+        self.assertIn("CMD has an unterminated quote", self.ask("redis-cli", "CMD=GET 'a key", *HOSTS, code=2, **WAY).err)
 
     def test_a_file(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -85,7 +85,7 @@ class MakeArguments(Asking):
             self.assertIsNone(MASTER.command("GET", "kept"))
             # It listed what there is, and said how to go on.
             listed = self.ask("redis-disaster-recovery", f"BACKUP_DIR={folder}")
-            self.assertEqual(listed.err, f"redisctl: without make this is: redisctl backup list --dir {folder}; then redisctl restore all ID --dir {folder}\n")
+            self.assertEqual(listed.err, f"redisctl: the equivalent command is: redisctl backup list --dir {folder}; then redisctl restore all ID --dir {folder}\n")
             self.assertEqual(len(listed.out.splitlines()), 2)
 
     def test_flushdb_means_the_first_database(self):

@@ -63,7 +63,7 @@ class Monitor(Asking):
         self.assertEqual({(line["node"], line["database"]) for line in lines}, {(self.replica.address, 0)})
         self.assertNotIn("hunter2", answer.out)
         self.assertIn(f"MONITOR can halve the throughput of {self.replica.address}, for 1 s or 1000 commands", answer.err)
-        self.assertRegex(answer.err, r"ended after \d+ commands: --duration of 1 s is over\n$")
+        self.assertRegex(answer.err, r"ended after \d+ commands: --duration 1 s has passed\n$")
 
     def test_lines_for_people(self):
         def do():
@@ -80,7 +80,7 @@ class Monitor(Asking):
         # The server tells of a SELECT when it has been carried out.
         self.assertEqual([(match[1], match[2]) for match in shown][1:], [(self.master.address, "3")] * 3)
         self.assertRegex(shown[0][3], r"^127\.0\.0\.1:\d+$")
-        self.assertTrue(answer.err.endswith("ended after 4 commands: --max is reached\n"), answer)
+        self.assertTrue(answer.err.endswith("ended after 4 commands: --limit was reached\n"), answer)
         self.assertLess(answer.seconds, 8)
 
     def test_a_script_has_no_address_and_its_text_is_not_shown(self):
@@ -134,7 +134,7 @@ class Monitor(Asking):
         with Server() as quiet:
             answer = self.ask("monitor", "--host", quiet.address, "--master", "--duration", "4s", "--json")
             self.assertEqual(answer.out, "")
-            self.assertIn("ended after 0 commands: --duration of 4 s is over", answer.err)
+            self.assertIn("ended after 0 commands: --duration 4 s has passed", answer.err)
             self.assertIn("cmdstat_ping", quiet.info("commandstats"))
 
     def test_a_node_that_is_lost_is_said_and_the_others_go_on(self):
@@ -156,7 +156,7 @@ class Monitor(Asking):
         with Server() as only:
             answer = self.monitor("--host", only.address, "--master", "--duration", "25s", on=[only], do=only.freeze, code=4)
             self.assertIn("stopped responding to PING", answer.err)
-            self.assertIn("ended after 0 commands: no node is left", answer.err)
+            self.assertIn("ended after 0 commands: all connections were closed", answer.err)
             self.assertLess(answer.seconds, 15)
 
     def test_a_dead_node_holds_up_nobody(self):
@@ -166,7 +166,7 @@ class Monitor(Asking):
         self.assertEqual(len(self.of_key(answer, "a")), 1)
         self.assertRegex(answer.err, f"error: .*{dead}")
         alone = self.ask("monitor", "--host", dead, dead, code=4)
-        self.assertIn("no node is left", alone.err)
+        self.assertIn("all connections were closed", alone.err)
 
     def test_no_permission(self):
         with Server(f"user watcher on >{PASSWORD} ~* +@all -monitor") as server:
@@ -231,7 +231,7 @@ class Monitor(Asking):
 
     def test_usage(self):
         self.assertIn("cannot be used together", self.ask("monitor", *self.hosts, "--master", self.replica.address, code=2).err)
-        self.assertIn("--max: '0' is not a number of at least 1", self.ask("monitor", *self.hosts, "--max", "0", code=2).err)
+        self.assertIn("--limit: '0' is not a number of at least 1", self.ask("monitor", *self.hosts, "--max", "0", code=2).err)
         self.assertIn("'5'", self.ask("monitor", *self.hosts, "--duration", "5", code=2).err)
         self.assertIn("no node called redis-9", self.ask("monitor", *self.hosts, "redis-9", code=3).err)
 

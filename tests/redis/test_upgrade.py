@@ -49,7 +49,7 @@ class Upgrade(Asking):
         self.assertEqual((item["master"], gates(item)["replicas"]["value"], gates(item)["findings"]["value"]), (self.master.address, "2 of 2 connected", "none"))
         self.assertEqual({node["keys"]["db0"] for node in item["nodes"]}, {100})
         answer = self.ask("upgrade", "check", *self.hosts, **self.way)
-        self.assertIn("backups were not checked; to check them: --dir FOLDER", answer.err)
+        self.assertIn("backups were not checked; to check them: --dir DIR", answer.err)
 
     def test_a_backup_is_looked_for(self):
         self.assertEqual(set(self.closed(CHECK, "--dir", self.folder)), {"backup"})

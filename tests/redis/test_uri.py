@@ -197,8 +197,8 @@ class Settings(Asking):
         item, found = self.item("--host", master.address, "--reads")
         self.assertEqual((item["replicas"], item["uris"], item["text"], found), ([], [], "", {("CLIENTS_NO_REPLICA", "warning")}))
         answer = self.ask("uri", "--host", master.address, "--reads", "--for", "celery", code=2, env=self.env)
-        self.assertIn("--reads cannot be used with --for celery\n", answer.err)
-        self.assertIn("redisctl uri --reads --for redis-py", answer.err)
+        self.assertIn("--reads cannot be used with --library celery\n", answer.err)
+        self.assertIn("redisctl uri --reads --library redis-py", answer.err)
 
     def test_no_master(self):
         master, replica = self.system()

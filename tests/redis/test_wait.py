@@ -38,16 +38,16 @@ class Wait(Asking):
         since = time.monotonic()
         answer = self.ask("wait", *self.host, "--for", "replicas=1", "--for", "lag<=1MiB", *ENOUGH)
         self.assertGreater(time.monotonic() - since, 0.8)
-        self.assertIn(f"redisctl: waiting: {self.master.address}: not replicas=1: 0 of 1 replicas are linked", answer.err)
+        self.assertIn(f"redisctl: waiting: {self.master.address}: not replicas=1: 0 of 1 replicas are connected", answer.err)
 
     def test_what_is_still_missing_when_the_time_is_over(self):
         since = time.monotonic()
         conditions = self.conditions("--for", "replicas=2", "--for", "healthy", "--timeout", "600ms", "--interval", "100ms", code=4)
         self.assertLess(time.monotonic() - since, 3)
-        self.assertEqual(conditions, {"replicas=2": (False, "1 of 2 replicas are linked"), "healthy": (True, None)})
+        self.assertEqual(conditions, {"replicas=2": (False, "1 of 2 replicas are connected"), "healthy": (True, None)})
         error = self.only(self.errors)
         self.assertEqual((error["code"], error["message"], error["cause"]),
-                         ("TIMEOUT", "the timeout passed before all conditions were met", f"{self.master.address}: not replicas=2: 1 of 2 replicas are linked"))
+                         ("TIMEOUT", "the timeout expired before all conditions were met", f"{self.master.address}: not replicas=2: 1 of 2 replicas are connected"))
 
     def test_another_master(self):
         conditions = self.conditions("--for", f"master={self.replica.address}", "--timeout", "300ms", code=4)
