@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
         R"({"items": [{"name": "a", "nodes": [{"lag": 1}, {"lag": null}]}, {"name": "b", "nodes": []}], "errors": {}})");
     const std::string_view text(reinterpret_cast<const char*>(data), size);
     if (const auto path = output::JsonPath::parse(text)) {
-        if (path->text(document).size() > (size + 1) * 1'000'000) std::abort();
+        if (path->text(document).value_or("").size() > (size + 1) * 1'000'000) std::abort();
     } else if (path.error().code != ErrorCode::usage) {
         std::abort();
     }
