@@ -13,10 +13,8 @@ namespace redisctl::backup {
 
 namespace {
 
-bool was_changed(const Catalog& catalog, const CatalogEntry& backup) {
-    const int64_t written_ms = catalog.files.at(storage::name_of(backup.manifest_path)).modified_ms;
+bool is_damaged(const Catalog& catalog, const CatalogEntry& backup) {
     return std::ranges::any_of(backup.manifest.files(), [&](const Part& part) {
-        if (catalog.files.at(part.file).modified_ms <= written_ms) return false;
         Sha256 sha256;
         const Result<void> read = catalog.store->read(storage::join(catalog.directory, part.file), [&](auto bytes) {
             sha256.add(bytes);
@@ -28,7 +26,7 @@ bool was_changed(const Catalog& catalog, const CatalogEntry& backup) {
 
 bool is_usable(const Catalog& catalog, const CatalogEntry& backup) {
     const bool ended_early = backup.manifest.aof && backup.manifest.aof->ended == "broken";
-    return backup.state == "ok" && !ended_early && !was_changed(catalog, backup);
+    return backup.state == "ok" && !ended_early && !is_damaged(catalog, backup);
 }
 
 // Compares what is known before a backup is made, so that a dry run decides in the same way.
@@ -62,17 +60,24 @@ Pruning plan_pruning(const Catalog& catalog, const Manifest& newest, const Reten
     Pruning pruning;
     if (!retention.deletes()) return pruning;
     std::vector<const Manifest*> kept{&newest};
+    std::vector<const CatalogEntry*> young;  // kept for their age, so they are read only if they must replace another
     int64_t namesakes = 0;
     for (auto old = catalog.backups.rbegin(); old != catalog.backups.rend(); ++old) {
         const Manifest& manifest = old->manifest;
         if (manifest.id == newest.id || manifest.safety || manifest.full_name() != newest.full_name() ||
             manifest.context != newest.context || manifest.contents() != newest.contents())
             continue;
+        const auto is_too_small = [&](const Manifest* one) { return is_much_smaller(*one, manifest); };
+        const auto replaces = [&](const CatalogEntry* one) {
+            return !is_too_small(&one->manifest) && is_usable(catalog, *one);
+        };
         if (compare_origin(manifest, newest) != Origin::same) {
             namesakes++;
-        } else if (kept.size() < retention.count || is_young(manifest, newest, retention.age)) {
+        } else if (kept.size() < retention.count) {
             if (is_usable(catalog, *old)) kept.push_back(&manifest);
-        } else if (std::ranges::all_of(kept, [&](const Manifest* one) { return is_much_smaller(*one, manifest); }) &&
+        } else if (is_young(manifest, newest, retention.age)) {
+            young.push_back(&*old);
+        } else if (std::ranges::all_of(kept, is_too_small) && std::ranges::none_of(young, replaces) &&
                    is_usable(catalog, *old)) {
             kept.push_back(&manifest);
             pruning.findings.push_back(shrunk_finding(newest, *old));

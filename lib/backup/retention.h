@@ -25,7 +25,7 @@ struct Pruning {
 };
 
 // Considers only backups of the same instance with the same contents, and no safety backups. `newest` always stays,
-// whatever the clocks say, and may be in the catalog or not. Reads a file only if it was modified after its manifest.
+// whatever the clocks say, and may be in the catalog or not. Hashes each backup that it counts.
 Pruning plan_pruning(const Catalog& catalog, const Manifest& newest, const Retention& retention);
 
 }  // namespace redisctl::backup

@@ -154,8 +154,7 @@ class LocalStorage final : public Storage {
             struct stat about {};
             if (::stat(each->path().c_str(), &about) != 0 || !(S_ISREG(about.st_mode) || S_ISDIR(about.st_mode)))
                 continue;
-            entries.push_back({each->path().filename(), S_ISDIR(about.st_mode), static_cast<uint64_t>(about.st_size),
-                               about.st_mtim.tv_sec * 1000 + about.st_mtim.tv_nsec / 1'000'000});
+            entries.push_back({each->path().filename(), S_ISDIR(about.st_mode), static_cast<uint64_t>(about.st_size)});
         }
         if (!error) return entries;
         return fail(error == std::errc::no_such_file_or_directory ? ErrorCode::not_found : ErrorCode::io,

@@ -139,10 +139,7 @@ class S3Storage final : public Storage {
             TRY_ASSIGN(const pugi::xml_document xml, client_->ask(request, "ListBucketResult"));
             const pugi::xml_node page = xml.child("ListBucketResult");
             for (const pugi::xml_node object : page.children("Contents"))
-                add(object.child_value("Key"), {{},
-                                                false,
-                                                object.child("Size").text().as_ullong(),
-                                                parse_rfc3339(object.child_value("LastModified")).value_or(0) * 1000});
+                add(object.child_value("Key"), {{}, false, object.child("Size").text().as_ullong()});
             for (const pugi::xml_node group : page.children("CommonPrefixes"))
                 add(group.child_value("Prefix"), {{}, true});
             if (!page.child("IsTruncated").text().as_bool()) return entries;

@@ -36,7 +36,6 @@ struct Entry {
     std::string name;
     bool is_directory = false;
     uint64_t bytes = 0;
-    int64_t modified_ms = 0;  // since the epoch, by the storage's clock
 };
 
 // Errors of all methods: not_found; io; interrupted; for S3 also unreachable, timeout and forbidden.

@@ -150,8 +150,16 @@ class Retention(Stored):
         os.truncate(cut["path"], 10)
         os.unlink(gone["path"])
         Path(changed["path"]).write_bytes(Path(changed["path"]).read_bytes().replace(b"plain", b"PLAIN"))
+        os.utime(changed["path"], (0, 0))  # as after bit rot
         self.edit(unrestorable, notRestorable="it has only a part of the data")
         self.assertEqual(self.pruned("--retain", 2), [oldest["path"]])
+        self.assertTrue(os.path.exists(good["path"]))
+
+    def test_a_damaged_time_does_not_make_a_backup_the_newest(self):
+        damaged, good = self.back_up(), self.back_up()
+        self.edit(damaged, time="x")
+        self.ask("backup", "verify", "--dir", self.folder, code=1)
+        self.ask("backup", "rdb", *self.host, "--dir", self.folder, "--retain", 2)
         self.assertTrue(os.path.exists(good["path"]))
 
     def test_by_age(self):
