@@ -144,7 +144,8 @@ std::string render_redisctl(const Hint& hint, const Globals& globals, std::strin
     const Command* command = find_command(all_commands(), hint.command());
     std::vector<TargetFlag> flags;
     if (const auto dir = std::ranges::find(globals.own_typed, "--dir");
-        command != nullptr && globals.own_typed.end() - dir > 1 && option_named(options_of(*command), "--dir"))
+        command != nullptr && globals.own_typed.end() - dir > 1 && option_named(options_of(*command), "--dir") &&
+        std::ranges::count(hint.arguments(), "--stdout") == 0)
         flags.push_back({"--dir", dir[1]});
     if (command != nullptr && command->uses == Uses::target)
         std::ranges::move(target_flags(globals), std::back_inserter(flags));

@@ -164,7 +164,7 @@ class RestoreAof {
         if (left_out_from_)
             return fmt::format("{} up to {}; the writes from {} on are left out", text, rfc3339(*until_),
                                rfc3339(*left_out_from_));
-        if (until_) text += ", completely, because it has no write after --until";
+        if (until_) text += ", completely: it ends before --until, and any later writes are missing";
         if (set.manifest && set.manifest->aof)
             text += fmt::format(", with the writes after its base file, up to {}", printable(set.manifest->aof->time));
         return text;

@@ -59,7 +59,7 @@ class Survey final : public redis::RdbVisitor {
 
 Error not_whole(const std::string& path, std::string cause, const std::string& way_out = {}) {
     return {ErrorCode::refused, fmt::format("{} cannot be restored", printable(path)), std::move(cause),
-            way_out.empty() ? Hint("backup verify", path) : way_out, "NOT_WHOLE"};
+            way_out.empty() && path != storage::standard_stream ? Hint("backup verify", path) : way_out, "NOT_WHOLE"};
 }
 
 // Completes `facts`, which end at the first unknown type.

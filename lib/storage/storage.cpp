@@ -22,8 +22,7 @@ Result<std::string> Storage::read_text(const std::string& path, size_t most_byte
 Result<std::shared_ptr<Storage>> storage_for(const std::string& path, const Environment& environment, net::Loop* loop) {
     if (path.starts_with(s3_scheme)) return s3_storage(path, environment, loop);
     if (is_url(path))
-        return fail(ErrorCode::usage,
-                    fmt::format("{}:// is not a supported storage", printable(path.substr(0, path.find(':')))),
+        return fail(ErrorCode::usage, fmt::format("{} is not a supported storage URL", printable(path)),
                     "backups are kept in a local directory or in s3://BUCKET/PREFIX",
                     "for another storage, pipe the backup into its client: " + Hint("backup rdb", "--stdout"));
     std::error_code unknown;
@@ -34,7 +33,7 @@ Result<std::shared_ptr<Storage>> storage_for(const std::string& path, const Envi
 }
 
 bool is_url(std::string_view path) {
-    const size_t separator = path.find("://");
+    const size_t separator = path.find(":/");  // normalizing a path turns :// into :/
     return separator != std::string_view::npos && path.find('/') > separator;
 }
 

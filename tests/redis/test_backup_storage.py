@@ -88,7 +88,8 @@ class Streams(Stored):
             self.assertEqual(process.wait(30), 74)
 
     def test_what_is_refused(self):
-        for flags in (["--dir", "gs://bucket/x"], ["--dir", "-"], ["--dir=~/x"], ["--dir", "s3://"], ["--dir", "s3://bucket/a/../b"], ["--stdout", "--json"],
+        for flags in (["--dir", "gs://bucket/x"], ["--dir", "s3:/bucket/x"], ["--dir", "-"],
+                      ["--dir=~/x"], ["--dir", "s3://"], ["--dir", "s3://bucket/a/../b"], ["--stdout", "--json"],
                       ["--stdout", "--retain", 1], ["--encrypt"], self.passphrase, ["--retain-for", "0s"]):
             with self.subTest(flags):
                 self.piped("backup", "rdb", *self.host, *flags, code=2)
