@@ -35,7 +35,7 @@ class BackupParts {
             TRY(require_kubernetes(context_, "backup k8s", Hint("backup k8s", "-n", "NAMESPACE"),
                                    ErrorCode::not_found));
         TRY_ASSIGN(settings_, save_settings(context_, options_));
-        TRY_ASSIGN(const Look seen, look_at_one(context_, "this command works on one at a time"));
+        TRY_ASSIGN(const Look seen, look_at_one(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         const fleet::Instance& instance = seen.found.inventory.instances.front();
         TRY_ASSIGN(backup::BackupWriter backup, begin_backup(context_, instance, settings_));

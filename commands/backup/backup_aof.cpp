@@ -26,7 +26,7 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
     std::optional<Millis> duration;
     TRY(read_duration(options.lasting, duration));
     TRY_ASSIGN(const SaveSettings settings, save_settings(context, options.save));
-    TRY_ASSIGN(const Look seen, look_at_one(context, "backup aof works on one at a time"));
+    TRY_ASSIGN(const Look seen, look_at_one(context));
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context.globals().nodes));
     const fleet::Instance& instance = seen.found.inventory.instances.front();
     const topology::Picture& picture = seen.pictures.front();

@@ -53,7 +53,7 @@ class BackupRdb {
             return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary",
                         "redirect it to a file or a pipe");
         TRY_ASSIGN(settings_, save_settings(context_, flags));
-        TRY_ASSIGN(const Look seen, look_at_one(context_, "--stdout works on one at a time"));
+        TRY_ASSIGN(const Look seen, look_at_one(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
         TRY_ASSIGN(const BackupSource source, source_of(seen, 0, wanted));
         note_of_source(context_, seen.found.inventory.instances.front(), source);

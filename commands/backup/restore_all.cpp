@@ -71,7 +71,7 @@ class RestoreAll {
 
     // Where there is none its objects come first, and those are for the user to apply.
     Result<void> find_instance() {
-        const Result<Look> seen = look_at_one(context_, "restore all works on one at a time");
+        const Result<Look> seen = look_at_one(context_);
         if (!seen) {
             Error error = seen.error();
             const std::vector<std::string> lines = lines_to_apply(named_.front());

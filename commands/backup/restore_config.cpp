@@ -75,7 +75,7 @@ class RestoreConfig {
         console.flags = options_.flags;
         console.shows_plan = !options_.shown;
         changes::Change change(context_, "restore config", console);
-        TRY_ASSIGN(seen_, look_at_one(context_, "restore config works on one at a time"));
+        TRY_ASSIGN(seen_, look_at_one(context_));
         TRY(read_backup());
         TRY(compare());
         if (of_sentinels_) notes_.push_back(sentinels_not_restored());

@@ -35,7 +35,7 @@ class ConfigSet {
         DocumentConsole console(
             context_, [this] { return plan_text(); }, "Set it?");
         changes::Change change(context_, "config set", console);
-        TRY_ASSIGN(seen_, look_at_one(context_, "config set works on one at a time"));
+        TRY_ASSIGN(seen_, look_at_one(context_));
         TRY(find_nodes());
         TRY_ASSIGN(notes_, lasting_of(context_, seen_, {{parameter_, value_}}, options_.rewrite));
         if (parameter_ == "requirepass")

@@ -58,7 +58,7 @@ Result<std::string> find_master(const topology::Picture& state) {
 
 Result<Scope> replica_scope(Context& context) {
     Scope scope;
-    TRY_ASSIGN(scope.look, look_at_one(context, "data diff works on one at a time"));
+    TRY_ASSIGN(scope.look, look_at_one(context));
     const topology::Picture& state = scope.look.pictures.front();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(scope.look.found, {}, context.globals().nodes));
     TRY_ASSIGN(scope.source, find_master(state));

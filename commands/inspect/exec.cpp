@@ -57,7 +57,7 @@ Result<void> check_words(const ExecOptions& options) {
                               fmt::format("{}, {}, or {}", Hint("failover"), Hint("resync-replica", "NODE"), Hint("heal")),
                               "CHANGES_ROLES"});
         case Danger::session:
-            return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}", name),
+            return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}{}", name, printable(subcommand)),
                               "it streams forever or changes only the connection's state; use the prompt for it",
                               lower(name) == "select"    ? Hint("exec", "--db", "N", "--", "COMMAND").text()
                               : lower(name) == "monitor" ? Hint("monitor").text()
@@ -81,10 +81,7 @@ Result<std::vector<Target>> targets_of(const Look& seen, const ExecOptions& opti
         const fleet::Instance& instance = seen.found.inventory.instances[i];
         const bool by_role = globals.nodes.empty() && !options.all;
         if (by_role && !options.replicas && picture.master.empty())
-            return fail(Error{
-                ErrorCode::refused, fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-                "without --node, --replicas or --all-nodes, the command goes to the master",
-                fmt::format("{}, or {} …", Hint("master-info"), Hint("exec", "--node", "NODE", "--")), "NO_MASTER"});
+            return fail(unknown_master(picture, Hint::again("--node", "NODE")));
         for (const topology::NodePicture& node : picture.nodes) {
             const auto found = std::ranges::find(instance.nodes, node.name, &fleet::Node::name);
             if (found == instance.nodes.end()) continue;

@@ -28,14 +28,11 @@ ForwardTarget forward_target_in(const Look& seen, const std::vector<std::string>
 Result<ForwardTarget> first_forward_target(Context& context) {
     const std::vector<std::string>& named = context.globals().nodes;
     if (named.size() > 1) return fail(ErrorCode::usage, "more than one --node given", "a connection leads to one node");
-    TRY_ASSIGN(const Look seen, look_at_one(context, "this command works on one at a time"));
+    TRY_ASSIGN(const Look seen, look_at_one(context));
     TRY(NodeNames::among(seen.found, {}, named));
     ForwardTarget target = forward_target_in(seen, named);
     if (target.node) return target;
-    return fail(Error{ErrorCode::refused,
-                      fmt::format("cannot tell which node of {} is the master", seen.pictures.front().full_name()),
-                      "without --node, connections go to the master",
-                      Hint("master-info") + ", or " + Hint::again("--node", "NODE"), "NO_MASTER"});
+    return fail(unknown_master(seen.pictures.front(), Hint::again("--node", "NODE")));
 }
 
 std::optional<ForwardTarget> poll_forward_target(Context& context, Millis interval) {

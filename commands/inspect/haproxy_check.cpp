@@ -90,7 +90,7 @@ Result<ExitCode> run(Context& context, const HaproxyCheckOptions& options) {
     Look seen;
     std::optional<clients::Upstream> upstream;
     if (!options.offline) {
-        TRY_ASSIGN(seen, look_at_one(context, "haproxy check works on one at a time"));
+        TRY_ASSIGN(seen, look_at_one(context));
         upstream = upstream_of(context, seen, 0);
         add_server_rules(context, seen.found.inventory.instances.front(), backends, *upstream);
     }

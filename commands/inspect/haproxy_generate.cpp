@@ -96,7 +96,7 @@ Json item_of(const clients::Upstream& upstream, const clients::HaproxyWish& wish
 
 Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
     TRY_ASSIGN(const clients::HaproxyWish wish, wish_of(options));
-    TRY_ASSIGN(const Look seen, look_at_one(context, "haproxy generate works on one at a time"));
+    TRY_ASSIGN(const Look seen, look_at_one(context));
     const topology::Picture& picture = seen.pictures.front();
     const clients::Upstream upstream = upstream_of(context, seen, 0);
     if (upstream.nodes.empty())

@@ -40,8 +40,10 @@ Result<void> choose(const Look& seen, size_t instance, const NodeNames& wanted, 
         if (!wanted.has(node.name) || !node.view) continue;
         if (best == nullptr || rank(node) > rank(*best)) best = &node;
     }
+    for (const topology::NodePicture& node : picture.nodes)
+        if (best == nullptr && wanted.has(node.name) && node.error) return fail(*node.error);
     if (best == nullptr)
-        return fail(ErrorCode::unreachable, fmt::format("no node of {} answered", picture.full_name()), {},
+        return fail(ErrorCode::unreachable, fmt::format("no node of {} responded", picture.full_name()), {},
                     Hint("status"));
     const auto found = std::ranges::find(nodes, best->name, &fleet::Node::name);
     if (found == nodes.end()) return fail(ErrorCode::internal, fmt::format("{} is not in the inventory", best->name));

@@ -74,10 +74,7 @@ Result<const topology::NodePicture*> freshest_of(const topology::Picture& pictur
 Result<std::vector<const fleet::Node*>> monitor_targets(const Look& seen, const NodeNames& wanted, bool named,
                                                         bool master) {
     const topology::Picture& picture = seen.pictures.front();
-    if (master && picture.master.empty())
-        return fail(Error{ErrorCode::refused,
-                          fmt::format("cannot tell which node of {} is the master", picture.full_name()), "",
-                          Hint("master-info") + ", or " + Hint("monitor", "NODE"), "NO_MASTER"});
+    if (master && picture.master.empty()) return fail(unknown_master(picture, Hint("monitor", "NODE")));
     std::string chosen = picture.master;
     if (!named && !master) {
         TRY_ASSIGN(const topology::NodePicture* replica, freshest_of(picture));
@@ -106,7 +103,7 @@ class Monitor {
         TRY_ASSIGN(left_, number_flag("--limit", options_.most, 1, default_most));
         TRY(read_duration(options_.duration, duration_));
         context_.begin_operation("monitor");
-        TRY_ASSIGN(const Look seen, look_at_one(context_, "monitor works on one at a time"));
+        TRY_ASSIGN(const Look seen, look_at_one(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, options_.nodes, context_.globals().nodes));
         TRY_ASSIGN(const auto targets, monitor_targets(seen, wanted, named, options_.master));
         instance_ = seen.pictures.front().full_name();

@@ -95,13 +95,9 @@ class Shell {
             TRY(NodeNames::among(found_, named));
             return take(named.front());
         }
-        TRY_ASSIGN(Look seen, look_at_one(context_, "shell works on one at a time"));
+        TRY_ASSIGN(Look seen, look_at_one(context_));
         const topology::Picture& picture = seen.pictures.front();
-        if (picture.master.empty())
-            return fail(Error{ErrorCode::refused,
-                              fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-                              "without NODE, the shell opens in the master's pod",
-                              Hint("master-info") + ", or " + Hint("shell", "NODE"), "NO_MASTER"});
+        if (picture.master.empty()) return fail(unknown_master(picture, Hint("shell", "NODE")));
         found_ = std::move(seen.found);
         return take(picture.master);
     }

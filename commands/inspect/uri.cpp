@@ -75,8 +75,7 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     if (database) wish.database = static_cast<int>(*database);
     TRY(read_haproxy_flags(options, wish));
-    TRY_ASSIGN(const Look seen, wish.haproxy ? look_at_one(context, "--haproxy works on one at a time")
-                                             : look(context, LookFor::routes));
+    TRY_ASSIGN(const Look seen, wish.haproxy ? look_at_one(context) : look(context, LookFor::routes));
     output::Document document("ClientSettings", context.kube_context());
     std::string all;
     const bool several = seen.pictures.size() > 1;

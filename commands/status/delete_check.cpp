@@ -99,8 +99,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     const std::string dir = options.dir.empty() ? "." : options.dir;
     TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(context, dir));
     context.begin_operation("delete-check");
-    TRY_ASSIGN(const Look seen,
-               what == "instance" ? look_at_one(context, "delete-check works on one at a time") : look(context));
+    TRY_ASSIGN(const Look seen, what == "instance" ? look_at_one(context) : look(context));
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     if (instances.empty()) return fail(ErrorCode::not_found, "no Redis was found", {}, Hint("status", "-A"));
     const std::string& ns = instances.front().ns;

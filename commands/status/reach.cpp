@@ -91,7 +91,7 @@ Result<ExitCode> run(Context& context, const ReachOptions& options) {
     Millis wait = reach_wait;
     TRY(read_duration(options.wait, wait));
     context.begin_operation("reach");
-    TRY_ASSIGN(const Look seen, look_at_one(context, "reach works on one at a time"));
+    TRY_ASSIGN(const Look seen, look_at_one(context));
     const topology::Picture& picture = seen.pictures.front();
     TRY_ASSIGN(const ReachWish wish, wish_of(context, seen, options));
     TRY_ASSIGN(const std::vector<std::string> said, ask_from(context, wish, Deadline::after(wait)));

@@ -179,7 +179,7 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
                                    const std::string& snapshot_class) {
     SnapshotPlan plan;
     plan.id = backup::new_id();
-    TRY_ASSIGN(plan.seen, look_at_one(context, "snapshot create works on one at a time"));
+    TRY_ASSIGN(plan.seen, look_at_one(context));
     if (!context.in_kubernetes())
         return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes", "the target is plain hosts",
                           Hint("backup rdb"), "NO_POD"});

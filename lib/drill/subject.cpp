@@ -49,7 +49,7 @@ Result<Subject> find_subject(Context& context, const std::optional<Options>& opt
 }
 
 Result<Look> look_at_subject(Context& context) {
-    return look_at_one(context, "a drill needs exactly one");
+    return look_at_one(context);
 }
 
 const fleet::Node* master_of(const Look& seen) {

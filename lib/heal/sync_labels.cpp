@@ -115,7 +115,7 @@ Result<Ended> sync_labels(Context& context, const std::vector<std::string>& over
                     "labels exist only in Kubernetes, which --host and --sentinel do not use",
                     Hint("label sync", "-n", "NAMESPACE"));
     Change change(context, "label sync", observer);
-    TRY_ASSIGN(const Look seen, look_at_one(context, "label sync works on one at a time"));
+    TRY_ASSIGN(const Look seen, look_at_one(context));
     const Picture& picture = seen.pictures.front();
     const fleet::Instance& instance = seen.found.inventory.instances.front();
     // The correct value of a label depends on whether a Service selects by it.

@@ -35,7 +35,7 @@ std::vector<const fleet::Node*> those_that_answer(const failover::Facts& facts) 
 }  // namespace
 
 Result<OneInstance> one_instance(Context& context) {
-    TRY_ASSIGN(Look seen, look_at_one(context, "a change needs exactly one"));
+    TRY_ASSIGN(Look seen, look_at_one(context));
     OneInstance one;
     one.facts.instance = std::move(seen.found.inventory.instances.front());
     one.facts.picture = std::move(seen.pictures.front());

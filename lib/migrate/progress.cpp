@@ -141,7 +141,7 @@ std::string Progress::sentence() const {
 
 Result<ProgressLook> look_at_progress(Context& context, const fleet::OtherSystem& target) {
     TRY_ASSIGN(const Places places, places_of(context, target));
-    TRY_ASSIGN(Look seen, look_at_one(context, "a migration needs exactly one"));
+    TRY_ASSIGN(Look seen, look_at_one(context));
     const failover::Facts facts = facts_of(seen);
     Progress progress;
     TRY_ASSIGN(progress.sides, sides_of(facts, places));

@@ -130,7 +130,7 @@ Result<FlushPlan> plan_flush(Context& context, std::optional<int64_t> database, 
     plan.database = database;
     plan.command = {database ? "FLUSHDB" : "FLUSHALL"};
     if (in_background) plan.command.emplace_back("ASYNC");
-    TRY_ASSIGN(plan.seen, look_at_one(context, "flush works on one at a time"));
+    TRY_ASSIGN(plan.seen, look_at_one(context));
     TRY(find_nodes(plan));
     for (const std::string& node : context.globals().nodes)
         if (node != plan.picture().master)

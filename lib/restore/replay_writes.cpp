@@ -83,7 +83,7 @@ Result<changes::Ended> replay_saved_writes(Context& context, const std::string& 
                                            changes::ChangeObserver& observer) {
     TRY_ASSIGN(const SavedWrites saved, read_saved_writes(path));
     changes::Change change(context, "restore aof --replay", observer);
-    TRY_ASSIGN(const Look seen, look_at_one(context, "a change needs exactly one"));
+    TRY_ASSIGN(const Look seen, look_at_one(context));
     const topology::Picture& picture = seen.pictures.front();
     const fleet::Instance& instance = seen.found.inventory.instances.front();
     change.examined(instance, picture);

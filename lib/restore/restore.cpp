@@ -25,7 +25,7 @@ Restore::Restore(Context& context, const RestoreOptions& options, changes::Chang
       replica_timeout_(parse_duration(options.wait).value_or(Millis(60'000))) {}
 
 Result<changes::Ended> Restore::run(const FetchBackup& fetch) {
-    TRY_ASSIGN(const Look seen, look_at_one(context_, "a change needs exactly one"));
+    TRY_ASSIGN(const Look seen, look_at_one(context_));
     Result<void> ready = find_master(seen).and_then(fetch).and_then(std::bind_front(&Restore::load, this));
     if (ready && options_.resume) ready = find_stopped_one();
     if (!ready && ready.error().code == ErrorCode::refused) return change_.refuse(ready.error());

@@ -51,7 +51,7 @@ class SnapshotRestore {
     // All that can be known is asked before anything is made.
     Result<changes::Ended> run() {
         TRY(check_restore_options(restore_options_));
-        TRY_ASSIGN(seen_, look_at_one(context_, "snapshot restore works on one at a time"));
+        TRY_ASSIGN(seen_, look_at_one(context_));
         if (!context_.in_kubernetes())
             return fail({ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes", "the target is plain hosts",
                          Hint("restore rdb"), "NO_POD"});

@@ -11,6 +11,8 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 namespace redisctl {
 
 topology::Picture picture_of(const Context& context, const fleet::Instance& instance, const Views& views) {
@@ -45,7 +47,7 @@ Result<void> add_members(Context& context, fleet::Found& found) {
                 "give the address of a Redis server: --host HOST:PORT");
 }
 
-Result<Look> look_at_one(Context& context, std::string_view why) {
+Result<Look> look_at_one(Context& context) {
     TRY_ASSIGN(Look seen, look(context));
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     if (instances.size() == 1) return seen;
@@ -58,11 +60,18 @@ Result<Look> look_at_one(Context& context, std::string_view why) {
     TRY_ASSIGN(const std::optional<size_t> chosen, choose_at_terminal(context.messages(), names));
     if (chosen) {
         context.choose(instances[*chosen].ns, instances[*chosen].name);
-        return look_at_one(context, why);
+        return look_at_one(context);
     }
-    return fail(ErrorCode::not_found, fmt::format("found {} instances, but {}", instances.size(), why),
+    return fail(ErrorCode::not_found, fmt::format("found {} instances, but this command needs one", instances.size()),
                 fmt::format("there are: {}", fmt::join(names, ", ")),
                 Hint::again("--instance", instances.front().name));
+}
+
+Error unknown_master(const topology::Picture& picture, const Hint& with_node) {
+    const auto failed = [](const topology::NodePicture& node) { return !node.view && node.error; };
+    if (!picture.nodes.empty() && std::ranges::all_of(picture.nodes, failed)) return *picture.nodes.front().error;
+    return {ErrorCode::refused, fmt::format("cannot tell which node of {} is the master", picture.full_name()),
+            "no node was named, so the master is needed", Hint("master-info") + ", or " + with_node, "NO_MASTER"};
 }
 
 }  // namespace redisctl

@@ -2,6 +2,7 @@
 // round trip.
 #pragma once
 
+#include "base/hint.h"
 #include "base/result.h"
 #include "fleet/finder.h"
 #include "session/context.h"
@@ -32,8 +33,10 @@ Result<Look> look(Context& context, LookFor what = LookFor::state);
 // all. Errors: why there is not one node; not_found also as look() has it. What was found before stands.
 Result<void> add_members(Context& context, fleet::Found& found);
 
-// A look at exactly one instance. Errors: also not_found, with the names, when there are several. `why`: "a change is
-// about one".
-Result<Look> look_at_one(Context& context, std::string_view why);
+// A look at exactly one instance. Errors: also not_found, with the names, when there are several.
+Result<Look> look_at_one(Context& context);
+
+// Why there is no master to use: the error of the first node if none responds, else a refusal with this hint.
+Error unknown_master(const topology::Picture& picture, const Hint& with_node);
 
 }  // namespace redisctl

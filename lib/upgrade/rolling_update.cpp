@@ -140,7 +140,7 @@ class Roll {
     }
 
     Result<void> look_again() {
-        TRY_ASSIGN(job_.seen, look_at_one(context_, "a change needs exactly one"));
+        TRY_ASSIGN(job_.seen, look_at_one(context_));
         return read_again(client(), job_.sets);
     }
 

@@ -168,7 +168,7 @@ class Scale {
     Result<void> wait_until(changes::TaskRun& run, const std::string& what, Millis timeout,
                             const std::function<std::string(const Look&)>& missing) {
         return run.wait_until(what, timeout, [&] {
-            const Result<Look> seen = look_at_one(context_, "a change needs exactly one");
+            const Result<Look> seen = look_at_one(context_);
             return seen ? missing(*seen) : seen.error().message;
         });
     }

@@ -27,6 +27,11 @@ class Replies(Asking):
             self.assertIn(expected, self.ask("exec", *self.target, "--", *command.split()).out)
             self.assertIn(expected, json.dumps(self.ask("exec", *self.target, "--json", "--", *command.split()).document))
 
+    def test_a_refused_login_is_reported_as_such(self):
+        locked = self.enterContext(Server("requirepass other"))
+        for words in (["keys"], ["bigkeys"], ["monitor", "--master"], ["exec", "--", "PING"]):
+            self.assertIn("password", self.ask(words[0], "--host", locked.address, *words[1:], code=5).err)
+
     def test_binary_keys_can_be_recovered(self):
         for key in BINARY:
             self.server.command("SET", key, key)

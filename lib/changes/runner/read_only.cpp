@@ -9,9 +9,9 @@ Result<void> changes_allowed(const Environment& environment) {
     if (value.empty() || value == "0") return {};
     if (value == kReadOnlyFlag)
         return fail(Error{ErrorCode::refused, "read-only mode: nothing was changed", "--read-only is set",
-                          "--dry-run shows the plan; omit --read-only to make changes", "READ_ONLY"});
+                          "omit --read-only to make changes", "READ_ONLY"});
     return fail(Error{ErrorCode::refused, "read-only mode: nothing was changed", "REDISCTL_READ_ONLY is set",
-                      "--dry-run shows the plan; unset REDISCTL_READ_ONLY to make changes", "READ_ONLY"});
+                      "unset REDISCTL_READ_ONLY to make changes", "READ_ONLY"});
 }
 
 }  // namespace redisctl::changes

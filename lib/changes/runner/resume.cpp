@@ -205,7 +205,7 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
     TRY_ASSIGN(Recorded recorded, has_journal ? read_damaged_journal(path) : Recorded{});
     const bool may_be_restore = !has_journal || restores_keys(recorded.plan.command);
     if (has_journal && may_be_restore) target_instance_of(context, recorded.plan);
-    const Result<Look> seen = may_be_restore ? look_at_one(context, "abort works on one at a time") : fail(Error{});
+    const Result<Look> seen = may_be_restore ? look_at_one(context) : fail(Error{});
     const std::optional<RecordedRestore> restore = restore_on_master(context, seen, operation);
     if (!has_journal && !restore)
         return fail(ErrorCode::not_found, fmt::format("there is no operation {}", printable(operation)),
