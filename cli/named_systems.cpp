@@ -11,8 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <exception>
-
-#include <unistd.h>
+#include <filesystem>
 
 namespace redisctl::cli {
 
@@ -134,10 +133,13 @@ Result<NamedSystems> read_named_systems(const std::string& path, const Environme
         file = (directory.empty() ? variable("HOME") + "/.config" : directory) + "/redisctl/config.yaml";
     }
     // A container may run with the HOME of another user, which it cannot enter.
-    if (!is_named && ::access(file.c_str(), F_OK) != 0) return NamedSystems{file, {}, {}};
-    TRY_ASSIGN(const std::string text, kube::read_local_text(file, max_config_bytes));
+    std::error_code unknown;
+    if (!is_named && !exists(std::filesystem::symlink_status(file, unknown))) return NamedSystems{file, {}, {}};
+    const Result<std::string> text = kube::read_local_text(file, max_config_bytes);
+    if (!text) return fail(ErrorCode::usage, text.error().message, text.error().cause, text.error().hint);
     try {
-        return ConfigReader(file, variable("HOME")).read(YAML::Load(text));
+        if (YAML::LoadAll(*text).size() > 1) throw YAML::Exception(YAML::Mark::null_mark(), "it has several documents");
+        return ConfigReader(file, variable("HOME")).read(YAML::Load(*text));
     } catch (const std::exception& error) {
         return fail(ErrorCode::usage, "cannot read the configuration file", fmt::format("{}: {}", file, error.what()),
                     "check that it is valid YAML, or ignore it with --config /dev/null");

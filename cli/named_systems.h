@@ -32,7 +32,7 @@ struct NamedSystems {
 };
 
 // Reads and validates the whole file: `path` (--config), else $REDISCTL_CONFIG, else redisctl/config.yaml in
-// $XDG_CONFIG_HOME or ~/.config. Only the last may be missing. Errors: usage, with the line; io.
+// $XDG_CONFIG_HOME or ~/.config. Only the last may be missing. Errors: usage, with the line.
 Result<NamedSystems> read_named_systems(const std::string& path, const Environment& environment);
 
 // Whether the flag chooses servers or a cluster. No named system applies to a command line that has one.

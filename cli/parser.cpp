@@ -209,10 +209,8 @@ Result<void> resolve_target(std::vector<Word>& words, Invocation& invocation, co
     const bool is_named = !name.empty();
     if (!is_named && invocation.spec.uses_default_system && !has("-l") && !has("--selector")) name = named.default_name;
     const NamedSystem* system = named.find(name);
-    if (system == nullptr) {
-        invocation.unknown_name = name.empty() && first != words.end() ? first->name : name;
-        return {};
-    }
+    if (system == nullptr || !is_named) invocation.unknown_name = is_named || first == words.end() ? name : first->name;
+    if (system == nullptr) return {};
     std::erase_if(words, [](const Word& word) { return word.kind == Word::Kind::flag && word.name == "--instance"; });
     std::vector<Word> added;
     for (const Word& flag : system->flags) {

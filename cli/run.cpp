@@ -105,7 +105,7 @@ Error with_named_systems(Error error, const Invocation& invocation) {
                                      Hint::again("--instance", names.front()), error.hint);
         return error;
     }
-    error.cause = error.message + (error.cause.empty() ? "" : ": " + error.cause);
+    error.cause = has_no_target ? "" : error.message + (error.cause.empty() ? "" : ": " + error.cause);
     error.message = fmt::format("unknown system '{}'; did you mean '{}'?", invocation.unknown_name, *meant);
     error.hint = Hint("help", "systems");
     return error;
@@ -144,6 +144,10 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     if (command.group == Group::change && !globals.change.dry_run)
         if (const Result<void> allowed = changes::changes_allowed(environment); !allowed)
             return failed(allowed.error(), command, {}, output);
+    // The first argument may be a key or a parameter, or a mistyped name of another system than the default.
+    if (const auto meant = nearest(invocation.unknown_name, invocation.named.names());
+        meant && !globals.system_name.empty() && *meant != globals.system_name)
+        output.note(fmt::format("using the default system '{}'; did you mean '{}'?", globals.system_name, *meant));
     // The tools wait for nothing, so Ctrl-C may end them as it ends any program.
     if (command.uses == Uses::target) interrupt::install();
     Context context(command.name, std::move(globals), output, environment);

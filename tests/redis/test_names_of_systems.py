@@ -70,6 +70,10 @@ class Named(Asking):
         self.assertNotIn(self.other.address, self.named("status", "unknown", code=2).out)
         self.assertNotIn(self.other.address, self.named("ping", "--host", self.server.address, REDISCLI_AUTH=PASSWORD).out)
 
+    def test_a_typo_is_pointed_out_when_the_default_applies(self):
+        self.write(f"default: cache\nsystems: {{cache: {{host: {self.other.address}}}, orders: {{host: db1}}}}")
+        self.assertIn("using the default system 'cache'; did you mean 'orders'?", self.named("keys", "ordres").err)
+
     def test_a_broken_file_stops_every_command(self):
         self.write(f"systems:\n  cache: {{host: {self.other.address}}}\n  orders: {{hots: db1}}\n")
         for words in (["config", "get", "cache", "maxmemory"], ["keys", "orders"], ["status"], ["ping", "--host", self.other.address]):
@@ -91,7 +95,7 @@ class Named(Asking):
         elsewhere.write_text(f"systems: {{orders: {{host: {self.other.address}}}}}")
         self.assertIn(self.other.address, self.named("status", "orders", "--config", elsewhere).out)
         self.assertIn(self.other.address, self.named("status", "orders", REDISCTL_CONFIG=str(elsewhere)).out)
-        self.assertIn("missing.yaml", self.named("status", "orders", "--config", "missing.yaml", code=74).err)
+        self.assertIn("missing.yaml", self.named("status", "orders", "--config", "missing.yaml", code=2).err)
 
     def test_what_is_wrong_is_told_with_its_line(self):
         cases = [("systems:\n  orders:\n    hots: db1\n", "has an unknown flag 'hots'; did you mean 'host'?", "line 3"),
@@ -100,6 +104,7 @@ class Named(Asking):
                  ("systems:\n  orders: {host: {a: b}}\n", "--host of system 'orders' has no value", "line 2"),
                  ("default: x\nsystems: {orders: {host: a}}\n", "the default system 'x' is not defined", "line 1"),
                  ("systems:\n  orders: &a {<<: *a}\n", "system 'orders' has no flags", "line 2"),
+                 ("systems: {orders: {host: a}}\n---\nother: 1\n", "cannot read the configuration file", "several documents"),
                  ("instances: {}\n", "has no 'systems'", "line 1"),
                  ("systems: [\n", "cannot read the configuration file", "line 2"),
                  ("[" * 100_000, "cannot read the configuration file", "")]
