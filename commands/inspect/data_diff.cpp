@@ -228,7 +228,7 @@ void bind_data_diff(Spec& spec) {
         {"--all", "", "Compare every key; overrides --sample", &flags->all},
         {"--sample", "N", "Compare about N keys (default: 10000)", &flags->sample},
         {"--rate", "N", "Compare at most N keys per second; each KiB counts as a key (default: 250000)", &flags->rate},
-        {"--limit", "N", "List at most N different keys per node (default: 20)", &flags->limit},
+        {"--limit", "N", "List at most N keys per node (default: 20, 0 for all)", &flags->limit},
         {"--wait", "DURATION", "Timeout for a lagging replica to catch up (default: 30s)", &flags->wait}};
     const std::vector<Option> other = other_system_options(flags->other);
     spec.options.insert(spec.options.end(), other.begin(), other.end());

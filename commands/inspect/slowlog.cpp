@@ -71,7 +71,8 @@ std::string words_of(const Slow& slow) {
 
 output::Table by_time(std::vector<Slow> entries) {
     std::stable_sort(entries.begin(), entries.end(), [](const Slow& a, const Slow& b) { return a.time > b.time; });
-    output::Table table{{}, {{"TIME"}, {"NODE"}, output::numbers("TOOK"), {"CLIENT"}, {"COMMAND"}}, {}};
+    output::Table table{
+        {}, {{"TIME"}, {"NODE"}, output::numbers("TOOK"), {"CLIENT", output::Show::if_room}, {"COMMAND"}}, {}};
     for (const Slow& slow : entries)
         table.rows.push_back({rfc3339(slow.time), slow.node, took(slow.micros),
                               slow.client_name.empty() ? slow.client : slow.client_name, words_of(slow)});

@@ -163,7 +163,7 @@ class Comparer {
         }
         (is_difference(verdict) ? result.different : result.not_compared)++;
         std::vector<ListedKey>& list = is_difference(verdict) ? result.differences : result.skipped;
-        if (std::ssize(list) < options_.limit)
+        if (options_.limit == 0 || std::ssize(list) < options_.limit)
             list.push_back({database_, key, verdict, describe(source), describe(target)});
     }
 

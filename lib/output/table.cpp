@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -146,7 +147,13 @@ std::string draw_in_parts(const Fields& fields, const Terminal& terminal) {
 
 std::string draw_fitted(const Fields& fields, const Terminal& terminal) {
     const size_t limit = terminal.columns;
+    // Parts are matched by their first column. If that repeats, long words are broken instead.
+    std::set<std::string_view> labels;
+    for (const Cell& cell : fields.front().cells) labels.insert(cell.text);
+    const bool labels_repeat = labels.size() < fields.front().cells.size();
     Fields kept = fields;
+    for (Field& field : kept)
+        if (labels_repeat && !field.has_commands) field.min_width = std::min(field.min_width, min_sentence_width);
     std::vector<std::string> hidden;
     for (size_t i = kept.size(); i-- > 1 && total(kept, &Field::min_width) > limit;) {
         if (kept[i].column->show != Show::if_room) continue;
@@ -163,7 +170,8 @@ std::string draw_fitted(const Fields& fields, const Terminal& terminal) {
         fields, [&](const Field& field) { return field.has_commands && first + column_gap + field.min_width > limit; });
     if (fields.size() == 1)
         return draw(fields, std::max(limit, total(fields, &Field::min_width)), Headers::shown, terminal);
-    const bool is_list = fields.front().cells.size() == 2 || would_break_command || first + min_sentence_width > limit;
+    const bool is_list =
+        fields.front().cells.size() == 2 || labels_repeat || would_break_command || first + min_sentence_width > limit;
     return is_list ? draw_as_list(fields, terminal) : draw_in_parts(fields, terminal);
 }
 
