@@ -191,8 +191,8 @@ void bind_fault(Spec& spec) {
     if (fault != drill::Fault::switchover && fault != drill::Fault::hang) {
         spec.options.push_back({"--fault-command", "COMMAND", "Command that injects the fault on plain hosts",
                                 &flags->options.fault_command});
-        spec.options.push_back(
-            {"--undo-command", "COMMAND", "Command that ends it, even if redisctl dies", &flags->options.undo_command});
+        spec.options.push_back({"--undo-command", "COMMAND", "Command that ends the fault; runs even if redisctl dies",
+                                &flags->options.undo_command});
         spec.options.push_back({"--wait,--give-up", "DURATION",
                                 "Timeout for a new master (default: the failover time plus 60s)", &flags->give_up});
     }

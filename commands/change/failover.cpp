@@ -31,7 +31,7 @@ std::vector<Option> switch_options(SwitchFlags& flags) {
              &flags.options.engine,
              {changes::engines::failover_command, changes::engines::fenced, changes::engines::sentinel,
               changes::engines::sentinel_coordinated, changes::engines::sentinel_ahead}},
-            {"--hold", "", "With engine sentinel: pause writes, not refuse them", &flags.options.hold},
+            {"--hold", "", "Pause writes instead of refusing them (engine sentinel)", &flags.options.hold},
             override_option(flags.options.overrides),
             {"--handover-timeout", "DURATION", "Longest pause of writes (default: 3s)", &flags.handover_timeout},
             {"--settle", "DURATION", "Wait for kube-proxy this long (default: 1200ms)", &flags.settle},

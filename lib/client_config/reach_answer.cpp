@@ -25,7 +25,7 @@ Reached judge_role(std::string_view use, std::string_view said) {
              "specify one that does: --image redis:7"},
         Step{"name", "Name or service not known", "its name is not in DNS", services},
         Step{"name", "Name does not resolve", "its name is not in DNS", services},
-        Step{"name", "No address associated", "its name has no address in DNS: it has no pods", services},
+        Step{"name", "No address associated", "its DNS name has no address, because no pod is ready", services},
         Step{"name", "emporary failure in name resolution", "DNS does not respond", dns},
         Step{"name", "Try again", "DNS does not respond", dns},
         Step{"connection", "timed out",

@@ -121,7 +121,7 @@ Json memory_item() {
 
 Json persistence_item() {
     Json rdb =
-        object({{"schedule", text_or_null("save of CONFIG; empty is off, null if CONFIG is not allowed")},
+        object({{"schedule", text_or_null("the save parameter; empty if disabled, null if CONFIG is denied")},
                 {"lastSaveAgeSeconds", integer_or_null("since the last save, or since the start if there was none")},
                 {"changesSinceLastSave", integer_or_null()},
                 {"inProgress", boolean_or_null()},
