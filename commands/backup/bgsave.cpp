@@ -8,7 +8,6 @@
 #include "report/node_rows.h"
 #include "session/ask_each.h"
 #include "session/info_fields.h"
-#include "session/node_names.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

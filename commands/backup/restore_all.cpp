@@ -2,7 +2,6 @@
 #include "backup/check.h"
 #include "backup/redact_objects.h"
 #include "base/reasons.h"
-#include "base/shell_words.h"
 #include "base/text.h"
 #include "commands/backup/restore_config.h"
 #include "commands/backup/restore_flags.h"

@@ -14,7 +14,6 @@
 #include "report/console.h"
 #include "report/plan_view.h"
 #include "restore/restore.h"
-#include "session/info_fields.h"
 #include "session/look.h"
 
 #include <fmt/format.h>

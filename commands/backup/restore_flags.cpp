@@ -2,8 +2,6 @@
 
 #include "commands/flags.h"
 
-#include <utility>
-
 namespace redisctl {
 
 std::vector<Option> restore_options(RestoreOptions& options) {

@@ -7,7 +7,6 @@
 #include "kube/volume_snapshot.h"
 #include "report/node_rows.h"
 #include "session/context.h"
-#include "session/info_fields.h"
 
 #include <fmt/core.h>
 

@@ -9,7 +9,6 @@
 #include "report/console.h"
 #include "report/node_rows.h"
 #include "report/plan_view.h"
-#include "session/info_fields.h"
 #include "session/look.h"
 
 #include <fmt/format.h>

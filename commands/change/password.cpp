@@ -4,7 +4,6 @@
 #include "report/console.h"
 
 #include <memory>
-#include <utility>
 
 namespace redisctl {
 

@@ -5,7 +5,6 @@
 #include "commands/inspect/key_scan.h"
 #include "redis/reply_error.h"
 #include "report/node_rows.h"
-#include "session/info_fields.h"
 #include "session/look.h"
 
 #include <fmt/core.h>

@@ -5,7 +5,6 @@
 #include "redis/client_list.h"
 #include "report/node_rows.h"
 #include "session/info_fields.h"
-#include "session/node_names.h"
 
 #include <fmt/core.h>
 

@@ -7,14 +7,12 @@
 #include "report/node_rows.h"
 #include "session/ask_each.h"
 #include "session/info_fields.h"
-#include "session/node_names.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
 #include <memory>
-#include <numeric>
 
 namespace redisctl {
 

@@ -4,7 +4,6 @@
 #include "commands/flags.h"
 #include "report/node_rows.h"
 #include "session/info_fields.h"
-#include "session/node_names.h"
 
 #include <memory>
 

@@ -1,5 +1,4 @@
 #include "base/reasons.h"
-#include "base/shell_words.h"
 #include "commands/command.h"
 #include "commands/inspect/shell_session.h"
 #include "report/console.h"

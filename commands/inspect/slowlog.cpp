@@ -6,7 +6,6 @@
 #include "redis/sensitive.h"
 #include "report/node_rows.h"
 #include "session/ask_each.h"
-#include "session/node_names.h"
 
 #include <fmt/format.h>
 

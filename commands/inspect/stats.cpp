@@ -7,7 +7,6 @@
 #include "output/spark.h"
 #include "report/node_rows.h"
 #include "session/info_fields.h"
-#include "session/node_names.h"
 
 #include <fmt/core.h>
 

@@ -3,7 +3,6 @@
 #include "health/examine.h"
 #include "migrate/explanation.h"
 #include "report/answer.h"
-#include "report/instance_fields.h"
 #include "report/node_columns.h"
 #include "session/look.h"
 #include "topology/finding_codes.h"

@@ -5,7 +5,6 @@
 #include "base/version.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cctype>
@@ -15,8 +14,6 @@
 namespace redisctl::backup {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::string_view kind = "BackupManifest";
 

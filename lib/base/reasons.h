@@ -34,7 +34,6 @@ inline constexpr const char* patch_test = "PATCH_TEST";
 inline constexpr const char* port_in_use = "PORT_IN_USE";
 inline constexpr const char* port_refused = "PORT_REFUSED";
 inline constexpr const char* rdb_checksum = "RDB_CHECKSUM";
-inline constexpr const char* rdb_compressed = "RDB_COMPRESSED";
 inline constexpr const char* readonly = "READONLY";
 inline constexpr const char* refused_keys = "REFUSED_KEYS";
 inline constexpr const char* two_masters = "TWO_MASTERS";

@@ -15,7 +15,6 @@ namespace redisctl::drill {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using kube::flag_at;
 using kube::list_at;
 using kube::member;

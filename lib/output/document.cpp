@@ -1,12 +1,10 @@
 #include "output/document.h"
 
-#include <nlohmann/json.hpp>
+#include "base/json_values.h"
 
 namespace redisctl::output {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 Json null_if_empty(std::string_view text) {
     return text.empty() ? Json(nullptr) : Json(text);

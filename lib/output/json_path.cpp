@@ -1,10 +1,10 @@
 #include "output/json_path.h"
 
+#include "base/json_values.h"
 #include "base/text.h"
 #include "base/unicode.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cctype>
@@ -16,7 +16,6 @@ namespace redisctl::output {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using Found = std::vector<const Json*>;
 
 struct Step;

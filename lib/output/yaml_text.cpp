@@ -1,9 +1,9 @@
+#include "base/json_values.h"
 #include "base/text.h"
 #include "base/unicode.h"
 #include "output/json_text.h"
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -11,8 +11,6 @@
 namespace redisctl::output {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 bool is_letter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');

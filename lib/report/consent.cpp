@@ -1,6 +1,5 @@
 #include "report/consent.h"
 
-#include "base/shell_words.h"
 #include "base/text.h"
 #include "output/ask.h"
 

@@ -6,14 +6,12 @@
 #include "topology/system_traits.h"
 
 #include <algorithm>
-#include <optional>
 #include <string_view>
 
 namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using topology::NodePicture;
 using topology::Picture;
 using topology::SentinelPicture;

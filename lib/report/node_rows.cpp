@@ -11,8 +11,6 @@
 
 namespace redisctl {
 
-using Json = nlohmann::ordered_json;
-
 Answered fill_rows(output::Document& document, const Asked& asked, const std::vector<output::Column>& columns,
                    const FillRow& fill, const FinishItem& finish) {
     Answered answered;

@@ -15,7 +15,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using changes::Check;
 using changes::Plan;
 using changes::Step;

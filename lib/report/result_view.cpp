@@ -1,7 +1,6 @@
 #include "report/result_view.h"
 
 #include "base/json_values.h"
-#include "base/shell_words.h"
 #include "base/text.h"
 #include "output/json_text.h"
 
@@ -12,8 +11,6 @@ namespace redisctl {
 namespace {
 
 using changes::Outcome;
-using Json = nlohmann::ordered_json;
-
 std::string sentence_of(const changes::OperationResult& result) {
     // A change that proves itself otherwise has moved no master.
     const std::string to = result.own_proof.is_null() ? result.to : std::string();

@@ -1,7 +1,7 @@
 // The building blocks of schemas, and the kinds of documents that each schema_*.cpp describes.
 #pragma once
 
-#include <nlohmann/json.hpp>
+#include "base/json_values.h"
 
 #include <initializer_list>
 #include <map>
@@ -12,7 +12,6 @@
 
 namespace redisctl::schema::pieces {
 
-using Json = nlohmann::ordered_json;
 using Members = std::vector<std::pair<std::string, Json>>;
 
 Json text(std::string_view description = {});

@@ -6,7 +6,6 @@
 #include "session/journal_directory.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -15,8 +14,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 using ModeName = std::pair<RestoreMode, std::string_view>;
 constexpr std::array<ModeName, 3> mode_names{{{RestoreMode::into_empty, "into-empty"},

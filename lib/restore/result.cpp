@@ -13,8 +13,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 std::set<uint64_t> databases_of(const RestoreFile& file, const RestoreTarget& target) {
     std::set<uint64_t> numbers;
     for (const auto& [number, database] : file.databases) numbers.insert(number);

@@ -1,7 +1,6 @@
 #include "session/context.h"
 
 #include "base/input_text.h"
-#include "base/shell_words.h"
 #include "base/text.h"
 #include "output/output.h"
 #include "redis/info_fields.h"

@@ -5,15 +5,12 @@
 #include "redis/info_fields.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <fstream>
 #include <sstream>
 #include <utility>
 
 namespace redisctl {
-
-using Json = nlohmann::ordered_json;
 
 std::vector<UpgradeState> upgrade_states(Context& context, std::span<const fleet::Instance> instances,
                                          std::span<const topology::Picture> pictures) {

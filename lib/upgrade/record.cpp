@@ -5,7 +5,6 @@
 #include "storage/storage.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <filesystem>
 #include <fstream>
@@ -14,8 +13,6 @@
 namespace redisctl {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::string_view file_prefix = "upgrade-";
 

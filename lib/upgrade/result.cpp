@@ -11,7 +11,6 @@ namespace redisctl {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
 using changes::Outcome;
 
 // Adds the node to the proof, and returns the same facts as a line of text.

@@ -6,15 +6,12 @@
 #include "redis/node_view.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
 namespace redisctl::changes {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr int64_t record_version = 1;
 constexpr size_t largest_record = 1 << 20;

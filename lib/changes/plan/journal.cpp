@@ -8,7 +8,6 @@
 #include "changes/lock/lock.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cerrno>
@@ -24,8 +23,6 @@
 namespace redisctl::changes {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct flock whole_file() {
     struct flock lock {};

@@ -1,6 +1,5 @@
+#include "base/json_values.h"
 #include "changes/plan/plan_fields.h"
-
-#include <nlohmann/json.hpp>
 
 #include <array>
 #include <type_traits>
@@ -8,8 +7,6 @@
 namespace redisctl::changes {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::array<std::string_view, 2> modes{"planned", "emergency"};
 

@@ -8,8 +8,6 @@ namespace redisctl::changes {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 Json envelope(std::string_view kind) {
     return {{"apiVersion", "redisctl/v1"}, {"kind", kind}};
 }
