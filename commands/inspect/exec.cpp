@@ -50,6 +50,8 @@ Result<void> check_words(const ExecOptions& options) {
     if (options.master + options.replicas + options.all > 1)
         return fail(ErrorCode::usage, "--master, --replicas and --all-nodes cannot be used together");
     const std::string name = printable(options.command.front());
+    const std::string subcommand =
+        lower(name) == "client" && options.command.size() > 1 ? ' ' + options.command[1] : "";
     switch (redis::danger_of(options.command)) {
         case Danger::changes_roles:
             return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}", name),

@@ -238,8 +238,8 @@ class WaitingFor {
 void bind_wait(Spec& spec) {
     auto options = std::make_shared<WaitOptions>();
     spec.options = {{"--for", "CONDITION",
-                     "healthy, master=NODE, replicas=N (at least N connected) or lag<=SIZE (of every replica); repeat "
-                     "it to require several at once",
+                     "One of healthy, master=NODE, replicas=N (at least N connected) or lag<=SIZE (of every replica); "
+                     "repeat it to require several at once",
                      &options->conditions},
                     {"--interval", "DURATION", "Time between two checks (default: 1s)", &options->interval}};
     spec.examples = {"redisctl wait --for healthy --timeout 2m",

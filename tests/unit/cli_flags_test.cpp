@@ -67,7 +67,7 @@ TEST_CASE("addresses are taken as applications have them, and a password in one 
         checked = check(typed);
         REQUIRE(!checked);
         const Error& error = checked.error();
-        CHECK(error.message == "--host: an address has no user and no password");
+        CHECK(error.message == "--host: the address must not contain a user or password");
         CHECK((error.message + error.cause + error.hint).find("hunter2") == std::string::npos);
     }
 }

@@ -151,7 +151,7 @@ TEST_CASE("values come as they were typed, however they are attached") {
         REQUIRE(parse_words({"lag", "--max", value, "--tag", value, "--tag", "z"}));
         CHECK(seen->max == value);
         CHECK(seen->tags == std::vector<std::string>{value, "z"});
-        REQUIRE(parse_words({"lag", (std::string("--max=") + value).c_str()}));
+        REQUIRE(parse_words({"lag", (std::string("--max=") + value).c_str(), "node"}));
         CHECK(seen->max == value);
         CHECK(seen->nodes == std::vector<std::string>{"node"});
     }

@@ -113,17 +113,19 @@ TEST_CASE("By FAILOVER: Services before, clients and the other replicas after") 
                 R"({"statefulset.kubernetes.io/pod-name":"redis-0"}},{"op":"replace","path":"/spec/selector","value":)"
                 R"({"statefulset.kubernetes.io/pod-name":"redis-1"}}]')"});
     // The proxies' time is waited for once, behind the last.
-    CHECK(lines(plan, "endpoints-redis") == Lines{"wait until Service redis leads to redis-1 alone, then 0 ms"});
+    CHECK(lines(plan, "endpoints-redis") ==
+          Lines{"wait until Service redis routes only to redis-1, then another 0 ms"});
     CHECK(lines(plan, "endpoints-redis-master") ==
-          Lines{"wait until Service redis-master leads to redis-1 alone, then 1200 ms"});
+          Lines{"wait until Service redis-master routes only to redis-1, then another 1200 ms"});
 }
 
 TEST_CASE("A label that an operator sets from the roles moves after the promotion, and before the clients") {
     SwitchInput input = three();
     input.labels = {MovedLabel{"role", "master", "slave", "master", "slave", {}, {"leader"}, true}};
-    CHECK(
-        ids(plan_failover_command(input, {})).find("hand-over unlabel-role label-role endpoints-leader move-clients") !=
-        std::string::npos);
+    std::string order = ids(plan_failover_command(input, {}));
+    std::erase_if(order, [](char marker) { return marker == '!' || marker == '~'; });
+    CAPTURE(order);
+    CHECK(order.find("hand-over unlabel-role label-role endpoints-leader move-clients") != std::string::npos);
 }
 
 TEST_CASE("Where the Services' own addresses can be reached, a write goes through each that moves") {

@@ -90,7 +90,7 @@ TEST_CASE("What the Sentinels could not carry through is not begun") {
     const Error dead{ErrorCode::unreachable, "no connection", {}, {}, {}};
     const std::vector<Case> cases = {
         {"sentinel-agreement", [](auto& w) { w.word(1).master.host = "10.0.0.3"; },
-         "block: 10.0.1.2:26379 names 10.0.0.3:6379"},
+         "block: 10.0.1.2:26379 reports 10.0.0.3:6379 as the master"},
         {"sentinel-agreement", [](auto& w) { w.word(2).master.config_epoch = 8; }, "block: their epochs are 7, 8"},
         {"sentinel-agreement", [](auto& w) { w.word(2).master.name = "other"; },
          "block: they use the master names mymaster and other"},
@@ -103,7 +103,7 @@ TEST_CASE("What the Sentinels could not carry through is not begun") {
         {"sentinel-calm", [](auto& w) { w.word(1).master.flags = "master,failover_in_progress"; },
          "block: 10.0.1.2:26379 reports failover_in_progress"},
         {"sentinel-calm", [](auto& w) { w.word(2).tilt = true; }, "block: 10.0.1.3:26379 is in TILT mode"},
-        {"sentinel-ghosts", [](auto& w) { w.word(1).master.known_sentinels = 4; }, "warn: 5 known, 3 answer"},
+        {"sentinel-ghosts", [](auto& w) { w.word(1).master.known_sentinels = 4; }, "warn: 5 known, 3 respond"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas.erase(w.word(0).replicas.begin()); },
          "block: 10.0.1.1:26379 has not discovered it"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas[0].flags = "slave,s_down,disconnected"; },
@@ -134,14 +134,14 @@ TEST_CASE("The Sentinel is left one to promote, behind a fence, what was borrowe
     CHECK(lines_of(step(plan, "give-back-priorities").action) ==
           Lines{"10.0.0.3:6379> CONFIG SET replica-priority 10"});
     CHECK(sentence_of(step(plan, "preferred").after.front()) ==
-          "Sentinel 10.0.1.1:26379 lists that 10.0.0.3:6379 has replica-priority 0");
+          "Sentinel 10.0.1.1:26379 lists 10.0.0.3:6379 with replica-priority 0");
     CHECK(lines_of(step(plan, "sentinel-failover").action) == Lines{"10.0.1.1:26379> SENTINEL FAILOVER mymaster"});
     const Step& all = step(plan, "preferred-by-all");
-    CHECK(sentence_of(all.after.back()) == "Sentinel 10.0.1.3:26379 lists that 10.0.0.3:6379 has replica-priority 0");
+    CHECK(sentence_of(all.after.back()) == "Sentinel 10.0.1.3:26379 lists 10.0.0.3:6379 with replica-priority 0");
     CHECK_FALSE(all.essential);
     // As long as they do not agree one of them may promote again, and then it must be the same node.
     CHECK(sentence_of(step(plan, "give-back-priorities").before.front()) ==
-          "2 of the Sentinels 10.0.1.1:26379, 10.0.1.2:26379, 10.0.1.3:26379 name 10.0.0.2:6379 as the master");
+          "2 of the Sentinels 10.0.1.1:26379, 10.0.1.2:26379, 10.0.1.3:26379 report 10.0.0.2:6379 as the master");
     CHECK(plan_from_json(to_json(plan))->sentinels == plan.sentinels);
 }
 
@@ -153,7 +153,7 @@ TEST_CASE("One that was a master a moment ago is promoted when all Sentinels hav
     const Plan plan = world.plan();
     CHECK(ids(plan)[4] == "known-as-replica");
     const Step& known = step(plan, "known-as-replica");
-    CHECK(sentence_of(known.after.front()) == "the Sentinels 10.0.1.3:26379 know 10.0.0.2:6379 as a replica");
+    CHECK(sentence_of(known.after.front()) == "the Sentinels 10.0.1.3:26379 list 10.0.0.2:6379 as a replica");
     CHECK(known.essential);
     CHECK(to_json(*plan_from_json(to_json(plan))) == to_json(plan));
 }

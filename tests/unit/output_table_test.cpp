@@ -63,7 +63,7 @@ TEST_CASE("colours are around the text, not around the blanks") {
           "\x1b[32mup\x1b[0m     \x1b[31mno\x1b[0m\n");
 }
 
-TEST_CASE("on a narrow terminal sentences wrap; in a pipe and with wide they do not") {
+TEST_CASE("on a narrow terminal sentences wrap, but not in a pipe or with wide") {
     const Table table{"", {{"NODE"}, {"MESSAGE"}, numbers("N")}, {{"redis-0", "the link to the master is down", 12}}};
     const std::string whole =
         "NODE      MESSAGE                           N\n"
@@ -77,7 +77,7 @@ TEST_CASE("on a narrow terminal sentences wrap; in a pipe and with wide they do 
     CHECK(render_table(table, Detail::normal, Headers::shown, {false, false, 40}) == whole);
 }
 
-TEST_CASE("only unimportant columns are hidden, and they are named; others continue below or as a list") {
+TEST_CASE("only unimportant columns are hidden, and they are named, and others continue below or as a list") {
     Table table{"",
                 {{"POD"}, {"VOLUME", Show::if_room}, {"STATE"}},
                 {{"redis-0", "data-shop-redis-node-0", "unfinished"}, {"redis-1", "data-shop-redis-node-1", "ok"}}};

@@ -60,7 +60,9 @@ TEST_CASE("every kind has a schema, and an empty envelope is valid against each 
             continue;
         Document document(kind, "");
         CHECK(SchemaCheck::problems(document.json(), schema::of(kind).value()).empty());
-        if (kind == "Version") document.set("client", Json{{"version", "0.1.0"}, {"libraries", {{"fmt", "9.1.0"}}}});
+        if (kind == "Version")
+            document.set("client",
+                         Json{{"version", "0.1.0"}, {"commit", "0a1b2c3"}, {"libraries", {{"fmt", "9.1.0"}}}});
         CHECK(SchemaCheck::problems(document.json(), schema::of(kind).value()).empty());
     }
     CHECK(!schema::of("Nothing"));
