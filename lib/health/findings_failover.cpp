@@ -188,8 +188,10 @@ std::set<std::string> about_users_refused_by(topology::Findings& out, const fail
     return users;
 }
 
-// Clients log in to any of the Sentinels.
-void about_users_of_sentinels(topology::Findings& out, const failover::Facts& facts) {
+// Clients log in to any of the Sentinels. A user that breaks a link is left to that finding, because the majority
+// may be the broken side.
+void about_users_of_sentinels(topology::Findings& out, const failover::Facts& facts,
+                              const std::vector<FaultyLink>& faulty) {
     std::map<std::string, std::vector<std::string>> holders;  // by user
     std::vector<std::string> sentinels;
     for (const fleet::Node& node : facts.instance.sentinels)
@@ -197,6 +199,9 @@ void about_users_of_sentinels(topology::Findings& out, const failover::Facts& fa
             sentinels.push_back(node.name);
             for (const auto& [name, user] : *found->users) holders[name].push_back(node.name);
         }
+    for (const auto& [link, fault] : faulty)
+        if (link.to.sentinel != nullptr && fault.layer == Layer::permissions && fault.setting.starts_with("user "))
+            holders.erase(fault.setting.substr(fault.setting.find(' ') + 1));
     for (const auto& [name, nodes] : holders) {
         const auto user_on = [&, &user = name](const std::string& node) {
             return facts.inspection_of(node)->user(user);
@@ -255,7 +260,7 @@ std::vector<Finding> find_about_candidates(const failover::Facts& facts, const s
 
 void find_early_warnings(topology::Findings& out, const failover::Facts& facts) {
     about_different_settings(out, facts);
-    about_users_of_sentinels(out, facts);
+    about_users_of_sentinels(out, facts, faulty_links(facts));
     for (const auto* nodes : {&facts.instance.nodes, &facts.instance.sentinels})
         for (const fleet::Node& node : *nodes)
             if (const Inspection* found = facts.inspection_of(node.name)) {

@@ -292,9 +292,12 @@ std::optional<LinkFault> permission_fault(const InspectedLink& at) {
                 if (std::ranges::count(rules, rule) == 0) rules.push_back(std::move(rule));
     }
     if (rules.empty()) return std::nullopt;
-    return LinkFault{Layer::permissions, node, "user " + name,
+    return LinkFault{Layer::permissions,
+                     node,
+                     "user " + name,
                      fmt::format("the ACL user {} lacks {} on {}", printable(name), fmt::join(rules, " "), node),
-                     at.hints.command("exec", "--node", node, "--", "ACL", "SETUSER", name, rules)};
+                     at.hints.command("exec", "--node", node, "--", "ACL", "SETUSER", name, rules),
+                     std::ranges::count(rules, fmt::format("+{}", peer_commands.back())) > 0};
 }
 
 }  // namespace redisctl::health

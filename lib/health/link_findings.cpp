@@ -111,6 +111,12 @@ std::vector<Finding> find_link_faults(const failover::Facts& facts, const std::v
                                       const std::vector<Finding>& explained) {
     topology::Findings out(facts.instance, facts.picture);
     std::set<std::pair<std::string, std::string>> reported;
+    std::set<std::string> without_vote;
+    for (const FaultyLink& one : faulty)
+        if (one.fault.blocks_votes) without_vote.insert(one.fault.node);
+    // A Sentinel can still vote for itself.
+    const size_t sentinels = facts.picture.sentinels.size();
+    const bool lacks_majority = sentinels - without_vote.size() < sentinels / 2;
     for (const FaultyLink& one : faulty) {
         const std::string code = code_of(one);
         if (one.fault.layer == Layer::unknown || !reported.emplace(one.fault.node, one.fault.setting).second) continue;
@@ -118,7 +124,9 @@ std::vector<Finding> find_link_faults(const failover::Facts& facts, const std::v
             return finding.message.find(one.fault.why) != std::string::npos;
         };
         if (code == "LINK_MISCONFIGURED" && std::ranges::any_of(explained, names_it)) continue;
-        out.add(one.link.is_replication() && one.link.is_in_trouble() ? Severity::critical : Severity::warning, code,
+        const bool is_critical =
+            one.link.is_replication() ? one.link.is_in_trouble() : one.fault.blocks_votes && lacks_majority;
+        out.add(is_critical ? Severity::critical : Severity::warning, code,
                 code == "MASTER_CANNOT_LOG_IN" ? one.link.to.name() : one.fault.node,
                 fmt::format("{}: {}", effect_of(one.link), one.fault.why), one.fault.fix);
     }

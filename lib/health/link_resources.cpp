@@ -73,6 +73,11 @@ std::optional<LinkFault> disk_fault(const InspectedLink& at) {
     const auto cannot_save = [&](const LinkEnd& end, std::string_view effect) -> std::optional<LinkFault> {
         if (redis::text_of(end.inspection->info, "rdb_last_bgsave_status") != "err") return std::nullopt;
         const std::string directory = printable(end.inspection->setting("dir"));
+        // CONFIG GET dir is the result of getcwd(), which fails once the directory is deleted.
+        if (directory.empty() && !end.inspection->settings.empty())
+            return LinkFault{Layer::disk, end.name(), "dir",
+                             fmt::format("{} cannot save to its deleted dir, {}", end.name(), effect),
+                             fmt::format("create the directory again on {}, and restart the server", end.name())};
         return LinkFault{Layer::disk, end.name(), "dir",
                          fmt::format("{} cannot save to its dir {}, {}", end.name(), directory, effect),
                          fmt::format("free up disk space, or make {} writable on {}", directory, end.name())};

@@ -47,6 +47,7 @@ struct LinkFault {
     std::string node;     // where the setting is
     std::string setting;  // "masterauth"; links with the same node and setting have the same fault
     std::string why, fix;
+    bool blocks_votes = false;  // no Sentinel can ask `node` for its vote
 };
 
 // Walks the layers and returns the first that the evidence shows to fail. For a broken link without such evidence the

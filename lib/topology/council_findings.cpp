@@ -9,11 +9,21 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <optional>
 #include <set>
 
 namespace redisctl::topology {
 
 namespace {
+
+// A Sentinel learns of a promotion from an INFO, which it sends once a second (redis src/sentinel.c).
+constexpr int64_t min_failover_timeout_ms = 1'000;
+constexpr int64_t max_down_after_ms = 600'000;
+
+// A Sentinel that has died stops its hellos, which it sends every 2 s, when it stops answering.
+bool is_still_announced(const redis::Remembered& entry) {
+    return entry.hello_ms && *entry.hello_ms < 4'000 && entry.silent_ms.value_or(0) > *entry.hello_ms + 3'000;
+}
 
 using redis::has_flag;
 using redis::SentinelMaster;
@@ -165,20 +175,34 @@ class Judgement {
             out_.add(Severity::warning, "SENTINEL_FAILOVER", "", "a failover is in progress", out_.command("sentinel"));
     }
 
+    // `sentinel sync` copies the majority's value, so it is no repair if that value prevents a failover.
+    void about_setting(const char* name, std::optional<int64_t> SentinelMaster::*member, int64_t least, int64_t most) {
+        Groups values;
+        std::vector<int64_t> working;
+        size_t broken = 0;
+        each([&](const auto& sentinel, const SentinelMaster& master, const CouncilMember&) {
+            const std::optional<int64_t>& value = master.*member;
+            if (!value) return;
+            values[std::to_string(*value)].push_back(sentinel.name);
+            if (*value >= least && *value <= most)
+                working.push_back(*value);
+            else
+                broken++;
+        });
+        if (values.size() < 2) return;
+        out_.add(Severity::warning, "SENTINEL_DRIFT", "", fmt::format("{} differs: {}", name, text_of(values)),
+                 !working.empty() && broken >= working.size()
+                     ? out_.command("sentinel set", name, working.front()).text()
+                     : sync());
+    }
+
     void about_settings() {
-        constexpr std::array settings{std::pair{"quorum", &SentinelMaster::quorum},
-                                      std::pair{"down-after-milliseconds", &SentinelMaster::down_after_ms},
-                                      std::pair{"failover-timeout", &SentinelMaster::failover_timeout_ms},
-                                      std::pair{"parallel-syncs", &SentinelMaster::parallel_syncs}};
-        for (const auto& setting : settings) {
-            Groups values;
-            each([&](const auto& sentinel, const SentinelMaster& master, const CouncilMember&) {
-                if (const auto& value = master.*setting.second) values[std::to_string(*value)].push_back(sentinel.name);
-            });
-            if (values.size() > 1)
-                out_.add(Severity::warning, "SENTINEL_DRIFT", "",
-                         fmt::format("{} differs: {}", setting.first, text_of(values)), sync());
-        }
+        int64_t seats = std::ssize(picture_.sentinels);
+        for (const CouncilMember& member : council_.members) seats = std::max(seats, member.voters);
+        about_setting("quorum", &SentinelMaster::quorum, 1, seats);
+        about_setting("down-after-milliseconds", &SentinelMaster::down_after_ms, 1, max_down_after_ms);
+        about_setting("failover-timeout", &SentinelMaster::failover_timeout_ms, min_failover_timeout_ms, INT64_MAX);
+        about_setting("parallel-syncs", &SentinelMaster::parallel_syncs, 1, INT64_MAX);
         Groups names;
         each([&](const auto& sentinel, const SentinelMaster& master, const CouncilMember&) {
             names[master.name].push_back(sentinel.name);
@@ -190,14 +214,12 @@ class Judgement {
                 sync());
     }
 
-    // A Sentinel learns of a promotion from an INFO, which it sends once a second (redis src/sentinel.c).
     void about_timeouts() {
-        constexpr int64_t info_period_ms = 1'000, ten_minutes_ms = 600'000;
         bool too_short = true, too_long = true, any = false;
         each([&](const auto&, const SentinelMaster& master, const CouncilMember&) {
             any = true;
-            too_short = too_short && master.failover_timeout_ms.value_or(info_period_ms) < info_period_ms;
-            too_long = too_long && master.down_after_ms > ten_minutes_ms;
+            too_short = too_short && master.failover_timeout_ms.value_or(INT64_MAX) < min_failover_timeout_ms;
+            too_long = too_long && master.down_after_ms > max_down_after_ms;
         });
         if (any && too_short)
             out_.add(Severity::warning, "SENTINEL_TIMEOUT", "",
@@ -242,20 +264,28 @@ class Judgement {
 
     void about_memory() {
         std::map<std::string, std::pair<const char*, int64_t>> ghosts;  // by address: its kind, and the longest silence
+        std::set<std::string> announced;
         for (size_t i = 0; i < council_.members.size(); i++) {
             const auto add = [&](const std::vector<Recalled>& entries, const char* kind) {
-                for (const Recalled& one : entries)
-                    if (one.standing == Standing::ghost)
-                        ghosts[one.address] = {kind,
-                                               std::max(ghosts[one.address].second, one.told.silent_ms.value_or(0))};
+                for (const Recalled& one : entries) {
+                    if (one.standing != Standing::ghost) continue;
+                    ghosts[one.address] = {kind, std::max(ghosts[one.address].second, one.told.silent_ms.value_or(0))};
+                    if (is_still_announced(one.told)) announced.insert(one.address);
+                }
             };
             add(council_.members[i].sentinels, "Sentinel");
             add(council_.members[i].replicas, "replica");
             about_unknown(i);
         }
+        if (!announced.empty())
+            out_.add(Severity::warning, "SENTINEL_GHOSTS", "",
+                     fmt::format("running Sentinels announce addresses at which they cannot be reached: {}",
+                                 fmt::join(announced, ", ")),
+                     "check their announce-ip, announce-port and firewall; to inspect one, add --sentinel HOST:PORT");
         std::vector<std::string> list;
         for (const auto& [address, ghost] : ghosts)
-            list.push_back(fmt::format("{} {} (no answer for {})", ghost.first, address, rough_time(ghost.second)));
+            if (!announced.contains(address))
+                list.push_back(fmt::format("{} {} (no answer for {})", ghost.first, address, rough_time(ghost.second)));
         if (!list.empty())
             out_.add(
                 Severity::warning, "SENTINEL_GHOSTS", "",

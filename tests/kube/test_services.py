@@ -102,7 +102,7 @@ class Services(Looking):
         answer = redisctl("services", "--host", SERVERS[0].address)
         self.assertEqual((answer.code, answer.out), (3, ""), answer)
         self.assertIn("redisctl: error: services needs Kubernetes\n", answer.err)
-        self.assertIn("hint:  redisctl services -n NAMESPACE", answer.err)
+        self.assertIn("hint:  for plain hosts: redisctl status", answer.err)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ class Explain(Asking):
         self.assertEqual(answer.out.splitlines(), [
             "SERVICE_ROUTES_TO_REPLICA  critical; warning if only its name suggests the master",
             "  means:  a master's Service routes to a replica, so every write through it fails",
-            "  look:   check its selector and the labels of its pods",
+            "  check:  check its selector and the labels of its pods",
             "  paste:  redisctl services -o wide",
             "          kubectl get endpointslices -l kubernetes.io/service-name=SERVICE -o wide"])
         self.assertEqual(answer.err, "")

@@ -106,6 +106,24 @@ class Sentinels(Diagnosing):
             self.paste(found["hint"], council.sentinels[0].address)
             eventually("it is healthy", lambda: redisctl("status", *council.flags(), "--fail-on", "warning").code == 0, every=0.2)
 
+    def test_a_wrong_announced_address_is_not_taken_for_a_removed_sentinel(self):
+        with Council() as council:
+            council.sentinels[1].command("SENTINEL", "CONFIG", "SET", "announce-port", free_port())
+            flags = council.flags(council.sentinels[0])
+            eventually("it is named", lambda: "announce-port" in self.findings("doctor", *flags).get("SENTINEL_GHOSTS", {}).get("hint", ""), every=0.5)
+
+    def test_a_broken_majority_is_not_copied(self):
+        with Council(replicas=1) as council:
+            for sentinel in council.sentinels[1:]:
+                sentinel.command("SENTINEL", "SET", NAME, "down-after-milliseconds", 86_400_000)
+            self.paste(self.finding("SENTINEL_DRIFT", "doctor", *council.flags())["hint"])
+            self.assertEqual({master(one)["down-after-milliseconds"] for one in council.sentinels}, {"1000"})
+            for sentinel in council.sentinels:
+                self.assertNotIn("SENTINEL_DRIFT", self.findings("doctor", *council.flags()))
+                sentinel.command("ACL", "SETUSER", "default", "-sentinel|is-master-down-by-addr")
+                severity = self.findings("doctor", *council.flags())["LINK_MISCONFIGURED"]["severity"]
+                self.assertEqual(severity, "critical" if sentinel is council.sentinels[-1] else "warning")
+
     def test_a_master_with_another_name_than_the_usual_one(self):
         with Council(replicas=1, sentinels=1, quorum=1) as council:
             sentinel, = council.sentinels

@@ -52,7 +52,11 @@ TEST_CASE("A journal of 97d5470 is read whole") {
     CHECK(recorded->last_step == "park");
     const auto records = changes::read_records(path);
     REQUIRE(records);
-    CHECK(lost(records->front()["plan"], to_json(recorded->plan)) == "");
+    Json plan = records->front()["plan"];
+    // Displayed text, which is not read back but made from the step.
+    plan["steps"][3]["action"]["commands"][0] =
+        "wait at most 3000 ms until 127.0.0.1:27312 has applied all writes of 127.0.0.1:27311";
+    CHECK(lost(plan, to_json(recorded->plan)) == "");
 }
 
 TEST_CASE("A manifest of 97d5470 is read whole") {
