@@ -153,7 +153,7 @@ class Doctor(Looking):
         third.command("REPLICAOF", "NO", "ONE")
         third.command("REPLICAOF", "127.0.0.1", master.port)
         answer = self.look(self.cluster, "--json", "--fail-on", "warning", command="doctor", code=1)
-        self.assertIn(f"the log of {THIRD} says: 1:S # Failed trying to rename the temp DB: No space left on device", answer.out)
+        self.assertIn(f"the log of {THIRD} shows: 1:S # Failed trying to rename the temp DB: No space left on device", answer.out)
 
     def test_what_an_operator_was_to_set(self):
         for name in self.cluster.servers:

@@ -16,7 +16,7 @@ class Prompt(Asking):
         self.env = {"REDISCLI_AUTH": PASSWORD, "TMPDIR": str(self.directory), "XDG_STATE_HOME": self.enterContext(tempfile.TemporaryDirectory())}
 
     def test_it_opens_on_the_master_and_follows_a_switch(self):
-        master = self.enterContext(Server(password=PASSWORD))
+        master = self.enterContext(Server(f"masterauth {PASSWORD}", password=PASSWORD))
         replica = self.enterContext(Server(password=PASSWORD, replica_of=master)).wait_linked()
         env = environment(TERM="xterm", REDISCLI_HISTFILE="/dev/null", **self.env)
         with Keyboard([REDISCTL, "cli", "--host", replica.address, "--db", 2], env) as prompt:
@@ -48,7 +48,7 @@ class Prompt(Asking):
 
     def test_a_unix_socket(self):
         socket = self.directory / "redis.sock"
-        master = self.enterContext(Server(f"unixsocket {socket}", password=PASSWORD))
+        master = self.enterContext(Server(f"unixsocket {socket}", f"masterauth {PASSWORD}", password=PASSWORD))
         replica = self.enterContext(Server(password=PASSWORD, replica_of=master)).wait_linked()
         for address in (socket, f"unix://{socket}"):
             item = self.only(self.document("status", "Status", "--host", address, env=self.env)["items"])
