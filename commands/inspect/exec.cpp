@@ -54,10 +54,11 @@ Result<void> check_words(const ExecOptions& options) {
         lower(name) == "client" && options.command.size() > 1 ? ' ' + options.command[1] : "";
     switch (redis::danger_of(options.command)) {
         case Danger::changes_roles:
-            return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}", name),
-                              "it changes replication without any checks",
-                              fmt::format("{}, {}, or {}", Hint("failover"), Hint("resync-replica", "NODE"), Hint("heal")),
-                              "CHANGES_ROLES"});
+            return fail(
+                Error{ErrorCode::refused, fmt::format("exec does not send {}", name),
+                      "it changes replication without any checks",
+                      fmt::format("{}, {}, or {}", Hint("failover"), Hint("resync-replica", "NODE"), Hint("heal")),
+                      "CHANGES_ROLES"});
         case Danger::session:
             return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}{}", name, printable(subcommand)),
                               "it streams forever or changes only the connection's state; use the prompt for it",

@@ -57,7 +57,7 @@ Result<UserPasswords> read_user_passwords(const Value& reply);
 struct AclDenial {
     std::string reason;  // auth, command, key or channel
     std::string object, user;
-    std::string client;  // the address of the last client that was denied
+    std::string client;      // the address of the last client that was denied
     double age_seconds = 0;  // exact to the millisecond
     bool of_redisctl = false;
 };

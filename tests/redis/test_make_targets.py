@@ -31,7 +31,7 @@ class MakeTargets(Asking):
                 self.assertIn("Usage:", self.ask(*words[:place], "--help", *words[place:]).out)
 
     def test_a_target_by_its_own_name(self):
-        for target, command in {"redis-health": "doctor", "redis-memory-stats": "memory", "redis-config": "config get", "redis-lastsave": "persistence", "redis-cli": "exec"}.items():
+        for target, command in {"redis-health": "doctor", "redis-memory-stats": "memory", "redis-config": "config get", "redis-lastsave": "persistence", "redis-cli": "cli"}.items():
             self.assertIn(f"redisctl {command} ", self.ask(target, "--help").out)
 
     def test_every_target_that_has_a_successor_is_a_name_of_one(self):
@@ -69,7 +69,7 @@ class MakeArguments(Asking):
         self.assertIn("maxmemory-policy", self.typed("redis-config-get", "PARAM=", ours="config get " + " ".join(HOSTS)).out)
 
     def test_a_command_in_one_variable(self):
-        self.assertEqual(self.typed("redis-cli", "CMD=SET 'a key' \"it's\"", ours="exec " + " ".join(HOSTS) + " -- SET 'a key' 'it'\\''s'").out, "OK\n")
+        self.assertEqual(self.typed("redis-cli", "CMD=SET 'a key' \"it's\"", ours="cli " + " ".join(HOSTS) + " -- SET 'a key' 'it'\\''s'").out, "OK\n")
         self.assertEqual(MASTER.command("GET", "a key"), b"it's")
         self.assertIn("CMD has an unterminated quote", self.ask("redis-cli", "CMD=GET 'a key", *HOSTS, code=2, **WAY).err)
 

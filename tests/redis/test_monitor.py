@@ -104,7 +104,7 @@ class Monitor(Asking):
         for values in ([], ["--values"]):
             answer = self.monitor(*self.hosts, "--master", "--duration", "1s", "--json", *values, on=[self.master], do=do)
             told = {line["command"][0]: line["command"] for line in self.lines(answer)}
-            self.assertEqual(told["SET"], ["SET", "user:1", 'a\x00"b \ufffd' if values else "(6 bytes)"])
+            self.assertEqual(told["SET"], ["SET", "user:1", {"base64": "YQAiYiD/"} if values else "(6 bytes)"])
             self.assertEqual(told["MIGRATE"][3::4], ["user:1" if values else "(6 bytes)", "(hidden)"])
 
     def test_the_time_is_the_servers_in_microseconds(self):
@@ -150,7 +150,7 @@ class Monitor(Asking):
                                   on=[master, replica], do=do, code=7)
             self.assertRegex(answer.err, f"error: .*{replica.address}")
             self.assertEqual(self.only(self.of_key(answer, "later"))["node"], master.address)
-            self.assertIn("is over", answer.err)
+            self.assertIn("has passed", answer.err)
 
     def test_a_node_that_falls_silent_is_given_up(self):
         with Server() as only:

@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -149,11 +150,12 @@ class Scripts(unittest.TestCase):
     def test_fish_offers_what_fits(self):
         if not shutil.which("fish"):
             self.skipTest("fish is not installed")
+        home = self.enterContext(tempfile.TemporaryDirectory())  # fish creates its directories there
         for line, expected in {"redisctl repl": ["replica-lag", "replication-info"], "redisctl status -o j": ["json", "jsonpath="], "redisctl lag --max-b": ["--max-bytes"], "redisctl role --fail": [],
                                "redisctl haproxy ": ["check", "generate"], "redisctl haproxy check --off": ["--offline"], "redisctl sentinel check --off": [],
                                "redisctl sentinel ": ["check", "masters", "replicas", "reset", "sentinels", "set", "sync"], "redisctl sentinel check --fail": ["--fail-on"], "redisctl sentinel --fail": []}.items():
             with self.subTest(line):
-                done = subprocess.run(["fish", "--no-config", "-c", f"source {ROOT}/completions/redisctl.fish; complete -C '{line}'"], env=environment(PATH=PATH), capture_output=True, text=True, timeout=30)
+                done = subprocess.run(["fish", "--no-config", "-c", f"source {ROOT}/completions/redisctl.fish; complete -C '{line}'"], env=environment(PATH=PATH, HOME=home), capture_output=True, text=True, timeout=30)
                 self.assertEqual(sorted(offer.split("\t")[0] for offer in done.stdout.splitlines()), expected)
 
     def test_man_pages_are_good_roff(self):
