@@ -181,6 +181,8 @@ class PlanExecution {
     // After the promotion, a change that got no answer is sent once more as soon as the new master is reachable.
     bool is_worth_repeating(const Step& step, const Error& error) {
         if (!report_.committed || new_master_died_ || plan_.engine.empty() || !is_changing(step.action)) return false;
+        // An operator may have set the same label first; the second run then finds the step already done.
+        if (error.reason == reasons::patch_test) return true;
         if (error.code != ErrorCode::timeout) return false;
         if (!network_deadline_) network_deadline_ = Deadline::after(network_outage_timeout);
         while (!network_deadline_->passed()) {
