@@ -48,7 +48,7 @@ Json used_definitions(const Json& schema);
 namespace redisctl::schema {
 
 struct Kind {
-    pieces::Json (*item)() = nullptr;
+    Json (*item)() = nullptr;
     pieces::Members (*extra)() = nullptr;  // optional members of the envelope
     pieces::Members (*whole)() = nullptr;  // the document has no envelope, and these members
 };
