@@ -5,6 +5,7 @@
 #include "changes/runner/read_only.h"
 #include "commands/inspect/forward_target.h"
 #include "fleet/relay.h"
+#include "output/output.h"
 
 #include <fmt/core.h>
 #include <sys/wait.h>
