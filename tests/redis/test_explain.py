@@ -11,7 +11,7 @@ class Explain(Asking):
             "SERVICE_ROUTES_TO_REPLICA  critical; warning if only its name suggests the master",
             "  means:  a master's Service routes to a replica, so every write through it fails",
             "  check:  check its selector and the labels of its pods",
-            "  paste:  redisctl services -o wide",
+            "  run:    redisctl services -o wide",
             "          kubectl get endpointslices -l kubernetes.io/service-name=SERVICE -o wide"])
         self.assertEqual(answer.err, "")
 

@@ -37,7 +37,7 @@ class SentinelCommands(Asking):
                               (("SENTINEL", "SET", NAME, "quorum", "1"), "redisctl sentinel set NAME VALUE"),
                               (("SENTINEL", "REMOVE", NAME), "redisctl sentinel sync"),
                               (("SENTINEL", "MONITOR", "other", "127.0.0.1", "1", "1"), "redisctl sentinel sync"),
-                              (("SENTINEL", "CONFIG", "SET", "loglevel", "debug"), "redisctl sentinel"),
+                              (("SENTINEL", "SIMULATE-FAILURE", "help"), "redisctl sentinel"),
                               (("SHUTDOWN",), "redisctl sentinel")):
             with self.subTest(command=command):
                 answer = self.sent(*command, code=6)

@@ -40,8 +40,8 @@ class Examples(unittest.TestCase):
 
     def test_the_gate_passes_only_a_healthy_instance(self):
         script = yaml.safe_load(WORKFLOW.read_text())["jobs"]["redis-is-healthy"]["steps"][-1]["run"]
-        master = self.enterContext(Server())
-        replica = self.enterContext(Server(replica_of=master)).wait_linked()
+        master = self.enterContext(Server("save 3600 1"))
+        replica = self.enterContext(Server("save 3600 1", replica_of=master)).wait_linked()
         summary = self.directory / "summary"
 
         def gate() -> int:
