@@ -174,6 +174,10 @@ rules:
 - apiGroups: [apps]
   resources: [statefulsets, deployments]
   verbs: [get]
+# To find a proxy that is scaled to zero.
+- apiGroups: [apps]
+  resources: [deployments]
+  verbs: [list]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list]
