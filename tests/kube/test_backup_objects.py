@@ -56,6 +56,7 @@ class Objects(Looking):
             SERVICE: Answer(200, service),
             MAP: Answer(200, thing("v1", "ConfigMap", "redis-conf", data={"redis.conf": f"maxmemory 1gb\nrequirepass {PASSWORD}\n"})),
             CLAIM: Answer(200, thing("v1", "PersistentVolumeClaim", "data-redis-0", spec={"volumeName": "pv-1", "resources": {"requests": {"storage": "1Gi"}}}, status={"phase": "Bound"})),
+            f"/apis/apps/v1{DEFAULT}/deployments": listing("Deployment", []),
             BUDGETS: listing("PodDisruptionBudget", [{"metadata": {"name": "redis"}, "spec": {"selector": {"matchLabels": LABELS}}}, {"metadata": {"name": "other"}, "spec": {"selector": {"matchLabels": {"app": "other"}}}}]),
             f"{BUDGETS}/redis": Answer(200, thing("policy/v1", "PodDisruptionBudget", "redis", spec={"minAvailable": 1})),
             f"/api/v1{DEFAULT}/secrets/not-there": status(404, "NotFound", 'secrets "not-there" not found'),
