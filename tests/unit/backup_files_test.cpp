@@ -31,6 +31,7 @@ Manifest example(const std::string& instance, const std::string& second) {
     manifest.checksum = "good";
     manifest.file = file_stem(manifest) + ".rdb";
     manifest.bytes = 3;
+    manifest.sha256 = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";  // of "abc"
     return manifest;
 }
 
