@@ -75,9 +75,10 @@ std::optional<LinkFault> disk_fault(const InspectedLink& at) {
         const std::string directory = printable(end.inspection->setting("dir"));
         // CONFIG GET dir is the result of getcwd(), which fails once the directory is deleted.
         if (directory.empty() && !end.inspection->settings.empty())
-            return LinkFault{Layer::disk, end.name(), "dir",
-                             fmt::format("{} cannot save to its deleted dir, {}", end.name(), effect),
-                             fmt::format("create the directory again on {}, and restart the server", end.name())};
+            return LinkFault{
+                Layer::disk, end.name(), "dir",
+                fmt::format("{} cannot save to its deleted dir, {}", end.name(), effect),
+                fmt::format("give {} a writable dir; a restart before it has saved loses its data", end.name())};
         return LinkFault{Layer::disk, end.name(), "dir",
                          fmt::format("{} cannot save to its dir {}, {}", end.name(), directory, effect),
                          fmt::format("free up disk space, or make {} writable on {}", directory, end.name())};
