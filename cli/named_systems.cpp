@@ -138,8 +138,9 @@ Result<NamedSystems> read_named_systems(const std::string& path, const Environme
     const Result<std::string> text = kube::read_local_text(file, max_config_bytes);
     if (!text) return fail(ErrorCode::usage, text.error().message, text.error().cause, text.error().hint);
     try {
-        if (YAML::LoadAll(*text).size() > 1) throw YAML::Exception(YAML::Mark::null_mark(), "it has several documents");
-        return ConfigReader(file, variable("HOME")).read(YAML::Load(*text));
+        const std::vector<YAML::Node> documents = YAML::LoadAll(*text);
+        if (documents.size() > 1) throw YAML::Exception(YAML::Mark::null_mark(), "it has several documents");
+        return ConfigReader(file, variable("HOME")).read(documents.empty() ? YAML::Node() : documents.front());
     } catch (const std::exception& error) {
         return fail(ErrorCode::usage, "cannot read the configuration file", fmt::format("{}: {}", file, error.what()),
                     "check that it is valid YAML, or ignore it with --config /dev/null");
