@@ -209,7 +209,7 @@ class Settings(Asking):
 
     def test_what_is_no_database_or_library(self):
         self.assertIn("--db: '-1' is not a valid database number", self.ask("uri", "--host", "127.0.0.1:1", "--database", "-1", code=2).err)
-        self.assertIn("invalid value 'ruby' for --for", self.ask("uri", "--host", "127.0.0.1:1", "--for", "ruby", code=2).err)
+        self.assertIn("invalid value 'ruby' for --library", self.ask("uri", "--host", "127.0.0.1:1", "--for", "ruby", code=2).err)
 
 
 if __name__ == "__main__":
