@@ -116,7 +116,7 @@ std::string text_of_steps(const Plan& plan, PlanDetail detail) {
     return text;
 }
 
-std::string hints_of_checks(const Plan& plan) {
+std::string hints_of_checks(const Plan& plan, const output::Terminal& terminal) {
     std::string text;
     for (const Check& check : plan.checks) {
         std::string hint = check.verdict == Verdict::ok ? "" : check.hint;
@@ -125,7 +125,7 @@ std::string hints_of_checks(const Plan& plan) {
         if (hint.empty()) continue;
         std::string before = fmt::format("  {}: ", check.name);
         for (const std::string_view line : split(hint, '\n')) {
-            text += before + printable(line) + '\n';
+            text += before + output::paragraph(printable(line), output::Tone::plain, terminal, before.size());
             before.assign(before.size(), ' ');
         }
     }
@@ -176,7 +176,7 @@ Result<void> show_checks(output::Output& output, const Plan& plan) {
     output::Document document("Plan", "");
     document.add_table(std::move(table));
     TRY(output.print(document));
-    return output.write(hints_of_checks(plan));
+    return output.write(hints_of_checks(plan, output.settings().out));
 }
 
 Result<void> show_plan(output::Output& output, const changes::ShownPlan& plan, bool only_plan) {

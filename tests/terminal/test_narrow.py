@@ -27,7 +27,8 @@ class Narrow(unittest.TestCase):
         master = self.enterContext(Server("slowlog-log-slower-than 0"))
         replicas = [self.enterContext(Server(replica_of=master)).wait_linked() for _ in range(2)]
         sentinel = self.enterContext(Sentinel(monitors={"shop": master})).wait_found("shop", 2)
-        replicas[1].command("CONFIG", "SET", "maxmemory-policy", "volatile-ttl")
+        for replica in replicas:  # whichever is the target, a check of the failover blocks
+            replica.command("CONFIG", "SET", "maxmemory-policy", "volatile-ttl")
         master.command("SET", "a-key-with-a-long-name:" + "x" * 30, 1)
         directory = self.enterContext(tempfile.TemporaryDirectory())
         env = {"XDG_STATE_HOME": directory + "/state"}
