@@ -25,7 +25,6 @@ inline constexpr std::string_view exit_code_rules =
     "with 0 if every node answered. Commands that check exit with 1 on a critical finding, and with --fail-on warning "
     "also on a warning. A command that needs Kubernetes exits with 2 on plain hosts. Some keep the code of earlier "
     "releases: 6 for guard, return-home, shell and snapshot; 3 for backup k8s, config origin, events, label sync, "
-    "logs, restart, scale, "
-    "services, upgrade rollback and upgrade run.";
+    "logs, restart, scale, services, upgrade rollback and upgrade run.";
 
 }  // namespace redisctl::cli

@@ -28,7 +28,7 @@ class Refused(Changing):
     def test_where_nothing_may_be_changed_there_are_only_plans(self):
         nodes = self.system(replicas=1)
         how = {"env": {"REDISCTL_READ_ONLY": "1"}}
-        self.refused(nodes, "read-only mode: nothing was changed", "REDISCTL_READ_ONLY is set", code="READ_ONLY", hint="--dry-run", **how)
+        self.refused(nodes, "read-only mode: nothing was changed", "REDISCTL_READ_ONLY is set", code="READ_ONLY", hint="unset REDISCTL_READ_ONLY", **how)
         self.assert_untouched(nodes)
         self.assertTrue(self.plan("failover", nodes=nodes, **how)["steps"])
         self.assert_untouched(nodes)

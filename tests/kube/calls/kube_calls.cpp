@@ -139,12 +139,11 @@ Result<void> lock(kube::Client& client, const Arguments& is, Deadline) {
 
 // NS INSTANCE
 Result<void> peek(kube::Client& client, const Arguments& is, Deadline deadline) {
-    TRY_ASSIGN(const std::optional<changes::LockHolder> holder,
-               changes::LeaseLock::peek(client, is[0], is[1], deadline));
-    if (!holder)
+    TRY_ASSIGN(const changes::LockHolder lock, changes::LeaseLock::peek(client, is[0], is[1], deadline));
+    if (lock.holder.empty())
         fmt::print("none\n");
     else
-        fmt::print("holder \"{}\" essence \"{}\"\n", holder->holder, holder->note);
+        fmt::print("holder \"{}\" essence \"{}\"\n", lock.holder, lock.note);
     return {};
 }
 
