@@ -135,8 +135,8 @@ Result<AofSet> set_of(const Named& named) {
 }  // namespace
 
 std::vector<std::string> AofSet::paths() const {
-    std::vector<std::string> all;
-    for (const std::string& file : files) all.push_back(path + "/" + file);
+    std::vector<std::string> all = files;
+    for (std::string& file : all) file.insert(0, path + '/');
     return all.empty() ? std::vector{path} : all;
 }
 

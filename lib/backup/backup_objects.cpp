@@ -192,7 +192,7 @@ class Adding {
 
     Result<void> read_wanted() {
         const auto done = [](const Wanted& one) { return one.request->done(); };
-        const Result<void> waited = client_.loop().run([&] { return std::ranges::all_of(wanted_, done); }, deadline_);
+        Result<void> waited = client_.loop().run([&] { return std::ranges::all_of(wanted_, done); }, deadline_);
         if (!waited && waited.error().code == ErrorCode::interrupted) return waited;
         for (const Wanted& one : wanted_) TRY(take(one));
         wanted_.clear();

@@ -48,9 +48,10 @@ std::optional<bool> may_write(const Value& command_info, const Request& command)
 Danger danger_of(const Request& command) {
     if (command.empty()) return Danger::none;
     const std::string name = lower(command[0]), sub = command.size() > 1 ? lower(command[1]) : std::string();
+    const std::string full_name = name + '|' + sub;
     for (const auto& [danger, names] : kDangerous)
         for (const std::string_view known : split(names, ' '))
-            if (known == name || known == name + '|' + sub) return danger;
+            if (known == name || known == full_name) return danger;
     return Danger::none;
 }
 

@@ -157,6 +157,7 @@ void find_about_master(Findings& out, const fleet::Instance& instance, const Pic
     }
     for (const auto& circle : graph.loops) {
         std::vector<std::string> names;
+        names.reserve(circle.size());
         for (auto i : circle) names.push_back(picture.nodes[i].name);
         if (circle.size() == 1)
             out.add(Severity::critical, "SELF_FOLLOWING", names.front(),

@@ -89,7 +89,7 @@ class Viewer {
         auto& behind = behind_[service.meta.name];
         ServicePicture out;
         out.name = service.meta.name;
-        for (const auto& [key, value] : service.selector) out.selector.push_back(key + "=" + value);
+        for (const auto& [key, value] : service.selector) out.selector.push_back(fmt::format("{}={}", key, value));
         out.type = type_of(service, behind);
         out.ready = sorted(behind.ready_names);
         for (auto& name : sorted(behind.not_ready_names))

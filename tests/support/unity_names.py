@@ -36,7 +36,7 @@ def foreign_references(files: list[str], flags: list[str]) -> list[str]:
 def main() -> int:
     units: dict[str, tuple[list[str], list[str]]] = {}
     for entry in json.loads((BUILD / "compile_commands.json").read_text()):
-        if target := re.search(r" -o CMakeFiles/redisctl_(?!portable)(\w+)\.dir/", entry["command"]):
+        if target := re.search(r" -o CMakeFiles/redisctl_(?!portable|main)(\w+)\.dir/", entry["command"]):
             words = shlex.split(entry["command"])
             units.setdefault(target[1], ([], words[1:words.index("-o")]))[0].append(entry["file"])
     with ThreadPoolExecutor(2) as pool:

@@ -1,5 +1,6 @@
 #include "changes/executor/conditions.h"
 
+#include "base/text.h"
 #include "changes/executor/passwords.h"
 #include "changes/executor/sentinel_conditions.h"
 #include "redis/info_fields.h"
@@ -64,6 +65,7 @@ class ConditionEvaluator {
     ConditionEvaluator(InstanceClient& client, const Plan& plan, const ConditionInputs& inputs, Deadline deadline)
         : client_(client), plan_(plan), deadline_(deadline) {
         std::vector<Ask> asks;
+        asks.reserve(inputs.nodes.size() + inputs.settings.size() + inputs.sentinels.size());
         for (const std::string& node : inputs.nodes) asks.push_back({node, redis::node_view_requests()});
         for (const auto& [node, name] : inputs.settings) asks.push_back({node, {{"CONFIG", "GET", name}}});
         for (const auto& [node, name] : inputs.sentinels) asks.push_back(sentinel_question(node, name));
@@ -122,7 +124,7 @@ class ConditionEvaluator {
         TRY_ASSIGN(const NodeView view, views_.at(c.node));
         if (view.role == Role::replica) return Holds::yes();
         TRY_ASSIGN(const std::string minimum, setting(c.node, ConditionInputs::minimum));
-        const bool refused = view.good_replicas && *view.good_replicas < std::atoll(minimum.c_str());
+        const bool refused = view.good_replicas && *view.good_replicas < parse_int(minimum).value_or(0);
         return Holds::yes_if(refused, fmt::format("{} accepts writes", c.node));
     }
     Result<Holds> operator()(const HandsOver& c) const {
@@ -142,7 +144,8 @@ class ConditionEvaluator {
     Result<Holds> operator()(const SelectorIs& c) const {
         TRY_ASSIGN(const kube::Service service, client_.service(c.service));
         std::vector<std::string> pairs;
-        for (const auto& [key, value] : service.selector) pairs.push_back(key + "=" + value);
+        pairs.reserve(service.selector.size());
+        for (const auto& [key, value] : service.selector) pairs.push_back(fmt::format("{}={}", key, value));
         return Holds::yes_if(std::ranges::equal(service.selector, c.selector),
                              fmt::format("Service {} selects {}", c.service, fmt::join(pairs, ",")));
     }
