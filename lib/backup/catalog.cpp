@@ -54,6 +54,8 @@ Result<void> add_manifest(Catalog& catalog, const std::string& name) {
     // A damaged manifest may have lost all its content, but keeps its name.
     if (id_in(name).empty() && text.value_or("").find("BackupManifest") == std::string::npos) return {};
     Result<Manifest> manifest = text ? parse_manifest(*text) : fail(text.error());
+    if (manifest && !id_in(name).empty() && id_in(name) != manifest->id)
+        manifest = fail(ErrorCode::io, "its ID differs from the one in its file name");
     if (manifest) {
         catalog.backups.push_back(catalog_entry(catalog, std::move(*manifest), path));
         return {};

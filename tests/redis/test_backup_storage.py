@@ -163,6 +163,10 @@ class Retention(Stored):
         self.ask("backup", "rdb", *self.host, "--dir", self.folder, "--retain", 2)
         self.assertTrue(os.path.exists(good["path"]))
 
+    def test_a_damaged_id_fails_verification(self):
+        self.edit(self.back_up(), id="x")
+        self.assertIn("its ID differs", self.ask("backup", "verify", "--dir", self.folder, "--json", code=1).out)
+
     def test_by_age(self):
         def aged(days: int) -> str:
             return self.edit(self.back_up(), time=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - days * 86400)))
