@@ -99,7 +99,8 @@ output::Table by_command(const std::vector<Slow>& entries) {
 }
 
 Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
-    TRY_ASSIGN(const int64_t limit, number_flag("--limit", options.limit, 1, kEntries));
+    TRY_ASSIGN(int64_t limit, number_flag("--limit", options.limit, 0, kEntries));
+    if (limit == 0) limit = INT32_MAX;  // fits the C long of any server
     TRY_ASSIGN(const Asked asked,
                ask_each(context, options.nodes, {{"SLOWLOG", "GET", std::to_string(limit)}}, Sentinels::left_out));
     output::Document document("SlowLog", context.kube_context());
@@ -136,7 +137,7 @@ Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
 
 void bind_slowlog(Spec& spec) {
     auto options = std::make_shared<SlowlogOptions>();
-    spec.options = {{"--limit", "N", "Show the last N entries of each node (default: 20)", &options->limit},
+    spec.options = {{"--limit", "N", "Show the last N entries per node (default: 20, 0 for all)", &options->limit},
                     {"--by-command", "", "Group the entries by command", &options->by_command}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl slowlog", "redisctl slowlog --by-command --limit 128",
