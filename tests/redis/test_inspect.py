@@ -163,7 +163,7 @@ class Inspecting(Asking):
         with MASTER.client() as client:
             client.command("CONFIG", "SET", "masterauth", PASSWORD)
             client.command("ACL", "SETUSER", "guest", f">{PASSWORD}")
-        master, _ = self.nodes("slowlog", "SlowLog", "--limit", "200")
+        master, _ = self.nodes("slowlog", "SlowLog", "--limit", "0")
         commands = [entry["command"] for entry in master["entries"]]
         self.assertIn(["CONFIG", "SET", "masterauth"], [command[:3] for command in commands])
         self.assertNotIn(PASSWORD, str(commands))
