@@ -30,7 +30,8 @@ class Container(unittest.TestCase):
         commands = [" ".join(word for word in rest.split() if not word.startswith(("-D", "--parallel", "\"$(nproc)"))) for word, rest in stages()[0] if word == "RUN"]
         for command in commands[:3]:
             self.assertIn(command, (SOURCE / "README.md").read_text())
-        self.assertIn("(cd build/release && cpack -G DEB)", (SOURCE / "README.md").read_text())
+        self.assertTrue(commands[3].startswith("cd build/release && cpack -G DEB"))
+        self.assertIn("cd build/release && cpack -G 'DEB;TGZ'", (SOURCE / "packaging" / "release").read_text())
 
     def test_the_last_stage_makes_a_root_in_which_it_runs_as_nobody(self):
         last = dict(stages()[-1])
