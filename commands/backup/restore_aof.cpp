@@ -108,7 +108,7 @@ class RestoreAof {
         context_.output().note(note_of(set));
         if (relative_times(set))
             context_.output().note(
-                "the AOF is from a server before 7.0: TTLs set after its base file restart when it is loaded");
+                "the AOF is from Redis before 7.0: TTLs set since the last AOF rewrite start over when it is loaded");
         return loaded;
     }
 

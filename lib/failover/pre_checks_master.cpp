@@ -114,7 +114,7 @@ void check_engine(const Pair& pair, Checks& out) {
     const bool coordinated = pair.options.engine == engines::sentinel_coordinated;
     const bool by_command = ahead || coordinated || pair.options.engine == engines::failover_command;
     Verdicts modules(out, "modules", pair.master_name(), "none that may write in the background",
-                     "the fenced engine is used, because such a module can crash the server during a pause");
+                     "--engine fenced is used, because this module can crash the server during CLIENT PAUSE");
     if (!pair.master.modules)
         modules.unknown(pair.master.modules.error());
     else if (by_command || pair.options.hold)

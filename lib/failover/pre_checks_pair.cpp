@@ -115,9 +115,9 @@ void check_tls(const Pair& pair, Checks& out) {
 }
 
 void check_capacity(const Pair& pair, Checks& out) {
-    Verdicts backlog(out, check_names::backlog_size, pair.target_name, fmt::format("{}s of writes", backlog_seconds),
-                     "run CONFIG SET repl-backlog-size on the target: a replica that is disconnected for longer needs "
-                     "a full resync");
+    Verdicts backlog(
+        out, check_names::backlog_size, pair.target_name, fmt::format("{}s of writes", backlog_seconds),
+        "increase repl-backlog-size on the target: after a longer disconnection, a replica needs a full resync");
     const auto rate = write_rate(pair.master);
     const auto size = pair.target.view ? pair.target.view->backlog_size : std::nullopt;
     if (!rate || !size)
@@ -150,7 +150,7 @@ void check_capacity(const Pair& pair, Checks& out) {
 
 void check_settings(const Pair& pair, Checks& out) {
     Verdicts same(out, check_names::settings, pair.target_name, "same as on the master",
-                  "clients will get the target's values: if that is not intended, run CONFIG SET there");
+                  "the target's settings will apply to clients: if that is not intended, run CONFIG SET there");
     std::vector<const char*> names = health::noticed_settings();
     std::erase_if(names, [&](const char* name) { return !setting(pair.master, name) || !setting(pair.target, name); });
     const auto found = names.empty() ? std::nullopt : differences(pair, names);

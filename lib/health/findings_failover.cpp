@@ -132,7 +132,7 @@ void about_config_file(topology::Findings& out, const failover::Facts& facts, co
             fmt::format("CONFIG REWRITE has failed {} on {}: a restart undoes a failover that is not saved in its "
                         "configuration file",
                         counted(failed, "time"), node.name),
-            fmt::format("make {} writable on {}, and its directory, then: {}", path, node.name,
+            fmt::format("make {} writable on {} (including its directory), then run: {}", path, node.name,
                         out.command("exec", "--node", node.name, "--", "CONFIG", "REWRITE")));
 }
 

@@ -263,7 +263,7 @@ std::vector<Check> start_checks(const StartFacts& start) {
     for (Check& check : pair) {
         namespace names = failover::check_names;
         if (has_any_name(check, {names::maxmemory_policy, names::settings}))
-            check.hint = "clients will get the target's values: --copy-settings copies the client-visible settings";
+            check.hint = "the target's settings will apply to clients: --copy-settings copies those that affect them";
         // Versions and logins are judged above; whether enough replicas are left shows when it has some.
         if (has_any_name(check, {names::maxmemory, names::maxmemory_policy, names::persistence, names::backlog_size,
                                  names::maxclients, names::settings}))

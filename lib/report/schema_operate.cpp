@@ -192,7 +192,7 @@ Json migration_status_item() {
                 {"keys", integer_or_null()},
                 {"clients", or_null(array(text("a connected application: its address, and its name if it has one")))}});
     return per_instance({{"stage",
-                          {{"description", "follows: the target follows the source; moved: the other way round"},
+                          {{"description", "follows: the target is a replica; moved: the source is a replica"},
                            {"enum", Json::array({"apart", "follows", "moved"})}}},
                          {"source", side},
                          {"target", side},
@@ -221,7 +221,7 @@ Json shell_item() {
                          {"pod", text()},
                          {"container", text()},
                          {"command", array(text())},
-                         {"terminal", boolean("whether keys are sent one by one, also Ctrl-C")},
+                         {"terminal", boolean("whether a TTY is used, which passes on keystrokes such as Ctrl-C")},
                          {"kubectl", text("the equivalent kubectl command")}});
 }
 

@@ -99,7 +99,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
         fix = out.command("heal");
     } else if (picture.master != node.name) {
         // Lowering the setting would let a deposed master accept writes that are then lost.
-        why = "it has too few replicas for min-replicas-to-write, and is not the agreed master";
+        why = "it has too few replicas for min-replicas-to-write, and is not the instance's master";
         fix = out.command("heal");
     } else {
         const int64_t follow = node.view->good_replicas.value_or(0);
