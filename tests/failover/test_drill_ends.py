@@ -164,5 +164,5 @@ class Kept(Drilled):
         self.keep("b.json", '{"id": "b", "clie')
         self.keep("c.json", '{"id": "c", "version": 99}')
         self.assertEqual(sorted(one["id"] for one in self.drill("list").document["items"]), ["a1", "a2"])
-        self.assertIn("several drills begin with a", self.drill("show", "a", code=3).err)
+        self.assertIn("several drill IDs start with a", self.drill("show", "a", code=3).err)
         self.assertIn("there is no drill b", self.drill("show", "b", code=3).err)

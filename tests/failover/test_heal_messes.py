@@ -55,7 +55,7 @@ class Astray(Healing):
         other.command("REPLICAOF", "127.0.0.1", one.port)
         plan = self.look(nodes=nodes)
         self.assertTrue(any(re.fullmatch(r"\S+, \S+ replicate from each other in a cycle", note) for note in plan["notes"]), plan["notes"])
-        self.astray(nodes, next(note for note in plan["notes"] if "circle" in note), one, other)
+        self.astray(nodes, next(note for note in plan["notes"] if "cycle" in note), one, other)
 
     def test_an_orphan(self):
         """It follows an address of before, at which nobody answers."""

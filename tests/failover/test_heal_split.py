@@ -33,7 +33,7 @@ class Split(Healing):
         self.assertIn(f"{one.address}, {other.address} are masters at the same time", plan["notes"])
         shown = {each["node"]: each["why"] for each in plan["candidates"]}
         self.assertIn(f"{other.address} does not have 3 writes ({lost['bytes']} bytes): 3 SET; keys: 3 lost:*", shown[one.address])
-        self.assertRegex(shown[other.address], rf"history [0-9a-f]{{8}}, offset \d+; 6 keys in db0; 0 replicas; {one.address} does not have 1 write \(\d+ bytes\): 1 SET; keys: 1 kept")
+        self.assertRegex(shown[other.address], rf"replication ID [0-9a-f]{{8}}, offset \d+; 6 keys in db0; 0 replicas; {one.address} does not have 1 write \(\d+ bytes\): 1 SET; keys: 1 kept")
         after = [node.info() for node in nodes]
         for was, now in zip(before, after):
             for name in ("role", "master_replid", "connected_slaves"):
@@ -234,7 +234,7 @@ class Split(Healing):
         for node in (one, other):
             node.command("SET", "a", node.address)
         plan = self.look("--keep", other.address, nodes=[one, other])
-        self.assertEqual([(check["name"], check["node"], check["value"]) for check in plan["checks"]], [("save", one.address, "PSYNC is renamed or disabled there")], plan)
+        self.assertEqual([(check["name"], check["node"], check["value"]) for check in plan["checks"]], [("save", one.address, "PSYNC is renamed or disabled on this node")], plan)
         change = self.heal("--keep", other.address, nodes=[one, other], confirmed=True, code=6, outcome="refused")
         self.assertIn(f"--give-up {one.address}", change.answer.err)
         self.assertEqual(one.command("GET", "a"), one.address.encode())

@@ -117,7 +117,7 @@ class RoundTrip(Aof):
             self.assertTrue(at_source <= left <= 500_000, (left, at_source))
         else:
             self.assertAlmostEqual(left, at_source, delta=200)
-        self.assertEqual("start again when it is loaded" in change.answer.err, version == "6.0")
+        self.assertEqual("start over when it is loaded" in change.answer.err, version == "6.0")
         if version == (by or version):
             for node in nodes:
                 self.assert_holds(node, source.command("DEBUG", "DIGEST"))

@@ -169,7 +169,7 @@ class InTheMiddle(Restoring):
             self.nodes[1].command("REPLICAOF", "NO", "ONE")
             self.nodes[0].command("REPLICAOF", "127.0.0.1", self.nodes[1].port)
             change = self.incomplete(running, "ROLE_CHANGED")
-            self.assert_says(change, "ROLE_CHANGED", "is a replica now", hint="redisctl master-info .*\nredisctl restore rdb .* --resume")
+            self.assert_says(change, "ROLE_CHANGED", "is now a replica", hint="redisctl master-info .*\nredisctl restore rdb .* --resume")
 
     def test_the_master_is_restarted(self):
         with Throttle(self.nodes[0], rate=4 << 20) as way:
