@@ -50,9 +50,15 @@ Result<Send> with_rules(InstanceClient& client, const CopyUsers& copy, Deadline 
         if (words.size() < 2 || std::ranges::find(copy.users, words[1]) == copy.users.end()) continue;
         Words& command = commands.emplace_back(Words{"ACL", "SETUSER", std::string(words[1])});
         if (!copy.only_passwords) command.emplace_back("reset");
-        for (const std::string_view rule : std::span(words).subspan(2))
-            if (copy.only_passwords ? rule.starts_with('#') : std::ranges::count(copy.dropped_rules, rule) == 0)
-                command.emplace_back(rule);
+        for (const std::string_view rule : std::span(words).subspan(2)) {
+            if (!copy.only_passwords) {
+                if (std::ranges::count(copy.dropped_rules, rule) == 0) command.emplace_back(rule);
+            } else if (rule.starts_with('#')) {
+                // The order tells which password is the new one. Removing and adding a hash moves it to the end.
+                const std::string hash(rule.substr(1));
+                command.insert(command.end(), {'#' + hash, '!' + hash, '#' + hash});
+            }
+        }
         command.insert(command.end(), copy.more_rules.begin(), copy.more_rules.end());
     }
     Send send;
