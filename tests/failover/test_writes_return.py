@@ -116,10 +116,10 @@ class Rights(Watched):
 
     engine = "sentinel"
     sentinel_options = (f"sentinel auth-user {NAME} watcher", f"sentinel auth-pass {NAME} pa55-of-the-watcher")
-    needed = ("slaveof", "config|rewrite", "client|kill", "multi", "exec")
+    needed = ("slaveof", "config|rewrite", "client|kill", "exec")
 
     def test_each_missing_right_is_found_before_the_fence(self):
-        user = "user watcher on >pa55-of-the-watcher allchannels +ping +info +role +subscribe +publish +client|setname "
+        user = "user watcher on >pa55-of-the-watcher allchannels +ping +info +role +subscribe +publish +client|setname +multi "
         user += " ".join(f"+{one}" for one in self.needed)
         nodes = self.system(user)
         told = [word for sentinel in self.sentinels for word in ("--sentinel", sentinel.address)]
@@ -137,4 +137,6 @@ class Rights(Watched):
                 self.assertEqual(self.settings(nodes[0]), self.before[nodes[0]])
                 for node in nodes:
                     node.command("ACL", "SETUSER", "watcher", f"+{right}")
+        for node in nodes:  # without MULTI the commands run one by one, and the failover works
+            node.command("ACL", "SETUSER", "watcher", "-multi")
         self.change("failover", "--yes", nodes=nodes)

@@ -166,7 +166,7 @@ class Logs(Looking):
         api.on(log_of("redis-0"), Lines(at(1, "one")))
         answer = self.logs(api, "--request-timeout", "1s", code=7)
         self.assertEqual(answer.out, "redis-0 | one\nredis-1 | two\n")
-        self.assertIn("the log of pod redis-0 stopped", answer.err)
+        self.assertIn("the log stream of pod redis-0 stalled", answer.err)
 
     def test_a_line_that_breaks_off(self):
         def half(request):
