@@ -38,7 +38,7 @@ constexpr int64_t most_items = 1'000'000'000;
 }  // namespace
 
 struct JsonPath::Part {
-    enum class What { text, path, range } what = What::text;
+    enum class What { text, path, range, open_range } what = What::text;
     std::string text = {};
     Path path = {};
     std::vector<Part> inner = {};  // range
@@ -68,6 +68,7 @@ class Parser {
                 blanks();
                 TRY(close('}'));
                 if (depth == 0) return wrong("{end} has no {range}");
+                saw_end_ = true;
                 return parts;
             }
             if (take("range ")) {
@@ -77,7 +78,10 @@ class Parser {
                 blanks();
                 TRY(close('}'));
                 TRY_ASSIGN(Parts inner, this->parts(depth + 1));
-                parts.push_back({Part::What::range, {}, std::move(path), std::move(inner)});
+                parts.push_back({std::exchange(saw_end_, false) ? Part::What::range : Part::What::open_range,
+                                 {},
+                                 std::move(path),
+                                 std::move(inner)});
                 continue;
             }
             TRY(in_braces(parts, depth));
@@ -284,6 +288,7 @@ class Parser {
 
     std::string_view text_;
     size_t at_ = 0;
+    bool saw_end_ = false;  // of the range that was just parsed
 };
 
 Result<Found> follow(const Path& path, Found found);
@@ -356,11 +361,13 @@ Result<void> write(const Parts& parts, const Json& here, std::string& out) {
         if (part.what == Part::What::text) continue;
         TRY_ASSIGN(const Found found, follow(part.path, {&here}));
         for (size_t i = 0; i < found.size(); i++) {
-            if (part.what == Part::What::range)
+            if (part.what != Part::What::path)
                 TRY(write(part.inner, *found[i], out));
             else
                 out += (i > 0 ? " " : "") + value_text(*found[i]);
         }
+        // As in kubectl, what follows a range without {end} also counts as text after that range.
+        if (part.what == Part::What::open_range) TRY(write(part.inner, here, out));
     }
     return {};
 }

@@ -6,7 +6,7 @@ from program import redisctl
 from real_api import RealApi
 from servers import Server
 
-TEMPLATES = ["{.items[].name}", "{.items[0].nodes[*].role}", "{range .items[0].nodes[*]}{.name}", "{.items[7].name}", "{.items[0].nodes[0:5].name}",
+TEMPLATES = ["{.items[].name}", "{.items[0].nodes[*].role}", "{range .items[0].nodes[*]}{.name},", "{.items[7].name}", "{.items[0].nodes[0:5].name}",
              "{.items[0].nodes[-1].name}", "{.items[0].nodes[1:].name}", "{.items[0].nodes[::2].name}", "{.items[0].nodes[0,0].role}", "{.items[0].namespace}",
              "{.items[0].nodes[*].masterPort}", "{.nothing}", r'{"\x20"}|{"\u00e9"}|{"\t"}|{"\101"}', "{range .items[0].nodes[*]}{$.name};{end}",
              "{.items[0].witnesses[0]}", '{.items[0].nodes[?(@.role=="replica")].name}', "{.items[0]['name','health']}", "{..linkStatus}",

@@ -49,7 +49,7 @@ TEST_CASE("jsonpath: what the paths lead to") {
         {"{.items[7].name}", "FAILS"},
         {"{.items[].name}", "orders"},
         {"{.items[0,0].name}", "orders orders"},
-        {"{range .items[*]}{$.name},", "orders,queue,"},
+        {"{range .items[*]}{$.name},", "orders,queue,,"},
         {R"({"\x20\u00e9\101"})", " \u00e9A"},
         {"{.items[*].name}{'\\n'}", "orders queue\n"},
         {".items[0].name", "orders"},  // there: the template itself
