@@ -85,6 +85,10 @@ LinkFault unknown_fault(const InspectedLink& at) {
     if (link.is_replication() && repeats_full_resyncs(at)) {
         fault.why += fmt::format("; {} has started {} full resyncs", link.to.name(), *at.to.counter("sync_full"));
         add_directory_lead(at, fault);
+    } else if (link.is_replication() && at.to.counter("sync_partial_err") > at.to.counter("sync_full")) {
+        // Redis 8 counts a full resync only once the replica has opened its RDB channel.
+        fault.why += fmt::format("; {} was asked for a full resync that never started", link.to.name());
+        add_directory_lead(at, fault);
     }
     if (!link.is_replication() && at.to.certificate) {
         fault.why += "; a Sentinel does not show its tls-replication and tls-ca-cert-file";
