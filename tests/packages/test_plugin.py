@@ -26,9 +26,9 @@ class Plugin(unittest.TestCase):
         for words, usage in {("--help",): "kubectl redisctl COMMAND [flags]", ("status", "--help"): "kubectl redisctl status [flags]", ("help", "haproxy"): "kubectl redisctl haproxy COMMAND"}.items():
             with self.subTest(words):
                 said = self.run_one("kubectl-redisctl", *words)
-                self.assertIn(f"Usage:\n  {usage}", said)
+                self.assertIn(f"Usage: {usage}", said)
                 self.assertNotIn("\n  redisctl ", said)
-                self.assertIn("Usage:\n  redisctl ", self.run_one("redisctl", *words))
+                self.assertIn("Usage: redisctl ", self.run_one("redisctl", *words))
         self.assertEqual(self.run_one("kubectl-redisctl", "--version"), self.run_one("redisctl", "--version"))
 
     def test_kubectl_completes_it(self):
