@@ -30,7 +30,7 @@ PACKAGES = {"bullseye": "redis-server", "trixie": "redis-server,valkey-server", 
 # Debian's next release is still in the making: its lists end after a week, and a mirror may be later than that. Signatures are verified all the same.
 SOURCE_OPTIONS = {"forky": "[check-valid-until=no]"}
 # version → conda-forge's redis-server. Debian has none of these.
-FROM_CONDA_FORGE = {"6.2": "6.2.6", "7.4": "7.4.7", "8.8": "8.8.0"}
+FROM_CONDA_FORGE = {"6.2": "6.2.6", "7.4": "7.4.7", "8.6": "8.6.2", "8.8": "8.8.0"}
 VERSIONS = (*FROM_DEBIAN, *FROM_CONDA_FORGE)
 INSTALLED = "installed"
 
