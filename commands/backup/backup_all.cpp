@@ -9,8 +9,6 @@
 #include "commands/flags.h"
 #include "session/look.h"
 
-#include <fmt/core.h>
-
 #include <memory>
 
 namespace redisctl {
@@ -42,7 +40,8 @@ class BackupParts {
         TRY(add_parts(seen, wanted, backup));
         TRY_ASSIGN(Saved done, finish_backup(backup, settings_.retention));
         done.why = why_;
-        return print(done, instance);
+        TRY(options_.dry_run ? print_backup_plans(context_, {done}) : print(done, instance));
+        return done.manifest.missing.empty() && !done.not_deleted ? ExitCode::ok : ExitCode::partial;
     }
 
   private:
@@ -68,7 +67,7 @@ class BackupParts {
         return fatal ? added : Result<void>{};
     }
 
-    Result<ExitCode> print(const Saved& done, const fleet::Instance& instance) {
+    Result<void> print(const Saved& done, const fleet::Instance& instance) {
         const Manifest& manifest = done.manifest;
         output::Document document("Backup", context_.kube_context());
         add_saved(document, done);
@@ -81,16 +80,7 @@ class BackupParts {
         }
         document.add_table(std::move(table));
         add_path_table(document, "DELETED", done.deleted);
-        for (const backup::Missing& missing : manifest.missing)
-            document.add_error({instance.full_name(),
-                                "",
-                                {ErrorCode::not_found,
-                                 fmt::format("{} {} is not in the backup", missing.kind, missing.name),
-                                 missing.why,
-                                 {},
-                                 "PART_MISSING"}});
-        TRY(context_.output().print(document));
-        return manifest.missing.empty() && !done.not_deleted ? ExitCode::ok : ExitCode::partial;
+        return context_.output().print(document);
     }
 
     Context& context_;

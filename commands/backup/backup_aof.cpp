@@ -38,6 +38,10 @@ Result<ExitCode> run(Context& context, const BackupAofOptions& options) {
     // A backup that ended early must not replace an older one.
     TRY_ASSIGN(Saved done, finish_backup(writer, broke ? backup::Retention{} : settings.retention));
     done.why = source.why;
+    if (settings.dry_run) {
+        TRY(print_backup_plans(context, {done}));
+        return ExitCode::ok;
+    }
 
     const backup::Manifest& manifest = done.manifest;
     output::Document document("Backup", context.kube_context());

@@ -2,7 +2,6 @@
 #include "backup/backup_save.h"
 #include "backup/backup_source.h"
 #include "backup/manifest.h"
-#include "base/json_values.h"
 #include "base/text.h"
 #include "commands/backup/save_flags.h"
 #include "commands/command.h"
@@ -25,7 +24,7 @@ using backup::Manifest;
 
 struct BackupRdbOptions {
     SaveFlags save;
-    bool dry_run = false, to_stdout = false;
+    bool to_stdout = false;
 };
 
 class BackupRdb {
@@ -37,7 +36,7 @@ class BackupRdb {
         TRY_ASSIGN(settings_, save_settings(context_, options_.save));
         TRY_ASSIGN(const Look seen, look(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));
-        return options_.dry_run ? show_plan(seen, wanted) : back_up_all(seen, wanted);
+        return settings_.dry_run ? show_plan(seen, wanted) : back_up_all(seen, wanted);
     }
 
   private:
@@ -45,7 +44,7 @@ class BackupRdb {
     Result<ExitCode> stream() {
         const SaveFlags& flags = options_.save;
         const output::Settings& output = context_.output().settings();
-        if (!flags.dir.empty() || !flags.retain.empty() || !flags.retain_for.empty() || options_.dry_run ||
+        if (!flags.dir.empty() || !flags.retain.empty() || !flags.retain_for.empty() || flags.dry_run ||
             output.format != output::Format::table)
             return fail(ErrorCode::usage,
                         "--stdout cannot be used with --dir, --retain, --retain-for, --dry-run or an output format");
@@ -80,41 +79,22 @@ class BackupRdb {
     }
 
     Result<ExitCode> show_plan(const Look& seen, const NodeNames& wanted) {
-        output::Document document("BackupPlan", context_.kube_context());
-        output::Table table{"", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"WHY"}, {"FILE"}, {"DELETES"}}, {}};
+        std::vector<Saved> plans;
+        std::vector<output::ErrorItem> errors;
         Answered answered;
-        std::vector<std::string> deletes;
-        std::optional<Error> first;
         for (size_t i = 0; i < seen.pictures.size(); i++) {
             const fleet::Instance& instance = seen.found.inventory.instances[i];
             if (!asked(instance, wanted)) continue;
             const Result<BackupSource> source = source_of(seen, i, wanted);
             answered.count(source ? std::nullopt : std::optional(source.error()));
             if (!source) {
-                if (!first) first = source.error();
-                document.add_error({instance.full_name(), "", source.error()});
+                errors.push_back({instance.full_name(), "", source.error()});
                 continue;
             }
-            TRY_ASSIGN(const Saved plan, plan_rdb(context_, instance, *source, settings_));
-            deletes.insert(deletes.end(), plan.deleted.begin(), plan.deleted.end());
-            for (const Finding& finding : plan.findings) document.add_finding(finding);
-            const std::string_view role = redis::role_name(source->picture->view->role);
-            Json item{{"instance", instance.name}, {"namespace", text_or_null(instance.ns)}};
-            item["node"] = source->node->name;
-            item["role"] = role;
-            item["why"] = source->why;
-            item["serverVersion"] = text_or_null(source->picture->view->version);
-            item["path"] = plan.path;
-            item["deletes"] = plan.deleted;
-            document.add_item(std::move(item));
-            document.add_name(source->node->name);
-            table.rows.push_back(
-                {instance.full_name(), source->node->name, role, source->why, plan.path, plan.deleted.size()});
+            TRY_ASSIGN(plans.emplace_back(), save_rdb(context_, instance, *source, settings_));
         }
-        document.add_table(std::move(table));
-        add_path_table(document, "WOULD DELETE", deletes);
-        TRY(context_.output().print(document));
-        return answered.yes == 0 && first ? exit_of(*first) : shown(answered);
+        TRY(print_backup_plans(context_, plans, errors));
+        return plans.empty() && !errors.empty() ? exit_of(errors.front().error) : shown(answered);
     }
 
     Result<ExitCode> back_up_all(const Look& seen, const NodeNames& wanted) {
@@ -197,7 +177,6 @@ void bind_backup_rdb(Spec& spec) {
     spec.options.push_back({"--stdout", "", "Write the RDB to stdout instead of a directory", &options->to_stdout});
     spec.options.push_back(backup_source_option(options->save.from));
     spec.options.push_back(idle_timeout_option(options->save));
-    spec.options.push_back({"--dry-run", "", "Show the plan, and change nothing", &options->dry_run});
     spec.examples = {"redisctl backup rdb --dir /var/backups/redis --retain 7",
                      "redisctl backup rdb --instance redis --source master",
                      "redisctl backup rdb -A --dir /var/backups/redis --json",

@@ -32,6 +32,17 @@ Result<backup::BackupWriter::Encodings> encodings_of(const SaveFlags& flags) {
     return encodings;
 }
 
+void add_missing_parts(output::Document& document, const backup::Manifest& manifest) {
+    for (const backup::Missing& missing : manifest.missing)
+        document.add_error({manifest.full_name(),
+                            "",
+                            {ErrorCode::not_found,
+                             fmt::format("{} {} is not in the backup", missing.kind, missing.name),
+                             missing.why,
+                             {},
+                             "PART_MISSING"}});
+}
+
 }  // namespace
 
 std::vector<Option> save_options(SaveFlags& flags) {
@@ -41,7 +52,8 @@ std::vector<Option> save_options(SaveFlags& flags) {
             {"--passphrase-file", "FILE", "Read the passphrase for encryption from a file", &flags.passphrase_file},
             {"--retain", "N", "Keep the newest N good backups, and delete older ones", &flags.retain},
             {"--retain-for", "DURATION", "Delete backups older than this (30d), unless --retain keeps them",
-             &flags.retain_for}};
+             &flags.retain_for},
+            {"--dry-run", "", "Show the plan, and change nothing", &flags.dry_run}};
 }
 
 Option idle_timeout_option(SaveFlags& flags) {
@@ -49,7 +61,7 @@ Option idle_timeout_option(SaveFlags& flags) {
 }
 
 Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags) {
-    SaveSettings settings;
+    SaveSettings settings{.dry_run = flags.dry_run};
     if (flags.dir == storage::standard_stream)
         return fail(ErrorCode::usage, "--dir needs a directory, not -", {},
                     "to write the data to stdout: " + Hint("backup rdb", "--stdout"));
@@ -78,6 +90,35 @@ void add_saved(output::Document& document, const Saved& saved) {
     document.add_item(std::move(item));
     for (const Finding& finding : saved.findings) document.add_finding(finding);
     if (saved.not_deleted) document.add_error({manifest.full_name(), "", *saved.not_deleted});
+    add_missing_parts(document, manifest);
+}
+
+Result<void> print_backup_plans(Context& context, const std::vector<Saved>& plans,
+                                const std::vector<output::ErrorItem>& errors) {
+    output::Document document("BackupPlan", context.kube_context());
+    output::Table table{"", {{"INSTANCE"}, {"NODE"}, {"ROLE"}, {"WHY"}, {"FILE"}, {"DELETES"}}, {}};
+    std::vector<std::string> deletes;
+    for (const Saved& plan : plans) {
+        const backup::Manifest& manifest = plan.manifest;
+        document.add_item({{"instance", manifest.instance},
+                           {"namespace", text_or_null(manifest.ns)},
+                           {"node", text_or_null(manifest.node)},
+                           {"role", text_or_null(manifest.role)},
+                           {"why", text_or_null(plan.why)},
+                           {"serverVersion", text_or_null(manifest.server_version)},
+                           {"path", plan.path},
+                           {"deletes", plan.deleted}});
+        document.add_name(manifest.has_rdb() ? manifest.node : plan.path);
+        for (const Finding& finding : plan.findings) document.add_finding(finding);
+        add_missing_parts(document, manifest);
+        table.rows.push_back(
+            {manifest.full_name(), manifest.node, manifest.role, plan.why, plan.path, plan.deleted.size()});
+        deletes.insert(deletes.end(), plan.deleted.begin(), plan.deleted.end());
+    }
+    for (const output::ErrorItem& error : errors) document.add_error(error);
+    document.add_table(std::move(table));
+    add_path_table(document, "WOULD DELETE", deletes);
+    return context.output().print(document);
 }
 
 void add_path_table(output::Document& document, const std::string& heading, const std::vector<std::string>& paths) {

@@ -14,7 +14,7 @@ namespace redisctl {
 
 struct SaveFlags {
     std::string dir, retain, retain_for, passphrase_file;
-    bool compress = false, encrypt = false;
+    bool compress = false, encrypt = false, dry_run = false;
     // Only some commands have options for these.
     std::string from, idle;
     bool with_secrets = false;
@@ -29,6 +29,9 @@ Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags);
 
 // Adds its item, its findings and its error. The caller adds names and tables.
 void add_saved(output::Document& document, const Saved& saved);
+// Prints the plans that a dry run has made. `errors`: of instances that have none.
+Result<void> print_backup_plans(Context& context, const std::vector<Saved>& plans,
+                                const std::vector<output::ErrorItem>& errors = {});
 // Adds nothing if there are no paths.
 void add_path_table(output::Document& document, const std::string& heading, const std::vector<std::string>& paths);
 

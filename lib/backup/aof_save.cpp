@@ -49,6 +49,10 @@ class AofSaving {
         const std::string incr_file = in_own_folder(incr_name) + encoding.ending();
         TRY_ASSIGN(storage::FileWriter * rdb, into_.create_rdb(in_own_folder(base_name)));
         measure_data(context_, source_, manifest_);
+        if (into_.is_dry_run()) {
+            add_part(backup::aof_incr, incr_file, {}, manifest_.encrypted);
+            return std::optional<Error>();
+        }
         fleet::Snapshot snapshot = context_.fleet().snapshot(*source_.node, waiting);
         const auto base =
             receive_rdb(context_, source_, snapshot, fleet::SnapshotOf::rdb_and_commands, *rdb, manifest_);
@@ -181,7 +185,7 @@ Result<std::optional<Error>> add_aof(Context& context, const fleet::Instance& in
                                      const topology::Picture& picture, const BackupSource& source,
                                      const fleet::Waiting& waiting, std::optional<Millis> lasting,
                                      backup::BackupWriter& into) {
-    note_of_source(context, instance, source);
+    if (!into.is_dry_run()) note_of_source(context, instance, source);
     const auto master = std::ranges::find(instance.nodes, picture.master, &fleet::Node::name);
     return AofSaving(context, master == instance.nodes.end() ? *source.node : *master, source, lasting, into)
         .run(waiting);

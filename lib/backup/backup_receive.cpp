@@ -28,6 +28,11 @@ void note_of_source(Context& context, const fleet::Instance& instance, const Bac
 }
 
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {
+    const redis::NodeView& view = *source.picture->view;
+    manifest.node = source.node->name;
+    manifest.role = redis::role_name(view.role);
+    manifest.server_version = view.version;
+    manifest.run_id = view.run_id;
     const fleet::Call call{source.node, {{"INFO"}}};
     const auto replies = context.ask({&call, 1}).front().replies;
     const auto info = replies ? redis::read_info(replies->front(), "server") : fail(replies.error());

@@ -19,7 +19,7 @@ Result<redis::NodeView> ask_node_view(Context& context, const fleet::Node& node)
 // A master pays more than a replica, which is said.
 void note_of_source(Context& context, const fleet::Instance& instance, const BackupSource& source);
 
-// Enters the node's key counts and the size of its data into the manifest, if the node reports them.
+// Records what is known before the transfer: the node and, if it reports them, its key counts and the size of its data.
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest);
 
 // Writes the RDB and finishes the file; the manifest knows all of it but the file's name. Errors: those of

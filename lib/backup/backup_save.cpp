@@ -14,11 +14,16 @@ namespace {
 using backup::Manifest;
 
 Result<void> prune_older(const backup::BackupWriter& backup, const backup::Retention& retention, Saved& done) {
-    TRY_ASSIGN(const backup::Catalog catalog, backup::read_catalog(backup.store(), backup.folder()));
-    backup::Pruning pruning = backup::plan_pruning(catalog, done.manifest, retention);
+    const Result<backup::Catalog> catalog = backup::read_catalog(backup.store(), backup.folder());
+    // The real run creates a missing directory, but no bucket.
+    if (!catalog && backup.is_dry_run() && catalog.error().code == ErrorCode::not_found &&
+        !storage::is_url(backup.folder()))
+        return {};
+    TRY(catalog);
+    backup::Pruning pruning = backup::plan_pruning(*catalog, done.manifest, retention);
     done.findings = std::move(pruning.findings);
     for (const backup::CatalogEntry& old : pruning.expired) {
-        TRY(backup::remove(catalog, old));
+        if (!backup.is_dry_run()) TRY(backup::remove(*catalog, old));
         done.deleted.push_back(old.path);
     }
     return {};
@@ -32,15 +37,17 @@ Result<backup::BackupWriter> begin_backup(Context& context, const fleet::Instanc
     Manifest manifest = backup::manifest_for(context, instance);
     manifest.id = settings.id;
     manifest.safety = settings.safety;
-    return backup::BackupWriter::begin(std::move(store), settings.dir, std::move(manifest), settings.encodings);
+    return backup::BackupWriter::begin(std::move(store), settings.dir, std::move(manifest), settings.encodings,
+                                       settings.dry_run);
 }
 
 Result<void> add_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
                      const fleet::Waiting& waiting, backup::BackupWriter& into) {
-    note_of_source(context, instance, source);
+    if (!into.is_dry_run()) note_of_source(context, instance, source);
     Manifest& manifest = into.manifest();
     TRY_ASSIGN(storage::FileWriter * file, into.create_rdb(backup::file_stem(manifest) + ".rdb"));
     measure_data(context, source, manifest);
+    if (into.is_dry_run()) return {};
     fleet::Snapshot snapshot = context.fleet().snapshot(*source.node, waiting);
     auto received = receive_rdb(context, source, snapshot, fleet::SnapshotOf::rdb, *file, manifest);
     return received ? Result<void>{} : fail(explained(context, std::move(received).error(), source));
@@ -57,8 +64,9 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retentio
                                  manifest.keys ? Hint("status") : Hint("backup verify", done.path), "NOT_RESTORABLE"};
     } else if (retention.deletes() && manifest.missing.empty()) {
         const interrupt::Patience until_second_signal(2);  // as in BackupWriter::keep()
-        if (const Result<void> pruned = prune_older(backup, retention, done); !pruned)
-            done.not_deleted = pruned.error();
+        const Result<void> pruned = prune_older(backup, retention, done);
+        if (backup.is_dry_run()) TRY(pruned);
+        if (!pruned) done.not_deleted = pruned.error();
     }
     return done;
 }
@@ -70,26 +78,6 @@ Result<Saved> save_rdb(Context& context, const fleet::Instance& instance, const 
     TRY_ASSIGN(Saved done, finish_backup(backup, settings.retention));
     done.why = source.why;
     return done;
-}
-
-Result<Saved> plan_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
-                       const SaveSettings& settings) {
-    Saved plan{backup::manifest_for(context, instance), {}, {}, source.why};
-    Manifest& manifest = plan.manifest;
-    manifest.id = settings.id;
-    manifest.run_id = source.picture->view->run_id;
-    manifest.file = backup::file_stem(manifest) + ".rdb" + settings.encodings.data.ending();
-    plan.path = storage::join(settings.dir, manifest.file);
-    if (!settings.retention.deletes()) return plan;
-    measure_data(context, source, manifest);
-    const Result<backup::Catalog> catalog = backup::read_catalog(context, settings.dir);
-    // The run would create a missing directory, but no bucket.
-    if (!catalog && catalog.error().code == ErrorCode::not_found && !storage::is_url(settings.dir)) return plan;
-    TRY(catalog);
-    backup::Pruning pruning = backup::plan_pruning(*catalog, manifest, settings.retention);
-    plan.findings = std::move(pruning.findings);
-    for (const backup::CatalogEntry& old : pruning.expired) plan.deleted.push_back(old.path);
-    return plan;
 }
 
 Result<std::string> save_all_of(Context& context, const fleet::Instance& instance, const fleet::Node& node,

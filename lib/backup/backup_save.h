@@ -23,6 +23,7 @@ struct SaveSettings {
     backup::BackupWriter::Encodings encodings = {};
     bool safety = false;  // see Manifest::safety
     fleet::Waiting waiting{Deadline::never(), Millis(60'000)};
+    bool dry_run = false;  // takes the same path, but transfers no data, and writes and deletes nothing
 };
 
 struct Saved {
@@ -46,9 +47,6 @@ Result<Saved> finish_backup(backup::BackupWriter& backup, const backup::Retentio
 
 // An RDB alone, whole. Errors leave no file behind: those of the three above.
 Result<Saved> save_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
-                       const SaveSettings& settings);
-// What save_rdb() would write and delete; it changes nothing. Errors: those of the storage.
-Result<Saved> plan_rdb(Context& context, const fleet::Instance& instance, const BackupSource& source,
                        const SaveSettings& settings);
 
 // A safety backup of this node, whatever its role is, before its data is discarded. Returns the path.

@@ -7,9 +7,20 @@
 
 namespace redisctl::backup {
 
+namespace {
+
+class DiscardedUpload : public storage::Upload {
+    Result<void> write(std::string_view) override { return {}; }
+    Result<void> finish() override { return {}; }
+    Result<void> commit() override { return {}; }
+};
+
+}  // namespace
+
 Result<BackupWriter> BackupWriter::begin(std::shared_ptr<storage::Storage> store, std::string directory,
-                                         Manifest manifest, Encodings encodings) {
+                                         Manifest manifest, Encodings encodings, bool dry_run) {
     BackupWriter backup;
+    backup.dry_run_ = dry_run;
     backup.store_ = std::move(store);
     backup.directory_ = std::move(directory);
     backup.manifest_ = std::move(manifest);
@@ -30,7 +41,10 @@ std::string BackupWriter::manifest_path() const {
 }
 
 Result<storage::FileWriter*> BackupWriter::create(const std::string& name, const storage::Encoding& encoding) {
-    TRY_ASSIGN(std::unique_ptr<storage::Upload> upload, store_->create(directory_, name));
+    std::unique_ptr<storage::Upload> upload = std::make_unique<DiscardedUpload>();
+    if (!dry_run_) {
+        TRY_ASSIGN(upload, store_->create(directory_, name));
+    }
     return files_.emplace_back(name, std::make_unique<storage::FileWriter>(std::move(upload), encoding)).second.get();
 }
 

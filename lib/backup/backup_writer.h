@@ -21,9 +21,9 @@ class BackupWriter {
         storage::Encoding data = {}, settings = {};  // of RDB and AOF; of all other parts
     };
 
-    // Errors: also conflict, if the directory has a backup of this name.
+    // A dry run discards all files. Errors: also conflict, if the directory has a backup of this name.
     static Result<BackupWriter> begin(std::shared_ptr<storage::Storage> store, std::string directory, Manifest manifest,
-                                      Encodings encodings);
+                                      Encodings encodings, bool dry_run = false);
 
     // keep() writes it.
     Manifest& manifest() { return manifest_; }
@@ -31,6 +31,7 @@ class BackupWriter {
     const std::string& folder() const { return directory_; }
     const storage::Encoding& data_encoding() const { return encodings_.data; }
     std::string manifest_path() const;
+    bool is_dry_run() const { return dry_run_; }
 
     // A file that the caller writes and finishes. It lives as long as this object.
     Result<storage::FileWriter*> create(const std::string& name, const storage::Encoding& encoding);
@@ -51,6 +52,7 @@ class BackupWriter {
     std::string directory_;
     Manifest manifest_;
     Encodings encodings_;
+    bool dry_run_ = false;
     std::vector<std::pair<std::string, std::unique_ptr<storage::FileWriter>>> files_;  // with their names
 };
 

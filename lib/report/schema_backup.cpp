@@ -69,9 +69,9 @@ Json backup_item() {
 }
 
 Json backup_plan_item() {
-    return per_instance({{"node", text()},
-                         {"role", one_of({"master", "replica"})},
-                         {"why", text("why this node was chosen")},
+    return per_instance({{"node", text_or_null("null if the backup has no data")},
+                         {"role", or_null(one_of({"master", "replica"}))},
+                         {"why", text_or_null("why this node was chosen")},
                          {"serverVersion", text_or_null()},
                          {"path", text("path of the backup, without its ID")},
                          {"deletes", array(text("path of an older backup"))}});

@@ -192,6 +192,26 @@ class Retention(Stored):
                  self.edit(self.back_up(), runId="before")]
         self.assertEqual(self.pruned("--retain", 1), paths)
 
+    def test_every_kind_of_backup_has_a_dry_run(self):
+        kinds = ("rdb", "aof", "config", "all")
+        for what in kinds:
+            self.run_backup("--retain", 1, "--dry-run", what=what)
+        self.assertFalse(self.folder.exists())
+        paths = {what: self.back_up(what=what)["path"] for what in kinds}
+        for what in kinds:
+            with self.subTest(what):
+                files = sorted(self.folder.rglob("*"))
+                self.run_backup("--retain", 1, "--dry-run", "--compress", what=what)
+                self.assertEqual(sorted(self.folder.rglob("*")), files)
+                self.assertEqual(self.pruned("--retain", 1, what=what), [paths[what]])
+
+    def test_a_dry_run_knows_that_an_incomplete_backup_deletes_nothing(self):
+        self.back_up(what="all")
+        self.server.command("ACL", "SETUSER", "default", "-acl")
+        words = "backup", "all", *self.host, "--dir", self.folder, "--retain", 1, "--json"
+        plan, done = (self.only(self.ask(*words, *more, code=7).document["items"]) for more in (["--dry-run"], []))
+        self.assertEqual((plan["deletes"], done["deleted"]), ([], []))
+
     def test_safety_backups_are_kept_apart(self):
         path = self.back_up()["path"]
         self.check_restore(path)
