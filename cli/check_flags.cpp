@@ -46,7 +46,7 @@ Result<void> check_password(const PasswordFlags& password, std::string_view pref
     std::string file = fmt::format("--{}password-file", prefix), in = fmt::format("--{}password-stdin", prefix),
                 secret = fmt::format("--{}password-secret", prefix);
     TRY(at_most_one({{!password.file.empty(), file}, {password.from_stdin, in}, {!password.secret.empty(), secret}},
-                    "a password has only one source"));
+                    "a password can come from only one source"));
     auto parts = split(password.secret, ':');
     if (!password.secret.empty() && (parts.size() != 2 || parts[0].empty() || parts[1].empty()))
         return fail(ErrorCode::usage,

@@ -39,7 +39,7 @@ std::span<const ExitMeaning> exit_meanings() {
     static constexpr std::array<ExitMeaning, 15> meanings{{
         {ExitCode::ok, "success (also: nothing to do)", "as asked"},
         {ExitCode::bad_answer, "check failed: unhealthy, split brain, or lag over the limit or unknown", "no"},
-        {ExitCode::usage, "wrong usage or configuration (also: no kubeconfig, no host)", "no"},
+        {ExitCode::usage, "invalid usage or configuration (also: no kubeconfig, no host)", "no"},
         {ExitCode::not_found, "target not found or ambiguous (also: nothing in the namespace)", "no"},
         {ExitCode::unreachable, "no node or API server is reachable, or the timeout expired", "no"},
         {ExitCode::not_permitted, "permission denied everywhere (RBAC, NOAUTH, WRONGPASS, NOPERM)", "no"},

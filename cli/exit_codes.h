@@ -22,9 +22,9 @@ std::span<const ExitMeaning> exit_meanings();
 
 inline constexpr std::string_view exit_code_rules =
     "If several codes apply, the first in this order is used: 9, 8, 6, 2, 3, 1, 7. Commands that only show data exit "
-    "with 0 if every node answered. Commands that check exit with 1 on a critical finding, and with --fail-on warning "
-    "also on a warning. A command that needs Kubernetes exits with 2 on plain hosts. Some keep the code of earlier "
-    "releases: 6 for guard, return-home, shell and snapshot; 3 for backup k8s, config origin, events, label sync, "
-    "logs, restart, scale, services, upgrade rollback and upgrade run.";
+    "with 0 if every node answered. Commands that run checks exit with 1 on a critical finding, and with --fail-on "
+    "warning also on a warning. A command that needs Kubernetes exits with 2 on plain hosts. Some of these commands "
+    "keep the exit code of earlier releases: 6 for guard, return-home, shell and snapshot; 3 for backup k8s, config "
+    "origin, events, label sync, logs, restart, scale, services, upgrade rollback and upgrade run.";
 
 }  // namespace redisctl::cli

@@ -108,7 +108,8 @@ std::string exit_codes_help(size_t width) {
 
 std::string flags_help(size_t width) {
     TypedFlags typed;
-    std::string out = wrapped("Flags of every command that connects to Redis, before or after its name.", 0, width);
+    std::string out = wrapped(
+        "Flags for every command that connects to Redis. They can go before or after the command name.", 0, width);
     for (const FlagGroup& group : shared_flags(typed, Uses::target, Group::judge))
         out += section(group.title, entries_of(group.options), width);
     return out;

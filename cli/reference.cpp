@@ -69,9 +69,9 @@ std::string commands_reference(const Commands& commands) {
         }
     }
     for (const Command* command : commands) sections += command_section(*command, commands);
-    std::string out =
-        index + "\n## Each command\n" + sections +
-        "\n## Shared flags\n\nEvery command that connects to Redis takes them, before or after its name.\n";
+    std::string out = index + "\n## Each command\n" + sections +
+                      "\n## Shared flags\n\nEvery command that connects to Redis accepts these flags, before or after "
+                      "the command name.\n";
     TypedFlags typed;
     for (const FlagGroup& group : shared_flags(typed, Uses::target, Group::judge))
         out += fmt::format("\n**{}**\n\n{}{}", group.title, table_head({"flag", "meaning"}), flag_rows(group.options));

@@ -8,19 +8,20 @@ std::span<const Setting> environment_settings() {
     static constexpr std::array<Setting, 12> settings{{
         {"KUBECONFIG", "Kubeconfigs to read, separated by colons."},
         {"REDISCLI_AUTH",
-         "Redis' password if no flag and no Secret gives one; used only with --host or --sentinel, or when exactly one "
+         "Redis password, if no flag or Secret provides one; used only with --host or --sentinel, or when exactly one "
          "instance is selected."},
-        {"REDISCTL_CONFIG", "The file of named systems, as --config."},
+        {"REDISCTL_CONFIG", "Path of the file that defines named systems; same as --config."},
         {"REDISCTL_READ_ONLY",
-         "If it is set, and not to 0, nothing is changed; dry runs still work. --read-only does the same for one run."},
+         "If set to anything but 0, redisctl makes no changes; dry runs still work. --read-only does the same for one "
+         "run."},
         {"NO_COLOR", "If it is set and not empty, colors are off, except with --color always."},
         {"HTTPS_PROXY", "Proxy for the API server (HTTP_PROXY for http://), if the kubeconfig names none."},
         {"NO_PROXY", "Hosts that are reached without a proxy, separated by commas."},
         {"XDG_CONFIG_HOME", "Directory of redisctl/config.yaml; ~/.config by default."},
         {"XDG_STATE_HOME",
          "Directory of the journals and locks; ~/.local/state by default. In a container it needs a volume."},
-        {"XDG_CACHE_HOME", "Directory of the names that completion offers; ~/.cache by default."},
-        {"TMPDIR", "Directory for the private copy that a restore makes of its backup; /tmp by default."},
+        {"XDG_CACHE_HOME", "Directory of the shell completion cache; ~/.cache by default."},
+        {"TMPDIR", "Directory for the private copy of the backup during a restore; /tmp by default."},
         {"AWS_PROFILE", "With the other variables of the AWS CLI: credentials and server for `--dir s3://BUCKET`."},
     }};
     return settings;
@@ -37,11 +38,11 @@ std::span<const Setting> files() {
          "All data of a demoted master, if its divergent writes could not be extracted. `restore rdb --merge` restores "
          "it."},
         {"~/.local/state/redisctl/journal-index",
-         "List of the finished journals, rebuilt if it is missing. A change deletes those older than 90 days, except "
-         "the newest 100, those with saved data, and those of `migrate` and `password`."},
+         "Index of the finished journals, rebuilt if it is missing. Each change deletes journals older than 90 days, "
+         "except the newest 100, those with saved data, and those of `migrate` and `password`."},
         {"~/.local/state/redisctl/locks", "Locks of changes on plain hosts. In Kubernetes a Lease is the lock."},
         {"~/.local/state/redisctl/drills", "Reports of drills."},
-        {"~/.cache/redisctl/names", "Names that completion offers, kept for ten seconds."},
+        {"~/.cache/redisctl/names", "Names cached for shell completion, kept for ten seconds."},
     }};
     return all;
 }

@@ -35,7 +35,7 @@ Result<std::optional<int64_t>> database_flag(std::string_view flag, const std::s
 
 Result<void> require_kubernetes(const Context& context, std::string_view what, std::string hint, ErrorCode code) {
     if (!context.globals().without_kubernetes()) return {};
-    return fail(code, fmt::format("{} needs Kubernetes", what), "--host and --sentinel select plain hosts",
+    return fail(code, fmt::format("{} needs Kubernetes", what), "--host and --sentinel connect without Kubernetes",
                 std::move(hint));
 }
 

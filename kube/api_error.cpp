@@ -68,7 +68,7 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
         return {ErrorCode::forbidden,
                 fmt::format("a proxy or gateway in front of the API server refuses to {} {}{}", access.verb,
                             access.resource, where(access)),
-                body.empty() ? "status 403 without a body, which the API server never sends"
+                body.empty() ? "status 403 with an empty body; the API server itself always sends a body"
                              : printable(body.substr(0, 200)),
                 "check that the gateway or proxy in between allows WebSockets", "FORBIDDEN"};
     // RBAC's words are `User "jane" cannot …`; quotas, admission and a namespace on its way say 403 too.

@@ -146,8 +146,8 @@ Error Request::unless_done(Error error) const {
     if (question_.only_reads || !transfer_ || !transfer_->body_begun()) return error;
     const Access& access = question_.access;
     return {error.code,
-            fmt::format("the API server may or may not have applied: {} {}{}{}", access.verb, access.resource,
-                        access.name.empty() ? "" : " ", access.name),
+            fmt::format("it is unknown whether the API server applied this request: {} {}{}{}", access.verb,
+                        access.resource, access.name.empty() ? "" : " ", access.name),
             error.cause.empty() ? error.message : fmt::format("{}: {}", error.message, error.cause),
             "check the object before you try again", std::string(unknown_outcome)};
 }

@@ -47,7 +47,7 @@ Result<FoundPart> find_part(const std::vector<Named>& named, const BackupShowOpt
     if (!found.empty())
         return fail(ErrorCode::not_found, fmt::format("{} backups have a part '{}'", found.size(), printable(wanted)),
                     "they belong to different instances",
-                    "name one by its manifest file: " + Hint("backup list", "--json"));
+                    "select one by its manifest file: " + Hint("backup list", "--json"));
     return fail(ErrorCode::not_found,
                 fmt::format("backup {} has no part '{}'", printable(options.backup.front()), printable(wanted)),
                 "its parts: " + names);

@@ -60,7 +60,8 @@ class RestoreAll {
         if (!json()) TRY(context_.output().write(plan_text()));
         TRY_ASSIGN(const ExitCode planned, do_both(true));
         if (planned != ExitCode::ok || context_.globals().change.dry_run) return planned;
-        TRY(Console(context_).agree(instance_, {"Settings and keys of the backup are written to it. "}));
+        TRY(Console(context_).agree(instance_,
+                                    {"The settings and keys in the backup will be written to this instance. "}));
         return do_both(false);
     }
 

@@ -108,7 +108,8 @@ class RestoreAof {
         context_.output().note(note_of(set));
         if (relative_times(set))
             context_.output().note(
-                "the AOF is from Redis before 7.0: TTLs set since the last AOF rewrite start over when it is loaded");
+                "the AOF was written by a Redis version before 7.0: TTLs set since the last AOF rewrite start over "
+                "when it is loaded");
         return loaded;
     }
 
@@ -164,7 +165,7 @@ class RestoreAof {
         if (left_out_from_)
             return fmt::format("{} up to {}; the writes from {} on are left out", text, rfc3339(*until_),
                                rfc3339(*left_out_from_));
-        if (until_) text += ", completely: it ends before --until, and any later writes are missing";
+        if (until_) text += ", in full: the AOF ends before --until, so any later writes are missing";
         if (set.manifest && set.manifest->aof)
             text += fmt::format(", with the writes after its base file, up to {}", printable(set.manifest->aof->time));
         return text;
@@ -187,7 +188,7 @@ void bind_restore_aof(Spec& spec) {
     spec.options = restore_options(options->restore);
     const std::vector<Option> own = {
         {"--until", "TIME", "Stop after this second (RFC 3339 or Unix time)", &options->until},
-        {"--work-dir", "DIR", "Room for twice the AOF (default: $TMPDIR)", &options->work_dir},
+        {"--work-dir", "DIR", "Needs 2x the AOF size (default: $TMPDIR)", &options->work_dir},
         {"--load-wait", "DURATION", "Timeout for loading the AOF (default: 30m)", &options->load_wait},
         {"--truncated", "", "Accept an AOF whose last command is cut off", &options->truncated},
         {"--replay", "", "Replay the writes that heal has saved", &options->replay}};

@@ -126,7 +126,7 @@ class RestoreConfig {
         }
         if (!saved_.empty()) return {};
         return fail(ErrorCode::not_found,
-                    fmt::format("the backup {} has no settings of {}", printable(options_.backup.front()),
+                    fmt::format("the backup {} has no settings for {}", printable(options_.backup.front()),
                                 printable(picture().full_name())),
                     {}, Hint("backup list"));
     }
@@ -142,7 +142,8 @@ class RestoreConfig {
         if (nodes.empty()) {
             std::string has;
             for (const auto& [name, directives] : saved_) has += (has.empty() ? "" : ", ") + name;
-            return fail(ErrorCode::not_found, "the backup has no settings of these nodes", "it has settings of " + has);
+            return fail(ErrorCode::not_found, "the backup has no settings for these nodes",
+                        "it has settings for " + has);
         }
         if (!without.empty()) context_.output().note(fmt::format("not in the backup: {}", printable(without)));
         std::vector<fleet::Call> calls;
@@ -192,7 +193,8 @@ class RestoreConfig {
                 fmt::format("  {} ({})  {}  {} -> {}\n", printable(change.node->name), redis::role_name(change.role),
                             printable(change.parameter), shown(change, change.before), shown(change, change.value));
         if (!left_alone_.empty())
-            text += fmt::format("  differs, but is restored only if named: {}\n", fmt::join(left_alone_, ", "));
+            text += fmt::format("  differs, but is restored only if you name it explicitly: {}\n",
+                                fmt::join(left_alone_, ", "));
         for (const std::string& note : notes_) text += "  " + printable(note) + '\n';
         return text;
     }

@@ -22,9 +22,10 @@ Result<backup::BackupWriter::Encodings> encodings_of(const SaveFlags& flags) {
                     "without them nothing is encrypted", Hint::again("--encrypt"));
     }
     if (flags.passphrase_file.empty())
-        return fail(
-            ErrorCode::usage, fmt::format("{} needs a passphrase", flags.encrypt ? "--encrypt" : "--with-secrets"),
-            flags.encrypt ? "" : "passwords are only written encrypted", Hint::again("--passphrase-file", "FILE"));
+        return fail(ErrorCode::usage,
+                    fmt::format("{} needs a passphrase", flags.encrypt ? "--encrypt" : "--with-secrets"),
+                    flags.encrypt ? "" : "passwords are saved only in encrypted form",
+                    Hint::again("--passphrase-file", "FILE"));
     const auto passphrase = std::make_shared<storage::Passphrase>(flags.passphrase_file);
     TRY(passphrase->new_key(storage::SealVersion::data));
     encodings.settings.passphrase = passphrase;

@@ -36,7 +36,7 @@ std::string plan_text(const Context& context, const SnapshotPlan& plan) {
                         !plan.disk.aof ? ""
                         : plan.disk.appendfsync == "everysec"
                             ? "; then for an fsync of the AOF"
-                            : fmt::format("; the AOF as it is (appendfsync {})",
+                            : fmt::format("; the AOF is copied as is (appendfsync {})",
                                           plan.disk.appendfsync.empty() ? "unknown" : plan.disk.appendfsync));
     text += fmt::format("  creates   VolumeSnapshot {}\n", plan.name());
     return text + fmt::format("  undo      {}\n", plan.removal());

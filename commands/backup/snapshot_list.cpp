@@ -76,7 +76,7 @@ Result<ExitCode> run_snapshot_list(Context& context) {
     TRY_ASSIGN(const fleet::Found found, context.find());
     if (!context.in_kubernetes())
         return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
-                          "--host and --sentinel select plain hosts", Hint("backup list"), "NO_POD"});
+                          "--host and --sentinel connect without Kubernetes", Hint("backup list"), "NO_POD"});
     TRY_ASSIGN(const std::vector<Listed> listed, find_snapshots(context, found.inventory));
     output::Document document("SnapshotList", context.kube_context());
     output::Table table{"",

@@ -68,7 +68,7 @@ class ConfigSet {
                         Hint("config set", "maxmemory", "512mb"));
         if (!options_.value.empty() && redis::is_secret_parameter(parameter_))
             return fail(ErrorCode::usage, fmt::format("the value of {} is a secret", parameter_),
-                        "other processes on this machine can read the arguments",
+                        "other processes on this machine can read command-line arguments",
                         Hint("config set", parameter_, "--value-stdin"));
         if (!options_.value.empty()) {
             value_ = options_.value.front();

@@ -144,7 +144,7 @@ Result<ExitCode> run(Context& context, const DrillFlags& flags) {
         const std::optional<drill::Expectation> one = drill::read_expectation(text);
         if (!one)
             return fail(ErrorCode::usage, fmt::format("--expect: invalid value '{}'", printable(text)),
-                        "expected away, readsAway or lost, then an operator and a limit",
+                        "expected a metric (away, readsAway or lost), an operator and a limit",
                         "--expect 'away<=10s' --expect lost=0");
         options.expected.push_back(*one);
     }
@@ -178,7 +178,7 @@ void bind_fault(Spec& spec) {
     auto flags = std::make_shared<DrillFlags>();
     flags->options.fault = fault;
     spec.options = {
-        {"--expect", "LIMIT", "Exit with 1 unless 'away<=10s', 'readsAway<1s' or the like holds (default: lost=0)",
+        {"--expect", "LIMIT", "Exit 1 unless this limit is met: 'away<=10s', 'readsAway<1s' (default: lost=0)",
          &flags->expected},
         {"--add-client,--client", "NAME=HOST:PORT", "Add a client at this address, such as HAProxy's (repeatable)",
          &flags->clients},

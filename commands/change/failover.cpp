@@ -27,7 +27,7 @@ std::vector<Option> switch_options(SwitchFlags& flags) {
             {"--from", "NODE", "Refuse unless this node is the master", &flags.options.from},
             {"--engine",
              "ENGINE",
-             "How to switch (default: automatic)",
+             "Mechanism (default: automatic)",
              &flags.options.engine,
              {changes::engines::failover_command, changes::engines::fenced, changes::engines::sentinel,
               changes::engines::sentinel_coordinated, changes::engines::sentinel_ahead}},

@@ -62,7 +62,7 @@ Json node_json(const FlushedNode& node, bool is_master, const Flushed& flushed, 
     const auto keys = [](const Result<FlushedNode::Holds>& holds) { return holds ? Json(holds->keys) : Json(nullptr); };
     if (!node.before) error = node.before.error();
     if (done && unknown && is_master)
-        error = Error{unknown->code, fmt::format("unknown whether {} was flushed", node.node->name),
+        error = Error{unknown->code, fmt::format("it is unknown whether {} was flushed", node.node->name),
                       fmt::format("the connection broke after the command was sent: {}", unknown->message),
                       Hint("dbsize"), reasons::unknown_outcome};
     if (done && unknown && !error) error = *unknown;

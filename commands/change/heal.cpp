@@ -50,7 +50,7 @@ void bind_heal(Spec& spec) {
         {"--max-saved", "SIZE", "Save divergent writes up to this size as commands, else as an RDB (default: 64MiB)",
          &flags->max_saved},
         {"--read-timeout", "DURATION", "Timeout for reading divergent writes (default: 60s)", &flags->read_timeout},
-        {"--wait", "DURATION", "Timeout until the replicas are in sync (default: 60s)", &flags->wait},
+        {"--wait", "DURATION", "Timeout for the replicas to sync (default: 60s)", &flags->wait},
         {"--no-probe", "", "Do not write a probe key at the end", &flags->no_probe}};
     spec.examples = {"redisctl heal", "redisctl heal --apply", "redisctl heal --apply --keep redis-1 --confirm redis",
                      "redisctl heal --host db1:6379 --host db2:6379 --json"};

@@ -27,7 +27,7 @@ using topology::Standing;
 std::string council_heading(const Picture& picture, const Council& council) {
     std::string text = fmt::format("{}  {}  {}\n", picture.full_name(), picture.system,
                                    council.master.empty() ? "master unknown" : "master " + council.master);
-    if (!council.can_fail_over) return text + "unknown whether Sentinel can fail over: no Sentinel answers";
+    if (!council.can_fail_over) return text + "cannot tell whether Sentinel can fail over: no Sentinel responds";
     if (*council.can_fail_over) return text + "Sentinel can fail over";
     return text + fmt::format("Sentinel cannot fail over right now: {}", fmt::join(council.obstacles, "; "));
 }

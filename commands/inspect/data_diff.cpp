@@ -66,7 +66,7 @@ Result<Scope> replica_scope(Context& context) {
         if (node.name != scope.source && wanted.has(node.name)) scope.targets.push_back(node.name);
     if (!scope.targets.empty()) return scope;
     if (!context.globals().nodes.empty())
-        return fail(ErrorCode::usage, "--node names no replica", fmt::format("{} is the master", scope.source),
+        return fail(ErrorCode::usage, "--node does not name a replica", fmt::format("{} is the master", scope.source),
                     "name a replica, or leave out --node");
     return fail(ErrorCode::not_found, fmt::format("{} has no replica to compare with", scope.source), {},
                 "to compare it with another server: " + Hint::again("--to-host", "HOST:PORT"));

@@ -60,12 +60,13 @@ Result<void> check_words(const ExecOptions& options) {
                       fmt::format("{}, {}, or {}", Hint("failover"), Hint("resync-replica", "NODE"), Hint("heal")),
                       "CHANGES_ROLES"});
         case Danger::session:
-            return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}{}", name, printable(subcommand)),
-                              "it streams forever or changes only the connection's state; use the prompt for it",
-                              lower(name) == "select"    ? Hint("exec", "--db", "N", "--", "COMMAND").text()
-                              : lower(name) == "monitor" ? Hint("monitor").text()
-                                                         : "",
-                              "ABOUT_THE_SESSION"});
+            return fail(
+                Error{ErrorCode::refused, fmt::format("exec does not send {}{}", name, printable(subcommand)),
+                      "it streams forever or only changes the connection's state; run it from the interactive prompt",
+                      lower(name) == "select"    ? Hint("exec", "--db", "N", "--", "COMMAND").text()
+                      : lower(name) == "monitor" ? Hint("monitor").text()
+                                                 : "",
+                      "ABOUT_THE_SESSION"});
         default:
             return {};
     }
@@ -180,7 +181,7 @@ Result<void> refuse_writes(Context& context, const std::vector<Target>& targets,
         if (writes.value_or(false))
             return fail(Error{ErrorCode::refused,
                               fmt::format("{} is not sent to {}", printable(command.front()), calls[i].node->name),
-                              "it is a write command, and a replica refuses or loses writes",
+                              "it is a write command, and a replica either rejects writes or loses them later",
                               Hint("exec", "--master", "--") + " …", "WRITE_TO_REPLICA"});
     }
     return {};

@@ -27,7 +27,8 @@ ForwardTarget forward_target_in(const Look& seen, const std::vector<std::string>
 
 Result<ForwardTarget> first_forward_target(Context& context) {
     const std::vector<std::string>& named = context.globals().nodes;
-    if (named.size() > 1) return fail(ErrorCode::usage, "more than one --node given", "a connection leads to one node");
+    if (named.size() > 1)
+        return fail(ErrorCode::usage, "more than one --node given", "the connection can go to only one node");
     TRY_ASSIGN(const Look seen, look_at_one(context));
     TRY(NodeNames::among(seen.found, {}, named));
     ForwardTarget target = forward_target_in(seen, named);

@@ -66,7 +66,7 @@ Result<bool> scan_node(Context& context, const Scanned& scanned, const KeyScan& 
         const redis::Value& reply = replies.front();
         if (reply.is_error()) return fail(redis::reply_error(reply, "SCAN"));
         TRY_ASSIGN(const auto* parts, reply.as_array());
-        if (parts->size() != 2) return fail(ErrorCode::protocol, "the reply to SCAN does not have two parts");
+        if (parts->size() != 2) return fail(ErrorCode::protocol, "the reply to SCAN does not have two elements");
         TRY_ASSIGN(const std::string_view next, parts->at(0).as_text());
         TRY_ASSIGN(const auto* found, parts->at(1).as_array());
         std::vector<std::string> keys;

@@ -61,7 +61,8 @@ Result<std::vector<Spike>> read_spikes(const redis::Value& reply) {
     std::vector<Spike> spikes;
     for (const redis::Value& event : *events) {
         TRY_ASSIGN(const auto* parts, event.as_array());
-        if (parts->size() < 4) return fail(ErrorCode::protocol, "an event of LATENCY LATEST has fewer than 4 parts");
+        if (parts->size() < 4)
+            return fail(ErrorCode::protocol, "an event in the reply to LATENCY LATEST has fewer than 4 elements");
         Spike spike{parts->at(0).text};
         TRY_ASSIGN(spike.time, parts->at(1).as_integer());
         TRY_ASSIGN(spike.latest_ms, parts->at(2).as_integer());
@@ -183,7 +184,7 @@ Result<ExitCode> run(Context& context, const LatencyOptions& options) {
     const double seconds = std::chrono::duration<double>(SteadyClock::now() - began).count();
     for (RoundTrips& each : trips) each.sort();
 
-    constexpr std::string_view through = "times include the network from this machine";
+    constexpr std::string_view through = "times include the network latency from this machine";
     output::Document document("Latency", context.kube_context());
     document.set("overSeconds", seconds);
     const Answered answered = fill_rows(document, asked,

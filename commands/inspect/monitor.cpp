@@ -120,7 +120,7 @@ class Monitor {
             width_ = std::max(width_, display_width(target->name));
             names.push_back(sources_.emplace_back(Source{target->name}).name);
         }
-        context_.output().note(fmt::format("MONITOR can halve the throughput of {}, for {} or {} commands",
+        context_.output().note(fmt::format("MONITOR can halve the throughput of {}; stopping after {} or {} commands",
                                            fmt::join(names, ", "), seconds(duration_), left_));
         for (size_t i = 0; i < targets.size(); i++) {
             sources_[i].line = context_.fleet().subscribe(*targets[i]);

@@ -60,7 +60,7 @@ class Shell {
         Error error = std::move(ended).error();
         if (error.reason == reasons::no_such_program)
             error.hint = !options_.command.empty()
-                             ? Hint("shell", node_.name) + ", to see which programs there are"
+                             ? Hint("shell", node_.name) + ", to see which programs are available"
                              : "if the image has no shell: " + Hint::kubectl("debug", "-n", question.ns, "-it",
                                                                              question.pod, "--image=busybox",
                                                                              "--target=" + question.container);
@@ -78,7 +78,8 @@ class Shell {
             return fail(ErrorCode::usage, "stdin cannot hold both the password and the command's input", {},
                         Hint::again("--password-file", "FILE"));
         if (globals.nodes.size() + options_.node.size() > 1)
-            return fail(ErrorCode::usage, "a shell opens in one pod", "several nodes are given", Hint("shell", "NODE"));
+            return fail(ErrorCode::usage, "a shell can be opened in only one pod", "several nodes were given",
+                        Hint("shell", "NODE"));
         if (!globals.without_kubernetes()) return {};
         const net::HostPort& host = (globals.hosts.empty() ? globals.sentinels : globals.hosts).front();
         return fail(Error{ErrorCode::refused, "plain hosts have no pods to open a shell in",

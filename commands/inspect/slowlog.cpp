@@ -40,7 +40,8 @@ Result<std::vector<Slow>> read(const redis::Value& reply, const std::string& nod
     std::vector<Slow> all;
     for (const redis::Value& entry : *entries) {
         TRY_ASSIGN(const auto* parts, entry.as_array());
-        if (parts->size() < 4) return fail(ErrorCode::protocol, "an entry of SLOWLOG GET has fewer than 4 parts");
+        if (parts->size() < 4)
+            return fail(ErrorCode::protocol, "an entry in the reply to SLOWLOG GET has fewer than 4 elements");
         Slow slow{node, 0, 0, 0, {}, {}, {}};
         TRY_ASSIGN(slow.id, parts->at(0).as_integer());
         TRY_ASSIGN(slow.time, parts->at(1).as_integer());

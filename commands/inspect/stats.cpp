@@ -46,7 +46,7 @@ Result<Sample> sample_of(const Result<std::vector<redis::Value>>& replies) {
     TRY_ASSIGN(InfoFields info, info_of(replies, kSections));
     const redis::Value& time = replies->back();
     TRY_ASSIGN(const auto* parts, time.as_array());
-    if (parts->size() != 2) return fail(ErrorCode::protocol, "the reply to TIME is not a time");
+    if (parts->size() != 2) return fail(ErrorCode::protocol, "the reply to TIME is not a valid timestamp");
     TRY_ASSIGN(const int64_t seconds, parts->at(0).as_integer());
     TRY_ASSIGN(const int64_t micros, parts->at(1).as_integer());
     return Sample{std::move(info), static_cast<double>(seconds) + static_cast<double>(micros) / 1e6};

@@ -71,7 +71,8 @@ Result<ExitCode> run(Context& context, const UriOptions& options) {
     wish.reads = options.reads;
     if (options.reads && !clients::has_reads(wish.library))
         return fail(ErrorCode::usage, fmt::format("--reads cannot be used with --library {}", wish.library),
-                    "it writes to Redis, and replicas refuse writes", Hint("uri", "--reads", "--library", "redis-py"));
+                    "this library writes to Redis, and replicas reject writes",
+                    Hint("uri", "--reads", "--library", "redis-py"));
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     if (database) wish.database = static_cast<int>(*database);
     TRY(read_haproxy_flags(options, wish));

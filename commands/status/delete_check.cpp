@@ -105,7 +105,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     const std::string& ns = instances.front().ns;
     if (what == "namespace" && std::ranges::any_of(instances, [&](const auto& one) { return one.ns != ns; }))
         return fail(ErrorCode::usage, "delete-check namespace works on one namespace at a time",
-                    "instances were found in several", Hint("delete-check", "namespace", "-n", ns));
+                    "instances were found in several namespaces", Hint("delete-check", "namespace", "-n", ns));
     TRY_ASSIGN(const Deletion deletion, foresee_deletion(context, seen,
                                                          what == "crd"         ? Deleted::crd
                                                          : what == "namespace" ? Deleted::name_space

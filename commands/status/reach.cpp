@@ -44,7 +44,7 @@ Result<std::string> text_for_client(const std::string& file, std::string_view fl
     TRY_ASSIGN(std::string text, text_of_file(file));
     if (text.empty())
         return fail(ErrorCode::usage, fmt::format("{}: {} is empty", flag, printable(file)), {},
-                    "reach reads it twice: give a file, not a pipe");
+                    "reach reads the file twice, so pass a regular file, not a pipe");
     return text;
 }
 
@@ -75,7 +75,7 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
         wish.certificate_key = Secret(std::move(key));
     }
     if (wish.image.empty())
-        return fail(ErrorCode::not_found, "no image with redis-cli is known", "no Redis pod was found",
+        return fail(ErrorCode::not_found, "cannot find an image with redis-cli", "no Redis pod was found",
                     Hint::again("--image", "redis:7"));
     return wish;
 }
@@ -83,7 +83,7 @@ Result<ReachWish> wish_of(Context& context, const Look& seen, const ReachOptions
 Result<ExitCode> run(Context& context, const ReachOptions& options) {
     TRY(changes::changes_allowed(context.environment()));
     TRY(require_kubernetes(context, "reach",
-                           "from where the application runs: " + Hint("ping", "--host", "HOST:PORT")));
+                           "run this where the application runs: " + Hint("ping", "--host", "HOST:PORT")));
     for (const std::string& label : options.labels)
         if (label.find('=') == std::string::npos || label.starts_with("="))
             return fail(ErrorCode::usage, fmt::format("--label: invalid label '{}'", printable(label)), {},

@@ -95,7 +95,7 @@ std::string missing(const WaitCondition& condition, const topology::Picture& pic
 }
 
 struct SeenState {
-    Result<Look> look = fail(ErrorCode::timeout, "no state was read");
+    Result<Look> look = fail(ErrorCode::timeout, "the instance state could not be read");
     std::vector<std::string> missing;  // a sentence each; empty: all conditions hold
 };
 
@@ -164,7 +164,7 @@ class WaitingFor {
             if (condition.kind == WaitCondition::Kind::master && pictures.size() > 1)
                 return fail(
                     ErrorCode::not_found, fmt::format("{}: there are {} instances", condition.text, pictures.size()),
-                    "a node can be the master of only one of them", Hint::again("--instance", pictures.front().name));
+                    "master=NODE can apply to only one instance", Hint::again("--instance", pictures.front().name));
             for (const topology::Picture& picture : pictures)
                 if (const std::string lack = missing(condition, picture); !lack.empty())
                     seen.missing.push_back(fmt::format("{}: not {}: {}", picture.full_name(), condition.text, lack));

@@ -204,7 +204,7 @@ Result<void> resolve_impersonation(const ConfigFlags& flags, UserConfig& out) {
     if (!flags.as_uid.empty()) as.uid = flags.as_uid;
     if (!flags.as_groups.empty()) as.groups = flags.as_groups;
     if (as.user.empty() && (!as.uid.empty() || !as.groups.empty() || !as.extra.empty()))
-        return fail(ErrorCode::usage, "a group, uid or extra field can be impersonated only with a user", {},
+        return fail(ErrorCode::usage, "impersonating a group, uid or extra field also requires a user", {},
                     "add --as USER");
     if (holds_control(as.user) || holds_control(as.uid) || std::ranges::any_of(as.groups, holds_control) ||
         std::ranges::any_of(as.extra, [](const auto& extra) { return holds_control(extra.second); }))

@@ -80,7 +80,7 @@ class AofCopy final : private redis::CommandVisitor {
         if (has_earlier_time_ || (stopped_at_ && !has_commands_ && saved && *saved <= *until_)) return {};
         if (!stopped_at_)
             return fail(Error{ErrorCode::refused, fmt::format("{} has no timestamps", printable(set_.path)),
-                              "only `backup aof --duration` and servers with aof-timestamp-enabled write them",
+                              "only `backup aof --duration` and servers with aof-timestamp-enabled write timestamps",
                               "omit --until to restore all of it", "NO_TIMESTAMPS"});
         return fail(Error{ErrorCode::refused,
                           fmt::format("{} does not go back to {}", printable(set_.path), rfc3339(*until_)),

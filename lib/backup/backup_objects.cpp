@@ -104,7 +104,7 @@ class Adding {
         if (!lists_.empty()) return write();
         if (first_) return fail(*first_);
         return fail(ErrorCode::not_found, fmt::format("{} has no objects to save", instance_.full_name()),
-                    "its pods have no workload, and no Service routes to them");
+                    "its pods do not belong to a workload, and no Service routes to them");
     }
 
   private:

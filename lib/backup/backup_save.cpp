@@ -85,8 +85,8 @@ Result<std::string> save_all_of(Context& context, const fleet::Instance& instanc
     topology::NodePicture picture;
     picture.name = node.name;
     TRY_ASSIGN(picture.view, ask_node_view(context, node));
-    TRY_ASSIGN(Saved saved,
-               save_rdb(context, instance, {&node, &picture, "its data is discarded"}, {.dir = dir, .safety = true}));
+    TRY_ASSIGN(Saved saved, save_rdb(context, instance, {&node, &picture, "its data is about to be discarded"},
+                                     {.dir = dir, .safety = true}));
     return std::move(saved.path);
 }
 

@@ -181,8 +181,8 @@ Result<SnapshotPlan> plan_snapshot(Context& context, const std::vector<std::stri
     plan.id = backup::new_id();
     TRY_ASSIGN(plan.seen, look_at_one(context));
     if (!context.in_kubernetes())
-        return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes", "the target is plain hosts",
-                          Hint("backup rdb"), "NO_POD"});
+        return fail(Error{ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
+                          "the target is not in Kubernetes", Hint("backup rdb"), "NO_POD"});
     const bool named = !node.empty() || !context.globals().nodes.empty();
     TRY_ASSIGN(const NodeNames wanted, NodeNames::among(plan.seen.found, node, context.globals().nodes));
     TRY_ASSIGN(plan.source, choose_source(plan.instance(), plan.picture(), wanted, named, BackupFrom::best));

@@ -43,15 +43,15 @@ bool is_young(const Manifest& backup, const Manifest& newest, std::optional<Mill
 }
 
 Finding shrunk_finding(const Manifest& newest, const CatalogEntry& full) {
-    return {
-        "BACKUP_SHRUNK",
-        Severity::warning,
-        newest.full_name(),
-        "",
-        fmt::format("the newer backups have less than half the data of {} ({} now, {} then), so that backup is kept",
-                    printable(full.path), counted(static_cast<int64_t>(newest.total_keys()), "key"),
-                    full.manifest.total_keys()),
-        "if the data was removed on purpose, delete the files of that backup"};
+    return {"BACKUP_SHRUNK",
+            Severity::warning,
+            newest.full_name(),
+            "",
+            fmt::format(
+                "the newer backups have less than half as much data as {} ({} now, {} then), so that backup is kept",
+                printable(full.path), counted(static_cast<int64_t>(newest.total_keys()), "key"),
+                full.manifest.total_keys()),
+            "if the data was removed on purpose, delete the files of that backup"};
 }
 
 }  // namespace
@@ -86,10 +86,11 @@ Pruning plan_pruning(const Catalog& catalog, const Manifest& newest, const Reten
         }
     }
     if (namesakes > 0)
-        pruning.findings.push_back({"BACKUP_OF_NAMESAKE", Severity::info, newest.full_name(), "",
-                                    fmt::format("kept {} with the same name that may belong to another instance",
-                                                counted(namesakes, "backup")),
-                                    Hint("backup list")});
+        pruning.findings.push_back(
+            {"BACKUP_OF_NAMESAKE", Severity::info, newest.full_name(), "",
+             fmt::format("kept {} with the same instance name, possibly from a different instance",
+                         counted(namesakes, "backup")),
+             Hint("backup list")});
     return pruning;
 }
 

@@ -121,7 +121,7 @@ class Judge {
         if (judged_.lets == Lets::unknown)
             add("HAPROXY_EXTERNAL_CHECK", Severity::info, backend_.external_check,
                 fmt::format("it is unknown which servers the check of {} accepts", title()),
-                "an external program decides, and redisctl does not read it",
+                "the check runs an external program, which redisctl does not inspect",
                 "tcp-check can check the role itself: " + Hint("haproxy generate"));
         if (judged_.lets != Lets::all || alone() || judged_.for_reads) return;
         // At most one of these options is set.
@@ -145,13 +145,14 @@ class Judge {
         for (const HaproxyServer& server : backend_.servers)
             if (!server.check && !server.disabled)
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
-                    fmt::format("server {} of {} is never checked, so it counts as up whatever its role is",
+                    fmt::format("server {} of {} is never checked, so it counts as up regardless of its role",
                                 server.name, title()),
                     "the check keyword is missing, both here and in default-server",
                     fmt::format("server {} … check", server.name), server.name);
             else if (asks() && server.port && server.check_port.value_or(*server.port) != *server.port)
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
-                    fmt::format("server {} of {} is checked by the role of a different process", server.name, title()),
+                    fmt::format("the check of server {} of {} reads the role of a different process", server.name,
+                                title()),
                     fmt::format("its check goes to port {}", *server.check_port), "remove `port` from the server",
                     server.name);
     }
@@ -169,13 +170,13 @@ class Judge {
                 !contains(std::string_view(step.text).substr(at), "%["))
                 add("HAPROXY_PASSWORD_IN_FILE", Severity::warning, step.line,
                     fmt::format("the check of {} has the password in plain text", title()),
-                    "everyone who can read the file can read it",
+                    "anyone who can read the file can see the password",
                     "tcp-check send \"AUTH \\\"${REDIS_PASSWORD}\\\"\\r\\n…\"");
         }
         if (!upstream_ || !asks()) return;
         if (upstream_->redis.login && !logs_in(backend_))
             add("HAPROXY_NO_AUTH", Severity::critical, rejection().line,
-                fmt::format("the check of {} sends no AUTH, but there is a password for Redis", title()),
+                fmt::format("the check of {} sends no AUTH, but a Redis password is configured", title()),
                 fmt::format("redisctl takes it from: {}; a server that requires it answers INFO with NOAUTH, and "
                             "counts as down",
                             upstream_->redis.source),
@@ -197,7 +198,9 @@ class Judge {
             if (!server.check || !checked_by_tls(server) || patience >= kSlow) continue;
             add("HAPROXY_TLS_TIMEOUT", Severity::warning, server.line,
                 fmt::format("{} marks a server as down when it is busy for {}", title(), seconds(patience)),
-                "the TLS handshake of a check must end within inter, regardless of timeout check", good_timing(server));
+                "the TLS handshake of a check must finish within the check interval (`inter`), regardless of `timeout "
+                "check`",
+                good_timing(server));
             return;
         }
     }
@@ -223,11 +226,11 @@ class Judge {
                 // A Sentinel ends them with its REPLICAOF, some ten seconds after the switch.
                 const bool ended = upstream_ && !upstream_->sentinels.empty();
                 const char* message =
-                    !writes() ? "after a switch the clients of {} stay connected to the old replica"
-                    : ended   ? "after a switch the clients of {} stay connected to the old master until the Sentinels "
-                                "close their connections, and their writes until then are lost"
-                            : "after a switch the clients of {} stay connected to the old master, and all their writes "
-                              "get READONLY";
+                    !writes() ? "after a failover, the clients of {} stay connected to the old replica"
+                    : ended   ? "after a failover, the clients of {} stay connected to the old master until the "
+                                "Sentinels close their connections; writes made in the meantime are lost"
+                              : "after a failover, the clients of {} stay connected to the old master, and all their "
+                              "writes fail with READONLY";
                 add("HAPROXY_SESSIONS_STAY", writes() && !ended ? Severity::critical : Severity::warning, server.line,
                     fmt::format(fmt::runtime(message), title()),
                     "by default HAProxy leaves connections open when a server goes down",
@@ -241,10 +244,11 @@ class Judge {
         const bool waits = rejection().times_out;
         if (waits)
             add("HAPROXY_SLOW_CHECK", Severity::warning, rejection().line,
-                fmt::format("the check of {} notices only at its timeout that a server is not the {} any more ({})",
-                            title(), judged_.lets == Lets::master ? "master" : "replica",
-                            backend_.check_timeout ? "timeout check " + seconds(backend_.check_timeout->time)
-                                                   : std::string("the interval, because there is no timeout check")),
+                fmt::format("the check of {} has to time out to detect that a server is no longer the {} ({})", title(),
+                            judged_.lets == Lets::master ? "master" : "replica",
+                            backend_.check_timeout
+                                ? "timeout check " + seconds(backend_.check_timeout->time)
+                                : std::string("the check interval, because `timeout check` is not set")),
                 "the expected text never arrives, and the server keeps the connection open",
                 "send QUIT together with INFO: tcp-check send \"INFO replication\\r\\nQUIT\\r\\n\"");
         for (const HaproxyServer& server : backend_.servers) {
@@ -257,7 +261,7 @@ class Judge {
             // One such wait is HAPROXY_SLOW_CHECK's matter: other intervals would not shorten it.
             if (!server.check || std::max(down - each, server.until_up()) <= kSlow) continue;
             add("HAPROXY_LONG_INTERVAL", Severity::warning, server.line,
-                fmt::format("{} notices a switch only after up to {}", title(), seconds(worst)),
+                fmt::format("{} detects a failover only after up to {}", title(), seconds(worst)),
                 fmt::format("inter {} fall {} rise {}{}", seconds(server.inter), server.fall, server.rise,
                             server.inter == Millis(2000) && server.fall == 3 ? ", which are the defaults" : ""),
                 good_timing(server));
@@ -283,7 +287,7 @@ class Judge {
             if (!contains(server.init_addr, "none")) {
                 add("HAPROXY_INIT_ADDR", Severity::warning, server.line,
                     fmt::format("HAProxy does not start if it cannot resolve {}", server.host),
-                    "init-addr does not end with none", "default-server init-addr none");
+                    "`init-addr` does not end with `none`", "default-server init-addr none");
                 return;
             }
         }
@@ -324,7 +328,7 @@ class Judge {
         if (judged_.lets == Lets::master && !backend_.counts_servers && !alone())
             add("HAPROXY_TWO_MASTERS", Severity::info, backend_.line,
                 fmt::format("if two nodes report the role master, {} writes to both", title()),
-                "an old master that comes back does so until it is demoted, and its writes are lost",
+                "an old master that comes back reports that role until it is demoted, and its writes are lost",
                 fmt::format("in the frontend: tcp-request connection reject if {{ nbsrv({}) gt 1 }}", backend_.name));
     }
 
@@ -335,7 +339,7 @@ class Judge {
             if (timeout && timeout->time > Millis(0) && timeout->time <= kShortIdle) {
                 add("HAPROXY_SHORT_TIMEOUT", Severity::info, timeout->line,
                     fmt::format("{} closes idle connections after {}", title(), seconds(timeout->time)),
-                    "connection pools and subscribers stay idle for longer",
+                    "connection pools and subscribers often stay idle longer than that",
                     tunnel ? "timeout tunnel 1h" : "timeout client 1h\ntimeout server 1h");
                 return;
             }

@@ -105,16 +105,16 @@ class Writer {
              options_.read_port);
         if (needs_variable()) password_comment();
         if (upstream_.redis.login && shows_password())
-            line("#\n# This file contains the password: only HAProxy may be able to read it (chmod 600).");
+            line("#\n# This file contains the password: make it readable only by HAProxy (chmod 600).");
     }
 
     void password_comment() {
         line("#");
-        line("# The password is not in this file: HAProxy takes it from the variable {} of its environment.",
+        line("# The password is not in this file: HAProxy reads it from the environment variable {}.",
              options_.password_variable);
         line("# redisctl took it from: {}.", printable(upstream_.redis.source));
         if (upstream_.in_kubernetes())
-            line("# In the Deployment: env {} with valueFrom.secretKeyRef, of the same Secret.",
+            line("# In the Deployment, set env {} from the same Secret with valueFrom.secretKeyRef.",
                  options_.password_variable);
         else
             line("# Debian's unit reads /etc/default/haproxy (chmod 600): {}=...", options_.password_variable);
@@ -126,7 +126,7 @@ class Writer {
         line("    # Some containers allow a billion file descriptors: do not allocate memory for that many.");
         line("    fd-hard-limit 50000");
         if (!needs_variable()) return;
-        line("# Without it, every check would fail with no explanation.");
+        line("# Without the variable, every check would fail with no explanation.");
         line(".if !defined({})", options_.password_variable);
         line("    .alert \"{} is not set: it must contain the Redis password\"", options_.password_variable);
         line(".endif");
@@ -196,7 +196,9 @@ frontend redis_read
 
     void servers() {
         if (upstream_.tls)
-            line("    # A TLS handshake has only `inter`, so a busy server fails checks; a wrong role fails faster.");
+            line(
+                "    # A TLS handshake must finish within `inter`, so a busy server can fail checks; a wrong role "
+                "fails faster.");
         line("    default-server check {}", haproxy_check_timing(options_.interval, upstream_.tls));
         line("    # Clients of the old master would get READONLY for every write, so their connections are closed.");
         line("    default-server on-marked-down shutdown-sessions");
@@ -276,18 +278,18 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
             Hint("ping"));
     if (upstream.passwords_differ)
         add("HAPROXY_PASSWORDS_DIFFER", "", "the nodes have different passwords, but the checks send only one",
-            "use one password for all nodes; otherwise clients cannot log in after a switch either");
+            "use one password for all nodes; otherwise clients cannot log in after a failover either");
     if (upstream.redis.login && !wish.with_secrets &&
         upstream.redis.login->password.reveal().find_first_of("\"\\") != std::string_view::npos)
         add("HAPROXY_PASSWORD_QUOTES", "",
-            fmt::format("the password has a quote or a backslash: in {} each needs a backslash before it",
+            fmt::format("the password contains a quote or a backslash: escape each with a backslash in {}",
                         wish.password_variable),
             "a password of letters and digits needs no backslashes");
     if (upstream.tls && !wish.bind_tls)
         add("HAPROXY_PLAIN_CLIENTS", "", "HAProxy uses TLS to Redis, but its clients connect to it without TLS",
             Hint("haproxy generate", "--bind-tls"));
     if (upstream.tls && upstream.insecure)
-        add("HAPROXY_UNVERIFIED", "", "with --insecure HAProxy does not verify the certificates of Redis either",
+        add("HAPROXY_UNVERIFIED", "", "with --insecure, HAProxy also skips verifying the Redis certificates",
             "omit --insecure, and pass the CA with --cacert");
     return findings;
 }

@@ -28,7 +28,8 @@ std::string uri_lines(const Access& access) {
 }
 
 constexpr std::string_view kNameTheLibrary =
-    "for settings that do this, specify your library with --library: redis-py, celery, lettuce, go-redis or ioredis";
+    "for settings that reconnect and retry, specify your library with --library: redis-py, celery, lettuce, go-redis "
+    "or ioredis";
 
 constexpr std::array<Library, 8> kLibraries{
     {{"uri", uri_lines<uris_of>, uri_lines<read_uris_of>, false, kNameTheLibrary},
@@ -162,8 +163,8 @@ class Findings {
         const bool by_service = upstream_.replica_service && upstream_.replica_service->leads_there;
         if (!access.replicas.empty() && !by_service && !follows)
             add(Severity::warning, "CLIENTS_FOLLOW_NO_SWITCH",
-                "these are the current replicas: after a failover one of them is the master, and another one is "
-                "missing",
+                "these are the current replicas: after a failover one of them becomes the master, and the list lacks "
+                "the new replica",
                 "for a port that always routes to the replicas: " + Hint("haproxy generate"));
     }
 
@@ -227,8 +228,7 @@ class Findings {
     void sentinels(const Access& access) {
         if (access.password.used && !access.sentinel_password.used)
             add(Severity::warning, "CLIENTS_SENTINEL_OPEN",
-                "Redis has a password, but the Sentinels need none: everyone who can connect to them can switch the "
-                "master",
+                "Redis has a password, but the Sentinels do not: anyone who can connect to them can trigger a failover",
                 "set requirepass in every sentinel.conf; until then clients must not send a password to the Sentinels");
         if (upstream_.sentinels_miss_master)
             add(Severity::warning, "CLIENTS_SENTINEL_BLIND",

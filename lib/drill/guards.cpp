@@ -69,7 +69,7 @@ void guard_target(const GuardFacts& facts, Checks& out) {
 void guard_users(const GuardFacts& facts, Checks& out) {
     const std::vector<std::string> names = names_of(facts);
     const auto real = std::ranges::find_if(names, sounds_real);
-    Verdicts(out, "name", {}, "no name with prod or live")
+    Verdicts(out, "name", {}, "no name contains prod or live")
         .good_if(real == names.end(), real == names.end() ? "none" : *real);
     const Verdicts clients(out, "clients", facts.system->picture.master,
                            fmt::format("at most {}, and {} writes/s", most_clients, most_writes));

@@ -40,8 +40,8 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
     const Times times{options.baseline, options.hold.value_or(hold), options.settle,
                       std::min(options.give_up.value_or(down_after + given_longer), longest_drill)};
     if (times.baseline < shortest_baseline)
-        return fail(ErrorCode::usage, "--baseline must be at least 1s", "it measures the clients without a fault",
-                    Hint::again("--baseline", "10s"));
+        return fail(ErrorCode::usage, "--baseline must be at least 1s",
+                    "it measures normal client behavior, with no fault injected", Hint::again("--baseline", "10s"));
     // Each by itself first: their sum may not fit.
     if (std::max({times.baseline, times.hold, times.settle}) > longest_drill || times.whole() > longest_drill)
         return fail(ErrorCode::usage, "--baseline, --duration and --observe must add up to at most 30 minutes",

@@ -195,7 +195,7 @@ Outlook outlook(const Facts& facts) {
         result.idle = fmt::format("the Sentinels will not notice for another {}", seconds(*time));
     } else {
         result.idle = fmt::format(
-            "the Sentinels have marked it as down for {} without starting a failover (after a failed one they wait "
+            "the Sentinels have marked it as down for {} without starting a failover (after a failed attempt they wait "
             "twice the failover-timeout)",
             seconds(std::max<int64_t>(0, -*time)));
         if (-*time < act_within_ms)

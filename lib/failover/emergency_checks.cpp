@@ -171,11 +171,11 @@ void judge_evidence(const Facts& facts, Checks& out) {
              master != nullptr && !master->view && master->view.error().code == ErrorCode::server
                  ? master->view.error().hint
              : leaving(facts).empty()
-                 ? "the master is up, and only this machine cannot reach it: run redisctl from another one"
+                 ? "the master is up, and only this machine cannot reach it: run redisctl from another machine"
                  : "the master's pod is being deleted and still serves clients: wait until it is gone")
         .block_if_any(alive, "none");
-    Verdicts(out, "witness-dead", {}, "at least one besides redisctl",
-             "wait until the replicas notice it: " + Hint("replication-info"))
+    Verdicts(out, "witness-dead", {}, "at least one observer besides redisctl sees the master as down",
+             "wait until the replicas notice that the master is down: " + Hint("replication-info"))
         .good_if(!dead.empty(), join_or(dead, "none"));
 }
 
@@ -225,14 +225,14 @@ void check_majority(const Facts& facts, Checks& out) {
     const size_t known = facts.nodes.size() + (facts.find(facts.master) == nullptr ? 1 : 0);
     if (2 * answering >= known) return;
     Verdicts(out, "other-nodes", {}, "at least half of the nodes respond",
-             "this machine may be partitioned from a running master: try from another one")
+             "this machine may be partitioned from a running master: try from another machine")
         .block(fmt::format("{} of {} respond", answering, known));
 }
 
 // An emergency sets it lower where it has to; who reads the plan should know.
 void check_min_replicas(const Facts& facts, const std::string& target, const NodeFacts& node, Checks& out) {
-    Verdicts replicas(out, "min-replicas", target, "at most the number of replicas left",
-                      "it is lowered first, because otherwise the new master refuses writes");
+    Verdicts replicas(out, "min-replicas", target, "at most the number of remaining replicas",
+                      "it is lowered before the promotion; otherwise the new master would refuse writes");
     const auto wanted = setting_count(node, "min-replicas-to-write");
     if (!wanted) return replicas.warn(fmt::format("unknown: {}", why_no_setting(node, "min-replicas-to-write")));
     int64_t others = 0;
@@ -251,7 +251,7 @@ void check_old_pod(const Facts& facts, const SwitchOptions& options, Checks& out
     if (!i) {
         const std::vector<std::string>& leaving = facts.kubernetes->terminating;
         return machine.good_if(leaving.empty(), leaving.empty()
-                                                    ? "no pod has its name"
+                                                    ? "no pod with that name exists"
                                                     : fmt::format("{} is being deleted, and its process may still run",
                                                                   fmt::join(leaving, ", ")));
     }

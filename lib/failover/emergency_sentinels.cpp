@@ -42,14 +42,14 @@ void check_each_replica(const Facts& facts, const Outlook& outlook, Checks& out)
 
 // Two failovers beside each other make two masters.
 void check_calm(const Outlook& outlook, const SwitchOptions& options, Checks& out) {
-    Verdicts calm(out, check_names::sentinel_calm, {}, "no failover by the Sentinels is running",
+    Verdicts calm(out, check_names::sentinel_calm, {}, "no Sentinel failover is in progress",
                   fmt::format("wait until it ends: {}; then run the command again", Hint("status")));
     // What has not begun while it was waited for is not waited for again.
     if (!outlook.awaited || (options.waited && !outlook.awaited->begun)) return calm.good_if(true, outlook.idle);
     const std::string value =
         fmt::format("{}: up to {} s", outlook.awaited->what, outlook.awaited->at_most.count() / 1000);
     if (!options.only_plan) return calm.block(value);
-    calm.hint("the change waits for it first").warn(value);
+    calm.hint("redisctl waits for it to end before making any change").warn(value);
 }
 
 }  // namespace
@@ -63,8 +63,8 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
         for (const SentinelFacts& sentinel : facts.sentinels)
             silent.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word.error())));
         return Verdicts(out, "sentinels-silent", {}, "at least one Sentinel responds",
-                        "start one of them; or promote without them with --override sentinels-silent. If they choose "
-                        "another master when they are back, run again: " +
+                        "start a Sentinel, or promote without them with --override sentinels-silent. If they choose "
+                        "another master when they come back, run this again: " +
                             Hint("failover"))
             .block(fmt::format("{}", fmt::join(silent, "; ")));
     }
@@ -73,7 +73,7 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
     check_each_replica(facts, seen, out);
     const std::string promoter = promoter_of(seen, target);
     Verdicts sentinels(out, check_names::sentinels, target, "a Sentinel promotes it",
-                       "it is promoted without them, and every Sentinel that responds is notified");
+                       "it is promoted without the Sentinels, and every Sentinel that responds is notified");
     sentinels.warn_unless(!promoter.empty(), promoter.empty() ? "no Sentinel can" : fmt::format("{} can", promoter));
 }
 

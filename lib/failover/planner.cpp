@@ -31,8 +31,8 @@ class Planner : SwitchSteps {
                               : ", then clients reconnect to the new master");
         if (watched)
             plan_.notes.push_back(
-                fmt::format("if redisctl is killed after hand-over, its watchdog process finishes the switch; "
-                            "otherwise the Sentinels would promote another node {} s later",
+                fmt::format("if redisctl is killed after the hand-over step, its watchdog process finishes the "
+                            "failover; otherwise the Sentinels would promote another node {} s later",
                             (cast_.watch->down_after_ms + two_info_periods_ms) / 1'000));
         ready_to_follow();
         probe_before();
@@ -98,7 +98,8 @@ class Planner : SwitchSteps {
             current.addresses.push_back(fmt::format("{}:{}", word.from_host, word.from_port));
         }
         add_step(plan_, "sentinels-listen",
-                 "Check that each Sentinel accepts messages from redisctl, by sending it a hello that changes nothing.",
+                 "Check that each Sentinel accepts messages from redisctl, by sending it a hello message that changes "
+                 "nothing.",
                  "", std::move(current))
             .already = {RoleIs{cast_.target.name, "master"}};
     }
@@ -111,8 +112,9 @@ class Planner : SwitchSteps {
             one.words = {word};
             one.all = true;
             add_step(plan_, "name-to-" + word.sentinel,
-                     fmt::format("Notify Sentinel {} that {} is the master; it keeps its settings and its login.",
-                                 word.sentinel, cast_.target.name),
+                     fmt::format(
+                         "Notify Sentinel {} that {} is the master; the Sentinel keeps its settings and credentials.",
+                         word.sentinel, cast_.target.name),
                      word.sentinel, std::move(one));
         }
     }

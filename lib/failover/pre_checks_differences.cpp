@@ -34,7 +34,7 @@ void check_kind(const Pair& pair, const std::vector<Difference>& all, Difference
 // Why a part of the inspection of the master or the target is missing; nullptr if both have it.
 template <typename Part>
 const Error* missing_part(const Pair& pair, Result<Part> health::Inspection::*part) {
-    static const Error silent{ErrorCode::timeout, "one of the two did not respond", {}, {}, {}};
+    static const Error silent{ErrorCode::timeout, "the master or the target did not respond", {}, {}, {}};
     for (const std::string& name : {pair.master_name(), pair.target_name}) {
         const health::Inspection* inspection = pair.facts.inspection_of(name);
         if (inspection == nullptr) return &silent;
@@ -52,7 +52,7 @@ void check_links(const Pair& pair, Checks& out) {
         if (!is_target(link.from) && !is_target(link.to)) continue;
         const std::optional<health::LinkFault> fault = health::diagnose(pair.facts, link);
         if (!fault) continue;
-        return Verdicts(out, check_names::links, fault->node, "all links of the target work", fault->fix)
+        return Verdicts(out, check_names::links, fault->node, "all of the target's links work", fault->fix)
             .warn(fault->why);
     }
 }

@@ -76,11 +76,11 @@ void check_drift(const Pair& pair, Checks& out) {
         const auto i = pair.facts.index_of(node);
         return i && pair.facts.instance.nodes[*i].pod == home;
     };
-    Verdicts drift(out, "drift", {}, "the master is on the chart's default pod, or moves back to it",
+    Verdicts drift(out, "drift", {}, "the master is on, or moves back to, the pod that the chart starts as master",
                    Hint("return-home"));
     // An annotation can be older than the truth.
     if (away.empty() || is_home(pair.master_name()))
-        drift.good_if(true, "on the chart's default pod");
+        drift.good_if(true, "on the pod that the chart starts as master");
     else
         drift.good_if(is_home(pair.target_name), fmt::format("{}", fmt::join(away, "; ")));
 }
@@ -141,7 +141,7 @@ void check_terminating(const Facts& facts, Checks& out) {
 
 void check_lock(const Facts& facts, Checks& out) {
     Verdicts lock(out, "lock", {}, "free",
-                  "another change is running, or was killed less than 30 s ago: " + Hint("history"));
+                  "another operation is running, or was killed less than 30 s ago: " + Hint("history"));
     const auto& holder = facts.kubernetes->lock_holder;
     if (!holder) return lock.unknown(holder.error());
     lock.good_if(holder->empty(), holder->empty() ? "free" : fmt::format("held by {}", printable(*holder)));

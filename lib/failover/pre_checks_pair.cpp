@@ -25,7 +25,7 @@ std::string comparable(const NodeFacts& node, bool same_server) {
 // certain. Upwards is how a system is upgraded.
 void check_version(const Pair& pair, Checks& out) {
     Verdicts version(out, check_names::version, pair.target_name, "not older than the master's", Hint("version"));
-    if (!pair.master.view || !pair.target.view) return version.unknown("one of the two does not respond");
+    if (!pair.master.view || !pair.target.view) return version.unknown("the master or the target does not respond");
     const bool same_server = pair.master.view->server == pair.target.view->server;
     const std::string master = comparable(pair.master, same_server), target = comparable(pair.target, same_server);
     const std::string both = fmt::format("{} {} after {} {}", pair.target.view->server, pair.target.view->version,
@@ -72,11 +72,11 @@ std::optional<std::vector<std::string>> differences(const Pair& pair, const std:
 std::string why_not_compared(const Pair& pair) {
     if (!pair.master.view || !pair.master.settings) return why_no_setting(pair.master, {});
     if (!pair.target.view || !pair.target.settings) return why_no_setting(pair.target, {});
-    return "one of the two has no such setting";
+    return "the master or the target has no such setting";
 }
 
 void check_memory(const Pair& pair, Checks& out) {
-    Verdicts memory(out, check_names::maxmemory, pair.target_name, "at least the master's data",
+    Verdicts memory(out, check_names::maxmemory, pair.target_name, "large enough for the master's data",
                     "run CONFIG SET maxmemory on the target, with the master's value");
     const auto limit = setting_count(pair.target, "maxmemory"), own = setting_count(pair.master, "maxmemory");
     const auto used = count_of(pair.master.info, "used_memory");
@@ -110,7 +110,8 @@ void check_tls(const Pair& pair, Checks& out) {
     if (!pair.master.view || !pair.master.settings || !pair.target.view || !pair.target.settings)
         return tls.unknown(why_not_compared(pair));
     const std::string master = tls_replication(pair.master), target = tls_replication(pair.target);
-    if (lacks_tls_to_follow(pair.master, pair.target)) return tls.good_if(true, "yes, and the master's is set to yes");
+    if (lacks_tls_to_follow(pair.master, pair.target))
+        return tls.good_if(true, "yes, and it will be set to yes on the master");
     tls.good_if(master == target, master == target ? target : fmt::format("{}, but the master has {}", target, master));
 }
 
@@ -137,7 +138,7 @@ void check_capacity(const Pair& pair, Checks& out) {
         clients.good_if(*most >= *now + spare_clients, fmt::format("{}, the master has {} clients", *most, *now));
 
     // The old master takes the target's place in the list.
-    Verdicts replicas(out, "min-replicas", pair.target_name, "at most the number of replicas left",
+    Verdicts replicas(out, "min-replicas", pair.target_name, "at most the number of remaining replicas",
                       "run CONFIG SET min-replicas-to-write on the target: otherwise it refuses every write. If an "
                       "interrupted run left this value: " +
                           Hint("heal"));
@@ -150,7 +151,7 @@ void check_capacity(const Pair& pair, Checks& out) {
 
 void check_settings(const Pair& pair, Checks& out) {
     Verdicts same(out, check_names::settings, pair.target_name, "same as on the master",
-                  "the target's settings will apply to clients: if that is not intended, run CONFIG SET there");
+                  "the target's settings will apply to clients: if that is not intended, run CONFIG SET on the target");
     std::vector<const char*> names = health::noticed_settings();
     std::erase_if(names, [&](const char* name) { return !setting(pair.master, name) || !setting(pair.target, name); });
     const auto found = names.empty() ? std::nullopt : differences(pair, names);

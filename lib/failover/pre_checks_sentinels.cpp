@@ -87,7 +87,8 @@ void check_quorum(const Facts& facts, Checks& out) {
 }
 
 void check_calm(const Facts& facts, Checks& out) {
-    Verdicts calm(out, check_names::sentinel_calm, {}, "no failover, no master down, no TILT",
+    Verdicts calm(out, check_names::sentinel_calm, {},
+                  "no failover in progress, no master marked as down, no TILT mode",
                   "wait until it ends: " + Hint("status"));
     std::vector<std::string> troubles;
     for (const SentinelFacts& sentinel : facts.sentinels) {
@@ -117,7 +118,7 @@ void check_ghosts(const Facts& facts, Checks& out) {
 void check_reachable(const Facts& facts, Checks& out) {
     const std::string refusal = why_no_hello(facts);
     Verdicts reachable(
-        out, check_names::sentinel_peers, {}, "each accepts a hello, and has discovered all others",
+        out, check_names::sentinel_peers, {}, "each accepts a hello message, and has discovered all the others",
         refusal.empty() ? Hint("sentinel check").text() : "omit --engine: then a Sentinel performs the switch");
     if (!refusal.empty()) return reachable.block(refusal);
     std::map<std::string, std::string> names;  // by id
@@ -147,8 +148,9 @@ void check_reachable(const Facts& facts, Checks& out) {
 }
 
 void check_promotable(const Pair& pair, Checks& out) {
-    Verdicts promotable(out, check_names::sentinel_candidate, pair.target_name, "the Sentinels can promote it",
-                        fmt::format("see {}; the switch sets the priority itself", Hint("status")));
+    Verdicts promotable(
+        out, check_names::sentinel_candidate, pair.target_name, "the Sentinels can promote it",
+        fmt::format("see {}; redisctl sets replica-priority itself during the failover", Hint("status")));
     const Facts& facts = pair.facts;
     const std::optional<size_t> target = facts.index_of(pair.target_name);
     const topology::AddressBook book(facts.instance, answers_of(facts));
@@ -208,11 +210,12 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
     if (!watched)
         return hold
             .hint(
-                "omit --hold: with FAILOVER writers wait anyway, and the fenced engine refuses writes only for "
+                "omit --hold: FAILOVER already pauses writes, and the fenced engine refuses writes for only "
                 "milliseconds")
             .block("no reachable Sentinel monitors it");
     if (!engine.empty() && engine != engines::sentinel)
-        return hold.hint(engine == engines::fenced ? "omit --engine and --hold" : "omit --hold: writers wait anyway")
+        return hold
+            .hint(engine == engines::fenced ? "omit --engine and --hold" : "omit --hold: writes are already paused")
             .block(fmt::format("--hold works only with engine sentinel, not {}", engine));
     if (!pair.master.view) return hold.unknown(pair.master.view.error());
     if (at_least(pair.master.view->version, "6.2") != true)

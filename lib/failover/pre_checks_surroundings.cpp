@@ -13,9 +13,9 @@ namespace {
 
 // What the chart does with a switch that it did not make.
 void check_system(const Facts& facts, Checks& out) {
-    Verdicts(out, "system", {}, "one that keeps the new master after a restart",
-             "this chart makes its default pod the master at every restart and upgrade; the same chart with Sentinel "
-             "does not")
+    Verdicts(
+        out, "system", {}, "one that keeps the new master after a restart",
+        "this chart makes the same pod the master at every restart and upgrade, unless it is installed with Sentinel")
         .warn_unless(facts.picture.traits().home != topology::Home::master_component, facts.picture.system);
 }
 

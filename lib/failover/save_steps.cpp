@@ -19,8 +19,8 @@ void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::N
     alone.push_back({"EXEC"});
     Step& detach =
         add_step(plan, "detach-" + node,
-                 fmt::format("Make {} a master that refuses writes, because only a master sends its data.", node), node,
-                 send_to(node, std::move(alone)));
+                 fmt::format("Make {} a master that refuses writes, because only a master can send its data.", node),
+                 node, send_to(node, std::move(alone)));
     detach.before = {SameProcess{node, replica.run_id}};
     detach.after = {RoleIs{node, "master"}, WritesRefused{node}};
     detach.undo = {

@@ -307,8 +307,8 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
         if (service.meta.annotations.contains(drift_annotation)) input.annotated.push_back(service.meta.name);
     if (input.home != input.target.pod)
         input.notes.push_back(fmt::format(
-            "this chart assigns roles at every start: a restart of {} creates a second master, and any other pod that "
-            "restarts replicates from {}; before any restart, drain or helm upgrade run: {}; until then run: {}",
+            "this chart assigns roles at every start: a restart of {} creates a second master, and any other restarted "
+            "pod replicates from {}. Before any restart, drain or helm upgrade, run: {}; until then, run: {}",
             input.home, input.home, Hint("return-home"), Hint("guard")));
     if (!input.services.empty())
         input.notes.push_back(facts.picture.traits().home == topology::Home::master_component

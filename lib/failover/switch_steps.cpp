@@ -211,8 +211,8 @@ void SwitchSteps::begin_emergency() {
         "writes are failing now, because there is no master; they work again when clients reach the new master";
     plan_.loss_reason =
         cast_.old_lost_role
-            ? "the old master was restarted, so it is unknown which of its last writes no replica had received"
-            : "the old master is unreachable, so it is unknown which of its last writes no replica has received";
+            ? "the old master was restarted, so it is unknown which of its last writes never reached a replica"
+            : "the old master is unreachable, so it is unknown which of its last writes never reached a replica";
 }
 
 void SwitchSteps::delete_old_pod() {
@@ -463,7 +463,7 @@ void SwitchSteps::hold() {
     commands.push_back(pause_writes(options_.timeout));
     Step& step = add_step(plan_, "hold",
                           fmt::format("Pause all writes on {} for at most {} ms; if the promotion takes more than half "
-                                      "of that, they are refused instead.",
+                                      "of that time, writes are refused instead.",
                                       old, options_.timeout.count()),
                           old, send_to(old, std::move(commands)));
     step.before = {SameProcess{old, cast_.old.run_id}, RoleIs{old, "master"}};

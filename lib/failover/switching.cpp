@@ -113,7 +113,7 @@ class Switch {
         if (is_good && result_.mode == Mode::planned) return change_.nothing_to_do();
         if (result_.mode == Mode::emergency && options_.planned_only)
             return change_.refuse({ErrorCode::refused, fmt::format("{} does not respond as a master", facts.master),
-                                   "a switchover needs a running master",
+                                   "a planned failover needs a running master",
                                    "if it is really down: " + Hint("failover", "--accept-data-loss"), "MASTER_DEAD"});
         if (facts.lost_role && options_.promote == facts.master)
             return change_.refuse(
@@ -215,15 +215,15 @@ class Switch {
                                              static_cast<double>(waited.took.count()) / 1000.0));
         result_.report.outcome = changes::Outcome::noop;
         result_.lost_reason =
-            "the Sentinels performed the switch, so it is unknown which of the old master's last writes no replica had "
-            "received";
+            "the Sentinels performed the failover, so it is unknown which of the old master's last writes never "
+            "reached a replica";
         return result_;
     }
 
     static Result<std::string> home_of(const Facts& facts) {
         std::string home = topology::home_pod(facts.instance, facts.picture.system);
         if (!home.empty()) return home;
-        return fail(ErrorCode::refused, fmt::format("{} has no default pod for the master", facts.picture.name),
+        return fail(ErrorCode::refused, fmt::format("{} has no pod that always starts as master", facts.picture.name),
                     fmt::format("its system is {}: no pod becomes the master at every start", facts.picture.system));
     }
 
@@ -378,7 +378,7 @@ class Switch {
                  kube::read_ownership(*context_.client(), pods_running(facts.instance, facts.instance.nodes)).owners)
                 if (!owner.is_gitops)
                     input.notes.push_back(fmt::format(
-                        "{}, which may assign roles too and undo part of the switch; check a minute later: {}",
+                        "{}, which may also assign roles and undo part of the failover; check again in a minute: {}",
                         owner.relation(), Hint("status")));
         if (result_.mode == Mode::emergency) return plan_for_emergency(facts, std::move(input));
         if (input.watch && options_.engine == changes::engines::sentinel_ahead)
@@ -419,7 +419,7 @@ Result<changes::Ended> switch_master(Context& context, const std::string& comman
                                      changes::ChangeObserver& observer, changes::TaskRun* parent) {
     if (options.delete_old_pod && (!options.accept_data_loss || context.globals().without_kubernetes()))
         return fail(ErrorCode::usage, "--delete-old-pod works only in Kubernetes, with --accept-data-loss",
-                    options.accept_data_loss ? "the target is plain hosts" : "--accept-data-loss is not given");
+                    options.accept_data_loss ? "the instance runs on plain hosts" : "--accept-data-loss is not given");
     return Switch(context, command, std::move(options), observer, parent).run();
 }
 

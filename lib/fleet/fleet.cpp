@@ -25,7 +25,7 @@ Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
     };
     if (!link)
         return timed_out(fmt::format("{} was not queried before the timeout", address),
-                         "the nodes before it took too long");
+                         "the nodes queried before it took too long");
     if (!link->connected()) return timed_out(fmt::format("no connection to {} before the timeout", address), {});
     return {ErrorCode::timeout, fmt::format("no response from {} before the timeout", address),
             "connected, but the node does not respond: it is frozen, or busy with a long command",

@@ -12,7 +12,7 @@ namespace redisctl::fleet {
 namespace {
 
 Error refused(const Node& node, std::string cause) {
-    std::string message = fmt::format("the history of {} cannot be read", node.name);
+    std::string message = fmt::format("cannot read the replication backlog of {}", node.name);
     return {ErrorCode::refused, std::move(message), std::move(cause), {}, "NOT_IN_BACKLOG"};
 }
 
@@ -51,12 +51,12 @@ Result<HistoryPart> read_history(ReplicationClient& client, const HistoryRange& 
 std::string why_not_in_backlog(const redis::NodeView& view, const HistoryRange& range) {
     // A replica without a master answers NOMASTERLINK to PSYNC.
     if (view.role != redis::Role::master && view.link_up != true)
-        return "it is a replica without a link to its master, and cannot send its history";
+        return "it is a replica without a link to its master, and cannot send its backlog";
     if (view.backlog_active != true || !view.backlog_first || !view.backlog_histlen || !view.master_offset)
         return "it has no replication backlog";
     const bool own = range.replid == view.replid;
     const bool former = range.replid == view.replid2 && view.second_offset && range.from <= *view.second_offset;
-    if (!own && !former) return "its backlog belongs to another history";
+    if (!own && !former) return "its backlog belongs to a different replication history";
     if (range.from < *view.backlog_first)
         return fmt::format("its backlog begins at byte {}, but byte {} is needed", *view.backlog_first, range.from);
     if (range.from > *view.backlog_first + *view.backlog_histlen)
@@ -70,7 +70,7 @@ Result<HistoryPart> read_history(Dialer& dialer, Keyring& keyring, const std::st
     ReplicationClient client(dialer, keyring, client_name, node, deadline, {deadline});
     Result<HistoryPart> part = read_history(client, range);
     if (!part && part.error().code == ErrorCode::timeout)
-        return fail(ErrorCode::timeout, fmt::format("the history of {} was not read in time", node.name), {},
+        return fail(ErrorCode::timeout, fmt::format("timed out reading the replication backlog of {}", node.name), {},
                     "use a longer --read-timeout");
     return part;
 }

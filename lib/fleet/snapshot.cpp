@@ -50,7 +50,7 @@ Result<void> check(const Node& node, const ReplicationAnswers& answers, bool rdb
     if (what == SnapshotOf::rdb_and_commands && view.role == redis::Role::master && view.good_replicas)
         return fail(
             Error{ErrorCode::refused, fmt::format("cannot stream commands from {}", node.name),
-                  "min-replicas-to-write is set, and the server would count redisctl as a replica for that time",
+                  "min-replicas-to-write is set, and the server would count redisctl as a replica while it streams",
                   "use a replica: --source replica", "MIN_REPLICAS"});
     return {};
 }

@@ -64,7 +64,8 @@ Result<std::optional<Error>> why_no_failover_by_guard(Context& context, OneInsta
                        Hint("sentinel"), "ELECTED");
     if (!context.in_kubernetes())
         return refused("on plain hosts an unresponsive master cannot be fenced, and it could keep accepting writes",
-                       "run three Sentinels, which elect a master; until then, when the host is off: " +
+                       "run three Sentinels to elect a master automatically; until then, make sure that the host is "
+                       "off, and run: " +
                            Hint("failover", "--accept-data-loss"),
                        "NO_FENCE");
     TRY(survey(context, one, failover::access_for(unattended_options())));

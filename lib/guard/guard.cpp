@@ -204,8 +204,8 @@ std::optional<Error> Guard::why_not_attach(const NodePicture& node, const Result
     const Relation related = relation(*node.view, *find(master_)->view);
     if (related.beyond > 0)
         return alarm(message,
-                     fmt::format("{} has {} bytes that {} never had, and attaching it would delete them", node.name,
-                                 related.beyond, master_),
+                     fmt::format("{} has {} bytes of writes that {} never received, and attaching it would delete them",
+                                 node.name, related.beyond, master_),
                      "DIVERGED");
     const bool followed = known != known_.end() && known->second.followed;
     if (related.known || followed || writes->keys == 0) return std::nullopt;

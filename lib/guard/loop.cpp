@@ -103,7 +103,7 @@ class GuardLoop {
         plan.master = picture.master;
         std::vector<changes::Task> steps{
             {"watch", fmt::format("Check the nodes every {} ms.", options_.interval.count())},
-            {"attach", "Attach a pod that restarts as a second master to the master as a replica."}};
+            {"attach", "If a pod restarts as a second master, make it a replica of the current master."}};
         if (options_.failover_after)
             steps.push_back({"failover", "If the master stays down, delete its pod and promote a replica."});
         TRY(observer_.planned({plan, steps}));
@@ -245,11 +245,11 @@ class GuardLoop {
         const auto took = std::chrono::duration_cast<Micros>(SteadyClock::now() - began);
         notify({"attach", target.node, attached ? StepStatus::done : StepStatus::failed, took,
                 attached ? std::nullopt : std::optional(attached.error())},
-               target.was_master
-                   ? fmt::format("{} came back as a second master and now replicates from {}", target.node,
-                                 guard_.master())
-                   : fmt::format("{} came back as a replica of the chart's default pod and now replicates from {}",
-                                 target.node, guard_.master()));
+               target.was_master ? fmt::format("{} came back as a second master and now replicates from {}",
+                                               target.node, guard_.master())
+                                 : fmt::format("{} came back as a replica of the pod that the chart starts as master, "
+                                               "and now replicates from {}",
+                                               target.node, guard_.master()));
     }
 
     // Reports an alarm when it begins and when it ends, not at every poll.
@@ -263,7 +263,7 @@ class GuardLoop {
             notify({"alarm", alarm.node, StepStatus::failed, {}, alarm.error}, "");
         }
         for (const auto& [node, what] : alarms_)
-            if (!now.contains(node)) notify({"calm", node, StepStatus::done, {}, {}}, "the alarm has ended");
+            if (!now.contains(node)) notify({"calm", node, StepStatus::done, {}, {}}, "the alarm has cleared");
         alarms_ = std::move(now);
     }
 

@@ -199,7 +199,7 @@ class Diagnoser {
             named = named || !facts_.picture.sentinels[i].master_node.empty();
             if (redis::has_flag(sentinel.word->master.flags, "failover_in_progress"))
                 return block("watchers", "", fmt::format("{} is running a failover", sentinel.name),
-                             "no failover by the Sentinels", "wait until it ends: " + Hint("status"));
+                             "no Sentinel failover in progress", "wait until it ends: " + Hint("status"));
         }
         // The operator points the Sentinels at the remaining master itself.
         if (!named && facts_.picture.traits().has_operator())
@@ -294,7 +294,7 @@ class Diagnoser {
         Hint with_all_hosts("heal", "--host", other);
         for (const fleet::Node& node : facts_.instance.nodes) with_all_hosts = with_all_hosts.with("--host", node.name);
         block("whose-replica", name_of(i), fmt::format("it replicates from {}", other),
-              fmt::format("it is clear which instance {} belongs to: --host adds it to this one", other),
+              fmt::format("it is clear which instance {} belongs to: --host adds it to this instance", other),
               emptied && facts_.instance.ns.empty() ? with_all_hosts : Hint::again("--keep", survivor));
     }
 
@@ -327,10 +327,10 @@ class Diagnoser {
                 if (const auto before = one.assumed ? value_before(input_, one.node, one.name) : std::nullopt)
                     one.back = *before, one.assumed = false;
                 if (one.name == minimum_setting)
-                    add_problem("{} has {} {}: an interrupted run left its writes blocked", one.node, one.name,
-                                one.found);
+                    add_problem("{} has {} {}, left by an interrupted run, so its writes are blocked", one.node,
+                                one.name, one.found);
                 else
-                    add_problem("{} has {} {}: an interrupted run left that temporary value", one.node, one.name,
+                    add_problem("{} has {} {}, a temporary value left by an interrupted run", one.node, one.name,
                                 one.found);
                 result_.leftovers.push_back(std::move(one));
             }

@@ -50,7 +50,7 @@ class Heal {
         change_.result().to = diagnosis.survivor;
         if (diagnosis.healthy() && !request_.keep.empty() && request_.keep != diagnosis.survivor)
             return fail(ErrorCode::refused, fmt::format("--keep {}: it is not the master", request_.keep),
-                        "nothing needs to be fixed, and heal does not switch a healthy instance",
+                        "nothing needs to be fixed, and heal does not change the master of a healthy instance",
                         Hint("failover", "--promote", request_.keep));
         if (diagnosis.healthy()) return Healed{change_.nothing_to_do(), {}};
         Proposal proposal{.supersedes = std::move(superseded_)};
@@ -140,9 +140,9 @@ class Heal {
                     fmt::format("Service {} does not route to {}", patch->service, diagnosis.survivor));
             if (const auto* annotate = std::get_if<Annotate>(&step.action);
                 annotate && annotate->values.begin()->second.empty())
-                diagnosis.problems.push_back(
-                    fmt::format("Service {} has an outdated annotation: the master is on the chart's default pod",
-                                annotate->service));
+                diagnosis.problems.push_back(fmt::format(
+                    "Service {} has an outdated annotation: the master is on the pod that the chart starts as master",
+                    annotate->service));
             if (const auto* label = std::get_if<PatchLabel>(&step.action); label && step.id.starts_with("unlabel"))
                 diagnosis.problems.push_back(
                     fmt::format("pod {} has the master's label {}={}, but should not be the master", label->pod,

@@ -132,8 +132,8 @@ class HealPlanner {
                 release.push_back({"CLIENT", "UNPAUSE"});
             } else if (writes_pass_fence(node.version)) {
                 plan_.notes.push_back(
-                    fmt::format("in Redis {} scripts (EVAL) can still write while writes are blocked: what they write "
-                                "on {} while its data is saved is lost; stop such clients first",
+                    fmt::format("in Redis {}, scripts (EVAL) can still write while writes are blocked. Their writes to "
+                                "{} during the save are lost, so stop clients that use scripts first",
                                 node.version, loser));
             }
             send.to.push_back({loser, std::move(commands)});
@@ -155,9 +155,9 @@ class HealPlanner {
             const SaveDivergentWrites action = save_action(loser);
             Step& step = add_save_step(plan_, action);
             if (action.all)
-                step.why = fmt::format(
-                    "Save all data of {0} as an RDB, because {1} does not have the writes that only {0} has.", loser,
-                    plan_.to);
+                step.why =
+                    fmt::format("Save all data of {0} as an RDB, because {1} lacks the writes that exist only on {0}.",
+                                loser, plan_.to);
         }
         for (const std::string& name : diagnosis_.misdirected) {
             const bool has_own_writes = std::ranges::any_of(
@@ -272,7 +272,7 @@ class HealPlanner {
     void restore_settings() {
         for (const Leftover& leftover : diagnosis_.leftovers) {
             if (leftover.assumed)
-                plan_.notes.push_back(fmt::format("no journal has the previous {} of {}, so it is set to {}",
+                plan_.notes.push_back(fmt::format("no journal records the previous {} of {}, so it is set to {}",
                                                   leftover.name, leftover.node, leftover.back));
             const bool is_fence = leftover.name == fence_setting;
             if (is_fence && is_loser(leftover.node)) continue;  // the demotion restores it

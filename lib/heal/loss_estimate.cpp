@@ -27,11 +27,11 @@ std::string most_frequent(const std::map<std::string, int64_t>& counts) {
 
 std::string loss_text(const DivergentWrites& one) {
     if (!one.bytes)
-        return fmt::format("it is unknown which of its writes {} does not have: {}", one.versus, one.reason);
+        return fmt::format("cannot determine which of its writes are missing on {}: {}", one.versus, one.reason);
     if (*one.bytes == 0 || one.writes == 0) return fmt::format("{} has all its writes", one.versus);
     if (!one.writes)
-        return fmt::format("{} does not have {} bytes of its writes, and they cannot be read: {}", one.versus,
-                           *one.bytes, one.reason);
+        return fmt::format("{} is missing {} bytes of its writes, which cannot be read: {}", one.versus, *one.bytes,
+                           one.reason);
     return fmt::format("{} does not have {} ({} bytes): {}; keys: {}", one.versus, amount_of(one), *one.bytes,
                        most_frequent(one.commands), most_frequent(one.prefixes));
 }
@@ -69,8 +69,8 @@ void estimate_loss(Plan& plan) {
                             ? fmt::format("{} has {} that {} does not have", one.node, amount_of(one), one.versus)
                         : one.bytes ? fmt::format("{} has {} bytes that {} does not have ({})", one.node, *one.bytes,
                                                   one.versus, one.reason)
-                                    : fmt::format("it is unknown what {} has that {} does not have ({})", one.node,
-                                                  one.versus, one.reason));
+                                    : fmt::format("cannot determine which writes on {} are missing on {} ({})",
+                                                  one.node, one.versus, one.reason));
         if (!one.bytes)
             plan.loss_bound.reset();
         else if (plan.loss_bound)

@@ -173,7 +173,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     check_master_has_data(state, out);
     check_replica_login(state, options.node, out);
     const DivergentWrites own = state.own_writes();
-    Verdicts(out, "own-writes", options.node, fmt::format("none that {} does not have", facts.master),
+    Verdicts(out, "own-writes", options.node, fmt::format("none that are missing on {}", facts.master),
              "to inspect them: " + Hint("heal"))
         .warn_unless(own.bytes == 0, own.bytes == 0 ? "nothing" : own_writes_text(own));
     const std::string why_full = state.why_full();
@@ -217,8 +217,8 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
         save.all = !own.bytes;
         add_saving_of_replica(plan, replica, *state.node.view, *state.master.view, std::move(save));
         plan.loss_bound = own.bytes;
-        plan.loss_reason = fmt::format("writes that {} has and {} does not have: {}", options.node, facts.master,
-                                       own_writes_text(own));
+        plan.loss_reason =
+            fmt::format("writes that exist on {} but not on {}: {}", options.node, facts.master, own_writes_text(own));
         if (!own.bytes) plan.mode = Mode::emergency;
         plan.unshared.push_back(std::move(own));
     }

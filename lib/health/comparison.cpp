@@ -67,7 +67,7 @@ class Comparison {
         if (candidate_->setting("replica-ignore-maxmemory") != "no" || candidate_->number("maxmemory") <= 0) return;
         const int64_t evicted = candidate_->counter("evicted_keys").value_or(0);
         found_.push_back({Kind::data, evicted > 0 ? Harm::likely : Harm::possible,
-                          fmt::format("with replica-ignore-maxmemory no it {} keys that the master keeps",
+                          fmt::format("because replica-ignore-maxmemory is set to no, it {} keys that the master keeps",
                                       evicted > 0 ? fmt::format("has evicted {}", evicted) : "can evict"),
                           hints_.command("config set", "replica-ignore-maxmemory", "yes", "--node", name_) +
                               (evicted > 0 ? "\n" + full_resync() : "")});
@@ -79,13 +79,12 @@ class Comparison {
             const bool in_use = std::ranges::any_of(redis::keys_by_database(master_->info), [&](const auto& database) {
                 return parse_int(database.first.substr(2)) >= *available;
             });
-            found_.push_back(
-                {Kind::features, in_use ? Harm::certain : Harm::possible,
-                 fmt::format("it has databases {}, but the master has {}: writes to the higher ones land in "
-                             "another database",
-                             *available, *needed),
-                 set_in_file(facts_, name_, {fmt::format("databases {}", *needed)}) +
-                     (in_use ? "\n" + full_resync() : "")});
+            found_.push_back({Kind::features, in_use ? Harm::certain : Harm::possible,
+                              fmt::format("its databases setting is {}, but the master's is {}: writes to "
+                                          "higher-numbered databases end up in the wrong one",
+                                          *available, *needed),
+                              set_in_file(facts_, name_, {fmt::format("databases {}", *needed)}) +
+                                  (in_use ? "\n" + full_resync() : "")});
         }
         if (const auto modules = lacking_modules(*master_, *candidate_); !modules.empty())
             found_.push_back({Kind::features, Harm::likely,

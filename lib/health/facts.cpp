@@ -147,7 +147,7 @@ void find_master(Facts& facts) {
         facts.why_no_master = fmt::format("{} denies access: {}", facts.instance.nodes[*closed].name,
                                           facts.nodes[*closed].view.error().message);
     else if (candidates.empty() && !parked.empty())
-        facts.why_no_master = fmt::format("{} was the master until a change was interrupted", parked);
+        facts.why_no_master = fmt::format("{} was the master until an operation was interrupted", parked);
     else if (candidates.empty())
         facts.why_no_master = "no node reports the role master, and no replica is attached to an unreachable node";
     else

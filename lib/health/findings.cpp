@@ -216,8 +216,8 @@ class Examination {
         if (is_master(i) || facts_.nodes[i].view->link_up != true || seen.lag_seconds.value_or(0) < lag_alarm) return;
         const std::optional<Gap> gap = gap_of(facts_, name(i));
         out_.add(*seen.lag_seconds < lag_fault ? Severity::warning : Severity::critical, "REPLICA_LAGS", name(i),
-                 fmt::format("the last acknowledgement from {} reached the master {} s ago{}: check for too little "
-                             "CPU, a slow disk or network, or more writes than it can process",
+                 fmt::format("the last acknowledgement from {} reached the master {} s ago{}: check for CPU "
+                             "starvation, a slow disk or network, or more writes than it can process",
                              name(i), *seen.lag_seconds,
                              gap ? fmt::format(", and it is {} behind{}", human_bytes(gap->later),
                                                gap->later > gap->earlier ? " and falls further behind" : "")

@@ -51,7 +51,7 @@ void about_different_settings(topology::Findings& out, const failover::Facts& fa
             words.push_back(fmt::format("\"{}\" on {}", printable(value), topology::some_of(nodes)));
         out.add(
             Severity::warning, "SETTINGS_DIFFER", "",
-            fmt::format("{} differs between the nodes, so a switch changes it: {}", setting, fmt::join(words, ", ")),
+            fmt::format("{} differs between the nodes, so a failover changes it: {}", setting, fmt::join(words, ", ")),
             setting == "databases" ? set_in_file(facts, odd_node, {"databases " + preferred})
                                    : out.command("config set", setting, preferred).text());
     }
@@ -99,7 +99,7 @@ void about_client_certificate(topology::Findings& out, const failover::Facts& fa
     out.add(
         Severity::warning, "SETTINGS_DIFFER", node.name,
         fmt::format("unlike the other nodes, {} has a {}, which cannot be checked from outside", node.name, setting),
-        "unless it is valid and signed by a CA that they trust: " + set_on(out, node, setting, ""));
+        "if it is invalid, or not signed by a CA that the other nodes trust: " + set_on(out, node, setting, ""));
 }
 
 void about_connections(topology::Findings& out, const failover::Facts& facts, const fleet::Node& node,
@@ -183,7 +183,7 @@ std::set<std::string> about_users_refused_by(topology::Findings& out, const fail
                 printable(fmt::format(
                     "{} has just refused {} for the ACL user {} (ACL LOG), which is defined differently on {}", master,
                     refused, denial.user, other->name)),
-                "if the master's user is the wrong one: " + copy_user(out, denial.user, other->name));
+                "if the master's definition of the user is the wrong one: " + copy_user(out, denial.user, other->name));
     }
     return users;
 }

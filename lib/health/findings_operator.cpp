@@ -39,8 +39,8 @@ bool same(const std::string& wanted, const std::string& is) {
 void about_bootstrap(topology::Findings& out, const kube::FailoverWishes& wishes) {
     if (wishes.bootstrap_port.empty() || wishes.bootstrap_port == std::to_string(wishes.redis_port)) return;
     out.add(Severity::critical, "OPERATOR_BOOTSTRAP_PORT", "",
-            fmt::format("bootstrapNode has port {}, but the pods have port {}: the operator uses the first for its own "
-                        "pods too, so it cannot make them replicas of the bootstrap node",
+            fmt::format("bootstrapNode has port {}, but the pods have port {}: the operator also uses the "
+                        "bootstrapNode port for its own pods, so it cannot make them replicas of the bootstrap node",
                         printable(wishes.bootstrap_port), wishes.redis_port),
             out.kubectl("get redisfailovers", "-o", "yaml"));
 }

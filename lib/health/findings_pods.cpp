@@ -88,7 +88,7 @@ void about_sidecars(topology::Findings& out, const kube::Pod& pod) {
                 fmt::format("container {} of {} is not running{}{}", status.name, pod.meta.name,
                             status.waiting_reason.empty() ? "" : " (" + status.waiting_reason + ")",
                             status.name == labeller
-                                ? ": it sets the role labels, which are now not updated when the master changes"
+                                ? ": it sets the role labels, so they are no longer updated when the master changes"
                                 : ""),
                 out.kubectl("describe pod", pod.meta.name));
     }

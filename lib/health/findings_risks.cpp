@@ -31,8 +31,8 @@ void about_lost_writes(topology::Findings& out, const Facts& facts) {
     if (linked < 2) return;
     const std::optional<int64_t> seconds = seconds_until_noticed(picture);
     out.add(Severity::info, "FAILOVER_CAN_LOSE_WRITES", facts.master,
-            fmt::format("min-replicas-to-write is 0: cut off from its replicas, {} keeps accepting writes, and a "
-                        "failover {}loses them",
+            fmt::format("min-replicas-to-write is 0: if {} is cut off from its replicas, it keeps accepting writes, "
+                        "and a failover {}loses them",
                         facts.master, seconds ? fmt::format("(after {} s) ", *seconds) : ""),
             out.command("config set", "min-replicas-to-write", "1"));
 }

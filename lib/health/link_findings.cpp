@@ -59,8 +59,7 @@ std::string effect_of(const Link& link) {
         return fmt::format("after a failover {} could not replicate from {}", from, to);
     if (link.is_replication())
         return fmt::format(
-            "{} cannot replicate from {}, so its link stays down, or does not come back after its next "
-            "interruption",
+            "{} cannot replicate from {}, so its link stays down, or will not recover after the next disconnection",
             from, to);
     if (link.is_in_trouble()) return fmt::format("Sentinel {} has no working link to {}", from, to);
     return fmt::format("the link of Sentinel {} to {} would not work in a failover", from, to);
@@ -91,7 +90,7 @@ void explain_link_findings(const failover::Facts& facts, const std::vector<Fault
                                      : link.is_in_trouble() && link.is_replication();
             // The count of full resyncs covers the master's whole life, so this one may be an ordinary one.
             if (applies && finding.code == "REPLICA_SYNCING" && fault.layer == Layer::unknown) {
-                finding.hint += "\nif it keeps starting again: " + fault.fix;
+                finding.hint += "\nif the resync keeps restarting: " + fault.fix;
                 continue;
             }
             constexpr size_t most_causes = 5;

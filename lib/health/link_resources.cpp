@@ -28,9 +28,9 @@ std::optional<LinkFault> output_buffer_fault(const InspectedLink& at) {
     const int64_t larger = std::max({4 * rate * seconds, 2 * limit.hard, int64_t{256} << 20}) >> 20;
     return LinkFault{
         Layer::capacity, at.link.to.name(), "client-output-buffer-limit",
-        fmt::format("{} writes {}/s, so during a full resync it exceeds its client-output-buffer-limit "
-                    "for replicas ({}) and starts again",
-                    at.link.to.name(), human_bytes(rate), human_bytes(limit.hard > 0 ? limit.hard : limit.soft)),
+        fmt::format(
+            "{} writes {}/s, so a full resync exceeds its client-output-buffer-limit for replicas ({}) and starts over",
+            at.link.to.name(), human_bytes(rate), human_bytes(limit.hard > 0 ? limit.hard : limit.soft)),
         set_on(at.hints, *at.link.to.node, "client-output-buffer-limit",
                fmt::format("replica {0}mb {0}mb 60", larger))};
 }
@@ -75,10 +75,10 @@ std::optional<LinkFault> disk_fault(const InspectedLink& at) {
         const std::string directory = printable(end.inspection->setting("dir"));
         // CONFIG GET dir is the result of getcwd(), which fails once the directory is deleted.
         if (directory.empty() && !end.inspection->settings.empty())
-            return LinkFault{
-                Layer::disk, end.name(), "dir",
-                fmt::format("{} cannot save to its deleted dir, {}", end.name(), effect),
-                fmt::format("give {} a writable dir; a restart before it has saved loses its data", end.name())};
+            return LinkFault{Layer::disk, end.name(), "dir",
+                             fmt::format("{} cannot save to its deleted dir, {}", end.name(), effect),
+                             fmt::format("give {} a writable dir; if it restarts before it has saved, its data is lost",
+                                         end.name())};
         return LinkFault{Layer::disk, end.name(), "dir",
                          fmt::format("{} cannot save to its dir {}, {}", end.name(), directory, effect),
                          fmt::format("free up disk space, or make {} writable on {}", directory, end.name())};
@@ -116,8 +116,8 @@ std::optional<LinkFault> timing_fault(const InspectedLink& at) {
     const LinkEnd& end = period_is_long ? at.link.to : at.link.from;
     const std::string setting = period_is_long ? "repl-ping-replica-period" : "repl-timeout";
     return LinkFault{Layer::timing, end.name(), setting,
-                     fmt::format("repl-timeout {} of {} is not above repl-ping-replica-period {} of {}, so the link "
-                                 "times out when nothing is written",
+                     fmt::format("repl-timeout ({} on {}) is not greater than repl-ping-replica-period ({} on {}), so "
+                                 "the link times out when nothing is written",
                                  *timeout, at.link.from.name(), *period, at.link.to.name()),
                      set_on(at.hints, *end.node, setting,
                             std::to_string(period_is_long ? default_period : std::max(default_timeout, 2 * *period)))};

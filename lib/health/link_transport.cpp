@@ -176,7 +176,8 @@ std::optional<LinkFault> tls_fault(const InspectedLink& at) {
         Layer::tls, link.from.name(), "tls-cert-file",
         fmt::format("{} has no tls-client-cert-file, and its tls-cert-file is not valid for clients (clientAuth)",
                     link.from.name()),
-        "install one for servers and clients, then: " + load_certificate(at.facts, *link.from.node)};
+        "install a certificate that is valid for both servers and clients, then: " +
+            load_certificate(at.facts, *link.from.node)};
 }
 
 }  // namespace redisctl::health

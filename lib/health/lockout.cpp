@@ -56,7 +56,7 @@ std::optional<LinkFault> listener_lockout(const Refusal& at) {
         return std::nullopt;
     const net::HostPort& address = at.node.address;
     return at.fault(Layer::address,
-                    at.is_sentinel() ? "it is running, because the others have connections from it" : "",
+                    at.is_sentinel() ? "it is running, because the other Sentinels have connections from it" : "",
                     "if it does not listen at this address: " +
                         at.set({"bind " + address.host + (topology::is_loopback(address.host) ? "" : " 127.0.0.1"),
                                 fmt::format("{} {}", at.peer != nullptr && at.peer->certificate ? "tls-port" : "port",
@@ -72,7 +72,7 @@ std::optional<LinkFault> tls_lockout(const Refusal& at) {
             "renew its tls-cert-file, then load it: " + load_certificate(at.facts, at.node, {"--insecure"}));
     if (at.peer == nullptr) return std::nullopt;
     if (at.error.reason == reasons::certificate)
-        return at.fault(Layer::tls, "the others are trusted, so its tls-cert-file differs",
+        return at.fault(Layer::tls, "the other nodes' certificates are trusted, so its tls-cert-file differs",
                         "install a valid certificate, then " + at.set_usual({"tls-cert-file", "tls-key-file"}));
     if (at.says("alert handshake failure") || at.says("alert protocol version"))
         return at.fault(Layer::tls, "unlike the others, it has no protocol or cipher in common with this client",

@@ -123,7 +123,10 @@ void check_lacking(const StartFacts& start, Checks& out) {
         modules.good_if(true, "none missing");
     else if (start.untranslated)
         // Redis 8 has some of its own. A translation stops in front of the first value of one.
-        modules.hint("module data outside keys, such as indexes, is skipped; a module key aborts and undoes the start")
+        modules
+            .hint(
+                "module data outside keys, such as indexes, is skipped; a module key aborts `migrate start` and rolls "
+                "it back")
             .warn(missing);
     else
         modules.block(missing);
@@ -184,7 +187,7 @@ void check_login(const StartFacts& start, Checks& out) {
     Verdicts login(out, "login", start.sides.target, fmt::format("can log in to {}", start.sides.source),
                    "its masterauth would be overwritten and could not be restored: run CONFIG SET masterauth '' on it, "
                    "or set masterauth to its own password");
-    if (start.lending == Lending::refused) return login.block("masterauth has an unknown password");
+    if (start.lending == Lending::refused) return login.block("masterauth is set to an unknown password");
     login.good_if(true, start.lending == Lending::none ? "logged in" : "masterauth is set temporarily");
 }
 
@@ -288,7 +291,7 @@ bool drops_expiring_keys(const redis::NodeView& replica, const redis::NodeView& 
 void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<Check>& out) {
     Verdicts way_back(
         out, "way-back", sides.source, "can replicate all writes from the new master",
-        "after the first such command `migrate back` is refused, because the old instance lacks that write");
+        "once such a command has run, `migrate back` is refused, because the old instance lacks that write");
     const health::Inspection *old = facts.inspection_of(sides.source), *next = facts.inspection_of(sides.target);
     if (old == nullptr || next == nullptr) return way_back.warn("unknown");
     const auto has_hsetex = [](const health::Inspection& server) {

@@ -19,7 +19,8 @@ Lending lending_to(const failover::NodeFacts& replica, const std::optional<Resul
 
 void add_lending(changes::Plan& plan, Lending lending, const std::string& replica, const std::string& master) {
     if (lending == Lending::none) return;
-    changes::add_step(plan, "lend-login", fmt::format("Set the masterauth of {} for {}.", replica, master), replica,
+    changes::add_step(plan, "lend-login",
+                      fmt::format("Set the masterauth of {} so that it can log in to {}.", replica, master), replica,
                       LogInAs{replica, master})
         .undo = {LogInAs{replica, lending == Lending::to_own ? replica : ""}};
 }
@@ -39,8 +40,8 @@ changes::SendPassword to_each(const std::vector<std::string>& nodes, const std::
 void add_second_password(changes::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
     changes::Step& step =
         changes::add_step(plan, "second-password",
-                          fmt::format("Also accept the password of {}: its Sentinels have only that one.", source), "",
-                          to_each(nodes, ">", source));
+                          fmt::format("Also accept the password of {}, because its Sentinels know no other.", source),
+                          "", to_each(nodes, ">", source));
     step.undo = {to_each(nodes, "<", source)};
     for (const std::string& node : nodes) {
         step.after.emplace_back(changes::LogsIn{node, {.node = source}});
@@ -60,8 +61,8 @@ void add_followers_login(changes::Plan& plan, const std::vector<std::string>& re
                          const std::string& before) {
     for (const std::string& replica : replicas)
         changes::add_step(plan, "lend-login-" + replica,
-                          fmt::format("Set the masterauth of {} for {}.", replica, master), replica,
-                          LogInAs{replica, master})
+                          fmt::format("Set the masterauth of {} so that it can log in to {}.", replica, master),
+                          replica, LogInAs{replica, master})
             .undo = {LogInAs{replica, before}};
 }
 

@@ -218,10 +218,11 @@ Plan plan_finish(const Facts& facts, const Sides& sides, const History& history,
     const net::HostPort parking = parking_of(facts, source);
     OperatorSteps(facts, source).park(plan, parking);
     add_unwatching(plan, councils.old_ones);
-    Step& release = add_step(
-        plan, "let-go",
-        fmt::format("Detach {} from {}: as a replica of an unused address, it stays read-only.", source, target),
-        source, send_to(source, {replicaof(parking.host, parking.port)}));
+    Step& release =
+        add_step(plan, "let-go",
+                 fmt::format("Detach {} from {} by pointing it at an unused address, so that it stays read-only.",
+                             source, target),
+                 source, send_to(source, {replicaof(parking.host, parking.port)}));
     release.before = {RoleIs{target, "master"}};
     release.after = {FollowsAddress{source, parking.host, parking.port}};
     if (sides.stage == Stage::moved) {

@@ -46,8 +46,8 @@ std::string why_it_stays(const Facts& facts, const kube::Service& service, const
                                         &kube::ServicePort::port);
     if (port == service.ports.end()) return "it has no Redis port";
     if (reaches_server(*port, pod, node.address.port)) return {};
-    return fmt::format("its targetPort {} does not match the server in pod {}; port number {} would", port->target_port,
-                       node.pod, node.address.port);
+    return fmt::format("its targetPort {} does not match the server in pod {}; it should be the port number {}",
+                       port->target_port, node.pod, node.address.port);
 }
 
 }  // namespace

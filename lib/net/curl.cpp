@@ -293,13 +293,13 @@ Error Transfer::explain_way(int code) const {
             return {
                 ErrorCode::usage, "the client certificate or its key cannot be used", said, {}, "CLIENT_CERTIFICATE"};
         case CURLE_WRITE_ERROR:
-            return {ErrorCode::protocol, fmt::format("the answer of {} is too large", peer_), said, {}, {}};
+            return {ErrorCode::protocol, fmt::format("the response from {} is too large", peer_), said, {}, {}};
         case CURLE_WEIRD_SERVER_REPLY:
         case CURLE_UNSUPPORTED_PROTOCOL:
         case CURLE_BAD_CONTENT_ENCODING:
         case CURLE_HTTP2:
         case CURLE_HTTP2_STREAM:
-            return {ErrorCode::protocol, fmt::format("{} does not answer in valid HTTP", peer_), said, {}, {}};
+            return {ErrorCode::protocol, fmt::format("{} did not send a valid HTTP response", peer_), said, {}, {}};
         default:
             return {ErrorCode::unreachable, fmt::format("no connection to {}", peer_), said, {}, {}};
     }
@@ -332,7 +332,7 @@ Result<size_t> Transfer::send(std::string_view bytes) {
     size_t sent = 0;
     const CURLcode code = curl_easy_send(static_cast<CURL*>(easy_), bytes.data(), bytes.size(), &sent);
     if (code == CURLE_OK || code == CURLE_AGAIN) return sent;
-    return fail(broken(fmt::format("the connection to {} broke", peer_), code));
+    return fail(broken(fmt::format("the connection to {} was lost", peer_), code));
 }
 
 Result<size_t> Transfer::receive(char* buffer, size_t size) {

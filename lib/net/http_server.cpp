@@ -84,7 +84,7 @@ class HttpServer::Connection final : public Task {
             if (in_.find("\r\n\r\n") != std::string::npos)
                 take_head();
             else if (in_.size() > max_head_bytes)
-                answer(431, "text/plain", "the header of the request is too large\n");
+                answer(431, "text/plain", "the request header is too large\n");
         }
     }
 

@@ -24,7 +24,7 @@ Result<Listener> listen_on(const HostPort& address, int queue) {
     if (is_local)
         address.host.copy(path.sun_path, address.host.size());
     else if (const int code = ::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found))
-        return fail(ErrorCode::usage, fmt::format("{} is not an address to listen on", address.host),
+        return fail(ErrorCode::usage, fmt::format("{} is not a valid listen address", address.host),
                     ::gai_strerror(code));
     const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned(is_local ? nullptr : found, &::freeaddrinfo);
     Fd socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));

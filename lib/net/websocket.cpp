@@ -36,7 +36,7 @@ std::string_view HttpHead::header(std::string_view name) const {
 Result<std::optional<HttpHead>> parse_http_head(std::string_view bytes) {
     const size_t known = std::min<size_t>(bytes.size(), 5);
     if (bytes.substr(0, known) != std::string_view("HTTP/").substr(0, known))
-        return fail(ErrorCode::protocol, "the server does not answer in HTTP", printable(bytes.substr(0, 40)));
+        return fail(ErrorCode::protocol, "the server did not send an HTTP response", printable(bytes.substr(0, 40)));
     const size_t end = bytes.find("\r\n\r\n");
     if (end == std::string_view::npos) {
         if (bytes.size() > max_head_bytes)
@@ -49,7 +49,7 @@ Result<std::optional<HttpHead>> parse_http_head(std::string_view bytes) {
     const std::vector<std::string_view> words = split(trim(lines[0]), ' ');
     const std::optional<int64_t> status = words.size() > 1 ? parse_int(words[1]) : std::nullopt;
     if (!status || *status < 100 || *status > 999)
-        return fail(ErrorCode::protocol, "the server does not answer in HTTP", printable(trim(lines[0])));
+        return fail(ErrorCode::protocol, "the server did not send an HTTP response", printable(trim(lines[0])));
     head.status = static_cast<int>(*status);
     for (size_t i = 1; i < lines.size(); i++) {
         const size_t colon = lines[i].find(':');
@@ -123,7 +123,7 @@ std::string WebSocket::upgrade_request(std::string_view host, std::string_view p
 
 Result<void> WebSocket::check_upgrade(const HttpHead& head) {
     if (head.header("sec-websocket-accept") != accept_of(key_))
-        return fail(ErrorCode::protocol, "the server answered the WebSocket upgrade with a wrong key");
+        return fail(ErrorCode::protocol, "the server responded to the WebSocket upgrade with an invalid key");
     const std::string_view chosen = head.header("sec-websocket-protocol");
     for (const std::string_view offered : split(protocols_, ','))
         if (trim(offered) == chosen) chosen_ = chosen;

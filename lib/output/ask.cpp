@@ -18,7 +18,7 @@ namespace {
 Result<Fd> open_terminal(const std::string& flag) {
     Fd terminal(::open("/dev/tty", O_RDWR | O_CLOEXEC));
     if (terminal) return terminal;
-    return fail(Error{ErrorCode::refused, "not confirmed: stdin is not a terminal", "this change needs a confirmation",
+    return fail(Error{ErrorCode::refused, "not confirmed: stdin is not a terminal", "this change requires confirmation",
                       flag, "NOT_CONFIRMED"});
 }
 

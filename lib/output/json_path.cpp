@@ -67,7 +67,7 @@ class Parser {
             if (take("end")) {
                 blanks();
                 TRY(close('}'));
-                if (depth == 0) return wrong("{end} has no {range}");
+                if (depth == 0) return wrong("{end} has no matching {range}");
                 saw_end_ = true;
                 return parts;
             }

@@ -213,7 +213,7 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
     const bool from_stdin = options.file == "-";
     if (!state.secret && (options.file.empty() || from_stdin))
         return fail(ErrorCode::usage, "no file is given for the new password",
-                    "it is not stored in a Secret, and resuming an interrupted rotation needs it",
+                    "the password is not stored in a Secret, so a file is needed to resume an interrupted rotation",
                     Hint("password rotate", "--new-password-file", "FILE") +
                         ", which generates a password if the file does not exist");
     if (options.file.empty()) return request;
@@ -236,7 +236,8 @@ Result<FinishRequest> finish_request_for(const PasswordOptions& options, const P
         return FinishRequest{{.node = ours->name}, *ours->ours, options.trial, options.overrides};
     if (options.file.empty() || options.file == "-")
         return fail(ErrorCode::usage, fmt::format("no file is given for the new password of {}", state.user),
-                    "that password is kept, and the other one is removed", Hint::again("--new-password-file", "FILE"));
+                    "the password in that file is kept, and the other one is removed",
+                    Hint::again("--new-password-file", "FILE"));
     TRY_ASSIGN(Secret password, changes::new_password_from(options.file));
     return FinishRequest{{.file = absolute_path(options.file)}, std::move(password), options.trial, options.overrides};
 }

@@ -27,10 +27,10 @@ void check_answers(const PasswordFacts& state, Checks& out) {
         if (!sentinel.view) silent.push_back(sentinel.name);
     Verdicts answers(out, "nodes-answer", {}, "all respond: a skipped node could not log in to the others later",
                      refusing.empty() ? Hint("ping").text()
-                                      : "with the password that it accepts in FILE: " +
+                                      : "put the password that it accepts in FILE, then run: " +
                                             Hint("password sync", "--to-password-file", "FILE"));
     if (!refusing.empty())
-        answers.block(fmt::format("these refuse the password: {}", topology::some_of(refusing)));
+        answers.block(fmt::format("these nodes reject the password: {}", topology::some_of(refusing)));
     else
         answers.good_if(silent.empty(),
                         silent.empty() ? "all" : fmt::format("no response: {}", topology::some_of(silent)));
@@ -43,7 +43,7 @@ void check_passwords(const PasswordFacts& state, const RotateRequest& request, C
         if (process.count() > 1) two.push_back(process.name);
         if (process.user || process.lacks_user()) return;
         const bool too_old = process.user.error().reason == reasons::unknown_command;
-        Verdicts(out, "second-password", process.name, "ACL: two passwords at a time",
+        Verdicts(out, "second-password", process.name, "ACL support for two passwords at once",
                  too_old ? fmt::format("upgrade to {} first; or change it with downtime: {}", since,
                                        Hint("config set", "requirepass", "--value-file", "FILE"))
                          : std::string())
@@ -90,8 +90,8 @@ void check_sentinel_logins(const PasswordFacts& state, const RotateRequest& requ
             .block("the new password contains a space or a quote");
     if (!request.sentinels && state.is_on_nodes()) return;
     for (const SentinelLogins& sentinel : state.sentinels) {
-        const Verdicts check(out, "sentinel-password", sentinel.name, "a password, stored with that of the servers",
-                             "omit --sentinels");
+        const Verdicts check(out, "sentinel-password", sentinel.name,
+                             "a password that is stored with the servers' password", "omit --sentinels");
         if (!sentinel.user)
             check.block(sentinel.user.error().message);
         else if (!sentinel.user->enabled)
@@ -123,7 +123,8 @@ void check_new_password(const PasswordFacts& state, const FinishRequest& request
                                               Hint("password rotate"))
                    : request.location.file.empty() ? "--password-file FILE, with the new password"
                                                    : "--new-password-file FILE, with the new password");
-    if (!older.empty()) return check.block(fmt::format("not the newest password on: {}", topology::some_of(older)));
+    if (!older.empty())
+        return check.block(fmt::format("the newest password is not in use on: {}", topology::some_of(older)));
     check.hint(Hint("password sync"))
         .good_if(sending.empty(), sending.empty() ? "yes"
                                                   : fmt::format("these log in with a different password: {}",

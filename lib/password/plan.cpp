@@ -322,10 +322,11 @@ void add_notes(Plan& plan, const PasswordFacts& state, const RotateRequest& requ
     if (state.secret) {
         const std::string_view value = topology::traits_of(plan.system).password_value;
         plan.notes.push_back(
-            value.empty() ? fmt::format("also change the password in the source of Secret {}", state.secret->name)
-                          : fmt::format("if the chart's values contain the password ({}), change it there too: helm "
-                                        "upgrade would restore the old one",
-                                        value));
+            value.empty()
+                ? fmt::format("also change the password wherever Secret {} is generated from", state.secret->name)
+                : fmt::format("if the chart's values contain the password ({}), change it there too: helm "
+                              "upgrade would restore the old one",
+                              value));
         plan.notes.emplace_back("a pod that restarts accepts only the new password: update the clients first");
         if (!state.secret_readers.empty())
             plan.notes.push_back(fmt::format("these pods read Secret {}: {}", state.secret->name,
@@ -401,8 +402,8 @@ Plan plan_finish(const PasswordFacts& state, const FinishRequest& request) {
             builder.remove_old_password(builder.name(i), false);
     if (on_master && nodes.size() == 1)
         builder.plan().notes.emplace_back(
-            "without a replica for the trial, short-lived clients such as health checks and cron jobs are not "
-            "detected");
+            "there is no replica to test the removal on, so short-lived clients such as health checks and cron jobs "
+            "are not detected");
     // A Sentinel that lacks the new password was not part of the rotation.
     for (const SentinelLogins& sentinel : state.sentinels)
         if (sentinel.count() > 1 && sentinel.user->has(request.password))

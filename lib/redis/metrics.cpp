@@ -20,13 +20,13 @@ struct KnownField {
 };
 
 constexpr std::array<KnownField, 49> gauges{{
-    {"uptime_in_seconds", "uptime_in_seconds", "Seconds since the server's start"},
+    {"uptime_in_seconds", "uptime_in_seconds", "Seconds since the server started"},
     {"connected_clients", "connected_clients", "Client connections, without replicas"},
-    {"blocked_clients", "blocked_clients", "Clients that wait in a blocking command"},
+    {"blocked_clients", "blocked_clients", "Clients waiting in a blocking command"},
     {"maxclients", "max_clients", "Maximum number of client connections"},
     {"used_memory", "memory_used_bytes", "Bytes allocated"},
     {"used_memory_rss", "memory_used_rss_bytes", "Resident bytes, as counted by the kernel"},
-    {"used_memory_peak", "memory_used_peak_bytes", "Peak of the allocated bytes"},
+    {"used_memory_peak", "memory_used_peak_bytes", "Peak allocated bytes"},
     {"used_memory_lua", "memory_used_lua_bytes", "Bytes of the Lua engine"},
     {"used_memory_overhead", "memory_used_overhead_bytes", "Bytes of overhead"},
     {"used_memory_startup", "memory_used_startup_bytes", "Bytes used at startup"},
@@ -40,24 +40,24 @@ constexpr std::array<KnownField, 49> gauges{{
     {"rdb_bgsave_in_progress", "rdb_bgsave_in_progress", "An RDB is being written"},
     {"rdb_last_save_time", "rdb_last_save_timestamp_seconds", "When the last RDB was written"},
     {"rdb_last_bgsave_status", "rdb_last_bgsave_status", "The last RDB was written"},
-    {"rdb_last_bgsave_time_sec", "rdb_last_bgsave_duration_sec", "Seconds that the last RDB took"},
-    {"rdb_current_bgsave_time_sec", "rdb_current_bgsave_duration_sec", "Seconds that the current RDB has taken so far"},
+    {"rdb_last_bgsave_time_sec", "rdb_last_bgsave_duration_sec", "Duration of the last RDB save in seconds"},
+    {"rdb_current_bgsave_time_sec", "rdb_current_bgsave_duration_sec", "Duration of the current RDB save in seconds"},
     {"rdb_last_cow_size", "rdb_last_cow_size_bytes", "Copy-on-write bytes of the last RDB"},
     {"aof_enabled", "aof_enabled", "The AOF is on"},
     {"aof_rewrite_in_progress", "aof_rewrite_in_progress", "The AOF is being rewritten"},
     {"aof_rewrite_scheduled", "aof_rewrite_scheduled", "An AOF rewrite is scheduled"},
-    {"aof_last_rewrite_time_sec", "aof_last_rewrite_duration_sec", "Seconds that the last rewrite took"},
+    {"aof_last_rewrite_time_sec", "aof_last_rewrite_duration_sec", "Duration of the last AOF rewrite in seconds"},
     {"aof_current_rewrite_time_sec", "aof_current_rewrite_duration_sec",
-     "Seconds that the current rewrite has taken so far"},
+     "Duration of the current AOF rewrite in seconds"},
     {"aof_last_cow_size", "aof_last_cow_size_bytes", "Copy-on-write bytes of the last rewrite"},
     {"aof_current_size", "aof_current_size_bytes", "Bytes of the AOF"},
     {"aof_base_size", "aof_base_size_bytes", "Bytes of the AOF after its last rewrite"},
-    {"aof_delayed_fsync", "aof_delayed_fsync", "fsyncs that were late"},
+    {"aof_delayed_fsync", "aof_delayed_fsync", "Delayed fsync calls"},
     {"aof_last_bgrewrite_status", "aof_last_bgrewrite_status", "The last rewrite succeeded"},
     {"aof_last_write_status", "aof_last_write_status", "The last write to the AOF succeeded"},
     {"pubsub_channels", "pubsub_channels", "Channels with subscribers"},
     {"pubsub_patterns", "pubsub_patterns", "Patterns with subscribers"},
-    {"latest_fork_usec", "latest_fork_usec", "Microseconds of the last fork"},
+    {"latest_fork_usec", "latest_fork_usec", "Duration of the last fork in microseconds"},
     {"connected_slaves", "connected_slaves", "Connected replicas"},
     {"repl_backlog_size", "replication_backlog_bytes", "Size of the replication backlog in bytes"},
     {"repl_backlog_active", "repl_backlog_is_active", "The replication backlog is active"},
@@ -66,7 +66,7 @@ constexpr std::array<KnownField, 49> gauges{{
     {"master_repl_offset", "master_repl_offset", "Bytes of the replication stream so far"},
     {"second_repl_offset", "second_repl_offset", "Offset up to which the previous replication ID is valid"},
     {"slave_expires_tracked_keys", "slave_expires_tracked_keys", "Expiring keys that a writable replica tracks"},
-    {"slave_priority", "slave_priority", "Priority in a failover by Sentinels; 0 is never"},
+    {"slave_priority", "slave_priority", "Priority in a Sentinel failover; 0 means never promoted"},
     {"sync_full", "replica_resyncs_full", "Full resyncs with replicas"},
     {"sync_partial_ok", "replica_partial_resync_accepted", "Accepted partial resyncs"},
     {"sync_partial_err", "replica_partial_resync_denied", "Refused partial resyncs"},
@@ -80,8 +80,8 @@ constexpr std::array<KnownField, 13> counters{{
     {"total_net_output_bytes", "net_output_bytes_total", "Bytes sent"},
     {"expired_keys", "expired_keys_total", "Keys that expired"},
     {"evicted_keys", "evicted_keys_total", "Keys that were evicted"},
-    {"keyspace_hits", "keyspace_hits_total", "Reads that found their key"},
-    {"keyspace_misses", "keyspace_misses_total", "Reads that found no key"},
+    {"keyspace_hits", "keyspace_hits_total", "Successful key lookups"},
+    {"keyspace_misses", "keyspace_misses_total", "Failed key lookups"},
     {"used_cpu_sys", "cpu_sys_seconds_total", "CPU seconds in the kernel"},
     {"used_cpu_user", "cpu_user_seconds_total", "CPU seconds in user mode"},
     {"used_cpu_sys_children", "cpu_sys_children_seconds_total", "CPU seconds of child processes in the kernel"},
@@ -155,12 +155,12 @@ void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& lab
         };
         const std::optional<int64_t>& others = master.known_sentinels;
         count("sentinel_master_slaves", "Replicas that the Sentinel knows", master.known_replicas);
-        count("sentinel_master_sentinels", "Sentinels of the master, itself included",
+        count("sentinel_master_sentinels", "Sentinels monitoring the master, including this one",
               others ? std::optional(*others + 1) : std::nullopt);
         count("sentinel_master_setting_ckquorum", "Quorum", master.quorum);
         count("sentinel_master_setting_down_after_milliseconds",
               "Milliseconds without a reply until the master is marked as down", master.down_after_ms);
-        count("sentinel_master_setting_failover_timeout", "Timeout of a failover in milliseconds",
+        count("sentinel_master_setting_failover_timeout", "Failover timeout in milliseconds",
               master.failover_timeout_ms);
         count("sentinel_master_setting_parallel_syncs", "Replicas that resync in parallel after a failover",
               master.parallel_syncs);

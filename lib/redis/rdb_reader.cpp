@@ -69,15 +69,15 @@ Result<void> RdbReader::feed(std::string_view bytes) {
 
 Result<RdbFacts> RdbReader::finish() {
     const auto cut = [&](std::string why) {
-        const std::string message = fmt::format("the RDB ends in the middle, at byte {}", fed_);
+        const std::string message = fmt::format("the RDB is truncated at byte {}", fed_);
         return fail({ErrorCode::protocol, message, std::move(why), {}, "RDB_CUT"});
     };
     if (!walk_.begun()) return cut("its header is missing");
-    if (walk_.going()) return cut("its end mark is missing");
+    if (walk_.going()) return cut("its EOF marker is missing");
     const size_t size = size_of_checksum();
     if (walk_.ended() && fed_ != walk_.walked() + size) return cut("its checksum is incomplete");
     // Where nothing was walked to its end, the end mark is in front of the checksum or nowhere.
-    if (!walk_.ended() && (size == 0 || before_tail_ != end_mark)) return cut("its end mark is missing");
+    if (!walk_.ended() && (size == 0 || before_tail_ != end_mark)) return cut("its EOF marker is missing");
     if (size > 0) {
         const uint64_t wanted = rdb::little_endian(tail_);
         if (wanted != 0 && wanted != crc_)

@@ -229,7 +229,7 @@ Result<void> Walk::piece(Front& front) {
     switch (frame.shape[frame.at]) {
         case 's': {
             const auto size = front.string_head();
-            if (!size) return fail(broken("invalid length of a string"));
+            if (!size) return fail(broken("invalid string length"));
             to_skip_ = *size;
             break;
         }
@@ -269,7 +269,7 @@ Result<void> Walk::piece(Front& front) {
 Result<void> Walk::of_module(Front& front) {
     static constexpr std::string_view pieces[] = {"", "l", "l", "4", "8", "s"};
     const auto code = front.length();
-    if (!code || code->coded || code->value >= std::size(pieces)) return fail(broken("invalid data of a module"));
+    if (!code || code->coded || code->value >= std::size(pieces)) return fail(broken("invalid module data"));
     if (code->value == 0)
         frames_.back().at++;
     else

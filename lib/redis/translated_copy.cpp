@@ -72,7 +72,7 @@ Result<void> TranslatedCopy::take_copy(std::string& to_replica) {
         return fail(unknown("the RDB has a value that cannot be converted: " + facts_.not_counted));
     const size_t done = walk_.module_data_begin().value_or(walk_.walked()) - passed_;
     if (walk_.module_data_begin() && held_.size() - done > max_module_data)
-        return fail(Error{ErrorCode::refused, "a module has saved more than 64 MiB outside its keys",
+        return fail(Error{ErrorCode::refused, "a module has saved more than 64 MiB of auxiliary data",
                           "Valkey cannot load that, and it is too large for redisctl to skip",
                           "unload the module, then start again", "UNKNOWN_VALUE"});
     std::string_view known = std::string_view(held_).substr(0, done);

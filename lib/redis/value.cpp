@@ -27,7 +27,7 @@ std::string_view what_came(Value::Type type) {
 }
 
 tl::unexpected<Error> unexpected_type(std::string_view expected, Value::Type came) {
-    return fail(ErrorCode::protocol, fmt::format("the reply has {} where {} is expected", what_came(came), expected));
+    return fail(ErrorCode::protocol, fmt::format("the reply contains {} instead of {}", what_came(came), expected));
 }
 
 }  // namespace
@@ -46,7 +46,7 @@ Result<int64_t> Value::as_integer() const {
     if (type == Type::integer) return integer;
     if (type == Type::string) {
         if (auto number = parse_int(text)) return *number;
-        return fail(ErrorCode::protocol, "the reply has other text where an integer is expected");
+        return fail(ErrorCode::protocol, "expected an integer in the reply, but got text");
     }
     return unexpected_type("an integer", type);
 }

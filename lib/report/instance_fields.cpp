@@ -84,7 +84,7 @@ const Fields<NodePicture>& node_fields() {
          [](Node n) { return of(n).link_up ? Json(*of(n).link_up ? "up" : "down") : Json(nullptr); }},
         {"offset", is::integer_or_null("master: master_repl_offset; replica: the applied offset"),
          [](Node n) { return value_or_null(n.offset); }},
-        {"lagBytes", is::integer_or_null("bytes behind the master, on the same history; null for a master"),
+        {"lagBytes", is::integer_or_null("bytes behind the master, in the same replication history; null for a master"),
          [](Node n) { return value_or_null(n.lag_bytes); }},
         {"lagSeconds", is::integer_or_null("seconds since the replica's last acknowledgement to the master"),
          [](Node n) { return value_or_null(n.lag_seconds); }},

@@ -35,7 +35,7 @@ Json replica_lag_item() {
           nodes_of({{"role", role()},
                     {"linkStatus", link_status()},
                     {"offset", integer_or_null("bytes that the replica has applied")},
-                    {"lagBytes", integer_or_null("bytes behind the master, on the same history")},
+                    {"lagBytes", integer_or_null("bytes behind the master, in the same replication history")},
                     {"lagSeconds", integer_or_null("seconds since the replica's last acknowledgement to the master")},
                     {"lastIoSeconds", integer_or_null("master_last_io_seconds_ago of INFO; this is not the lag")},
                     {"withinLimits", boolean_or_null("null if no limit was given")}})}});
@@ -101,7 +101,7 @@ Json explanation_item() {
                    {"about", text("heading of the finding in the documentation")},
                    {"severity", one_of({"info", "warning", "critical"})},
                    {"except", text_or_null("conditions under which the severity differs")},
-                   {"means", text("what it means; code is in backquotes")},
+                   {"means", text("what the finding means; code is in backticks")},
                    {"look", text_or_null("what to check or to do")},
                    {"paste", array(text("a command; replace the words in capitals"))}});
 }
@@ -124,7 +124,7 @@ Json make_target_item() {
 
 Json wait_item() {
     Json condition = object({{"condition", text("the condition as it was typed")},
-                             {"met", boolean("whether the last check met it")},
+                             {"met", boolean("whether it was met at the last check")},
                              {"missing", text_or_null("what is missing; null if it is met")}});
     return per_instance({{"master", text_or_null("null if nodes, Sentinels and Services disagree")},
                          {"health", one_of({"healthy", "degraded", "critical", "unknown"})},
@@ -139,7 +139,7 @@ Members watch_event_members() {
     phases.insert(phases.begin(), {"noMasterMs", integer_or_null("how long no master answered")});
     return {{"seq", integer()},
             {"time", text("RFC 3339; when it was seen, or when the message arrived")},
-            {"instance", text_or_null("namespace/name; null if it concerns all")},
+            {"instance", text_or_null("namespace/name; null if it applies to all instances")},
             {"event", one_of({"begin", "look", "events", "sentinel", "settled", "master", "masters", "health", "node",
                               "answers", "process", "role", "follows", "link", "label", "says", "flags", "endpoints"})},
             {"subject", text_or_null("a node, Sentinel or Service; or pods and endpointslices as sources of events")},
@@ -198,10 +198,10 @@ Json sentinel_view_item() {
             {"address", text("address as the Sentinel reports it")},
             {"node", text_or_null("a node of this instance, or namespace/instance/node of another one")},
             {"standing", one_of({"here", "silent", "ghost", "elsewhere", "crossed"})},
-            {"heard", boolean("whether this Sentinel had an answer in the last seconds")},
+            {"heard", boolean("whether this Sentinel received a recent reply from it")},
             {"id", text_or_null("run ID of a replica, own ID of a Sentinel")},
             {"flags", text()},
-            {"silentMs", integer_or_null("since the last valid answer to this Sentinel, or since it was added")}};
+            {"silentMs", integer_or_null("time since its last valid reply to this Sentinel, or since it was added")}};
         members.insert(members.end(), more.begin(), more.end());
         return array(object(members));
     };

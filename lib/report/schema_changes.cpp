@@ -20,7 +20,9 @@ Json unshared_item() {
 }
 
 Members plan_members() {
-    Json action{{"type", "object"}, {"required", {"type"}}, {"description", "what the step does; commands: its lines"}};
+    Json action{{"type", "object"},
+                {"required", {"type"}},
+                {"description", "what the step does; the commands field lists its command lines"}};
     Json condition{{"type", "object"}, {"required", {"type"}}};
     Json check = object({{"name", text()},
                          {"verdict", one_of({"ok", "warn", "block", "unknown"})},
@@ -58,7 +60,7 @@ Members plan_members() {
             {"engine", text()},
             {"from", text()},
             {"to", text()},
-            {"replica", text("the replica that is attached again; empty if the change is about the master")},
+            {"replica", text("the replica to reattach; empty if the change is about the master")},
             {"master", text("the master; it is the same before and after a change of the Sentinels")},
             {"others", array(text())},
             {"sentinels", array(text())},
@@ -102,7 +104,7 @@ Members result_members() {
         {"outcome", one_of({"done", "noop", "refused", "rolled-back", "incomplete", "unknown"})},
         {"from", text_or_null()},
         {"to", text_or_null()},
-        {"replica", text_or_null("the replica that was attached again")},
+        {"replica", text_or_null("the replica that was reattached")},
         {"writeOutageMs", integer_or_null("from the moment that writes were blocked to the first acknowledged write")},
         {"writeOutageIsBound", boolean()},
         {"lostBytes", integer_or_null("bytes of acknowledged writes; null if unknown")},
@@ -133,7 +135,7 @@ Json history_item() {
                    {"outcome", text_or_null("null if it is unfinished")},
                    {"lastStep", text_or_null("the last step that may have started")},
                    {"place", or_null(object({{"done", integer()}, {"of", integer()}}))},
-                   {"goesOnBy", text_or_null("the command that continues it, if redisctl resume does not")},
+                   {"goesOnBy", text_or_null("the command to continue it, if redisctl resume cannot")},
                    {"running", boolean("whether its process still runs on this machine")},
                    {"journal", text()}});
 }

@@ -63,7 +63,7 @@ Json client_settings_item() {
          {"sentinels", array(text("host:port"))},
          {"writes", text_or_null("host:port that routes to the master; null with Sentinels, or if unknown")},
          {"reads", text_or_null("host:port that routes to replicas; null if there is none")},
-         {"replicas", array(text("host:port to read from: that address, or each replica with a link"))},
+         {"replicas", array(text("host:port to read from: the address in reads, or each connected replica"))},
          {"tls", boolean()},
          {"database", integer()},
          {"user", text_or_null("null: the default user")},

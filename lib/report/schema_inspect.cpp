@@ -35,7 +35,7 @@ Json data_diff_item() {
                              {"source", text_or_null("type, size and expiry on the source; null if it is absent")},
                              {"target", text_or_null("the same on the target")}}));
     };
-    return per_instance({{"source", text("the master, or the side of a migration that the other one copies")},
+    return per_instance({{"source", text("the master, or in a migration the side that is replicated from")},
                          {"target", text("the node that is compared with it")},
                          {"result", one_of({"identical", "sample-matches", "different", "unknown"})},
                          {"all", boolean("whether every key of both nodes was visited")},
@@ -51,7 +51,7 @@ Json data_diff_item() {
 }
 
 Json clients_item() {
-    Json group = object({{"value", text("the value that they share")},
+    Json group = object({{"value", text("the value shared by the connections in this group")},
                          {"connections", integer()},
                          {"types", map_of(integer(), "normal, replica, master, pubsub")},
                          {"blocked", integer()},
@@ -87,7 +87,7 @@ Json database_sizes_item() {
           nodes_of({{"role", role()},
                     {"keys", integer_or_null()},
                     {"databases", or_null(map_of(integer(), "db0 and so on; empty ones are not listed"))},
-                    {"missing", integer_or_null("for a replica: how many keys fewer than the master has")}})}});
+                    {"missing", integer_or_null("for a replica: how many fewer keys it has than the master")}})}});
 }
 
 Json exec_item() {
@@ -166,15 +166,16 @@ Json stats_item() {
                          {"partialSyncs", integer_or_null()},
                          {"partialSyncsRefused", integer_or_null()}});
     return per_instance(
-        {{"nodes", nodes_of({{"role", role()},
-                             {"overSeconds", number_or_null("by the server's clock")},
-                             {"perSecond", per_second},
-                             {"hitPercent", number_or_null("for the reads in that time; null without reads")},
-                             {"cpuPercent", number_or_null("ratio of one core, without child processes")},
-                             {"memoryBytes", integer_or_null("resident memory, as counted by the system")},
-                             {"clients", integer_or_null()},
-                             {"blockedClients", integer_or_null()},
-                             {"total", total}})}});
+        {{"nodes",
+          nodes_of({{"role", role()},
+                    {"overSeconds", number_or_null("by the server's clock")},
+                    {"perSecond", per_second},
+                    {"hitPercent", number_or_null("for reads during the interval; null if there were none")},
+                    {"cpuPercent", number_or_null("CPU usage relative to one core, excluding child processes")},
+                    {"memoryBytes", integer_or_null("resident memory, as counted by the system")},
+                    {"clients", integer_or_null()},
+                    {"blockedClients", integer_or_null()},
+                    {"total", total}})}});
 }
 
 }  // namespace

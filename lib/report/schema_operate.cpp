@@ -9,12 +9,13 @@ using namespace pieces;
 
 Json background_save_item() {
     return per_instance(
-        {{"nodes", nodes_of({{"role", role()},
-                             {"state",
-                              {{"description", "joined: a save was already running, and has the data from its start"},
-                               {"enum", Json::array({"unknown", "started", "scheduled", "joined", "done", "failed"})}}},
-                             {"seconds", integer_or_null("how long it took")},
-                             {"copyOnWriteBytes", integer_or_null("additional memory that it used")}})}});
+        {{"nodes",
+          nodes_of({{"role", role()},
+                    {"state",
+                     {{"description", "joined: a save was already running; it contains the data as of when it started"},
+                      {"enum", Json::array({"unknown", "started", "scheduled", "joined", "done", "failed"})}}},
+                    {"seconds", integer_or_null("how long it took")},
+                    {"copyOnWriteBytes", integer_or_null("additional memory that it used")}})}});
 }
 
 Json config_change_item() {
@@ -168,7 +169,7 @@ Json manifest_check_item() {
 Json metrics_rules_item() {
     const Json rule = object({{"alert", text()},
                               {"expr", text("PromQL")},
-                              {"for", text("how long it has to last")},
+                              {"for", text("how long the condition must hold before the alert fires")},
                               {"labels", map_of(text())},
                               {"annotations", map_of(text())}});
     return object({{"groups", array(object({{"name", text()}, {"rules", array(rule)}}))}});
@@ -191,18 +192,19 @@ Json migration_status_item() {
                 {"version", text()},
                 {"keys", integer_or_null()},
                 {"clients", or_null(array(text("a connected application: its address, and its name if it has one")))}});
-    return per_instance({{"stage",
-                          {{"description", "follows: the target is a replica; moved: the source is a replica"},
-                           {"enum", Json::array({"apart", "follows", "moved"})}}},
-                         {"source", side},
-                         {"target", side},
-                         {"follower", text_or_null("the side that follows the other")},
-                         {"linkUp", boolean()},
-                         {"copying", boolean("whether a full resync is running")},
-                         {"behindBytes", integer_or_null()},
-                         {"refusedCommands",
-                          integer_or_null("commands that the follower did not know; null if it does not count them")},
-                         {"hints", array(text("a command to run next"))}});
+    return per_instance(
+        {{"stage",
+          {{"description", "follows: the target is a replica; moved: the source is a replica"},
+           {"enum", Json::array({"apart", "follows", "moved"})}}},
+         {"source", side},
+         {"target", side},
+         {"follower", text_or_null("the side that follows the other")},
+         {"linkUp", boolean()},
+         {"copying", boolean("whether a full resync is running")},
+         {"behindBytes", integer_or_null()},
+         {"refusedCommands",
+          integer_or_null("commands that the replicating side did not recognize; null if it does not count them")},
+         {"hints", array(text("a command to run next"))}});
 }
 
 Members monitor_line_members() {

@@ -30,7 +30,7 @@ Json snapshot_item() {
                          {"aof", boolean("whether the server writes an AOF and loads it at startup")},
                          {"saved", text_or_null("RFC 3339; time of its RDB; null in a plan")},
                          {"synced", boolean_or_null("whether all earlier writes are on the disk; null in a plan")},
-                         {"holds", text_or_null("a sentence: the data that it is known to contain")},
+                         {"holds", text_or_null("a sentence describing the data that it is known to contain")},
                          {"taken", text_or_null("RFC 3339; when the driver took it")},
                          {"restoreSize", text_or_null("minimum size of a volume made from it, as a quantity")},
                          {"restoreBytes", integer_or_null()},
@@ -41,11 +41,10 @@ Json snapshot_item() {
 Json snapshot_list_item() {
     return per_instance(
         {{"snapshot", text("name of the VolumeSnapshot")},
-         {"node",
-          text_or_null(
-              "the node whose volume was copied; if redisctl did not make it, the node that has the claim at present")},
-         {"role",
-          text_or_null("role of the node at that time; this and the following are null if redisctl did not make it")},
+         {"node", text_or_null("the node whose volume was copied; if redisctl did not create the snapshot, the node "
+                               "that now uses the PVC")},
+         {"role", text_or_null("role of the node at that time; this and the following are null if redisctl did not "
+                               "create the snapshot")},
          {"claim", text_or_null("the PersistentVolumeClaim; null if it was made from existing content")},
          {"class", text_or_null()},
          {"ready", boolean("whether a volume can be made from it")},

@@ -228,7 +228,7 @@ class RestoreJudge {
         add("on-disk", kept ? Verdict::ok : Verdict::warn,
             *target_.aof    ? "AOF is on: restored data is appended to it"
             : target_.saves ? "no AOF, but the server saves RDB snapshots automatically"
-                            : "neither AOF nor save: nothing is written to disk",
+                            : "AOF and RDB snapshots are both off: nothing is written to disk",
             "AOF, or save", kept ? "" : "afterwards: " + Hint("exec", "--", "BGSAVE"));
     }
 

@@ -73,7 +73,8 @@ Result<void> send_saved_writes(Context& context, const fleet::Node& master, cons
     TRY(take(saved.requests - std::min(answered, saved.requests)));
     if (rejected == 0) return {};
     return fail(Error{ErrorCode::server, fmt::format("{} rejected {} commands", master.name, rejected), first_rejection,
-                      "the others were applied: a second replay repeats increments and pushes", "REFUSED_WRITES"});
+                      "the other commands were applied: replaying again would repeat increments and pushes",
+                      "REFUSED_WRITES"});
 }
 
 }  // namespace

@@ -53,8 +53,8 @@ class SnapshotRestore {
         TRY(check_restore_options(restore_options_));
         TRY_ASSIGN(seen_, look_at_one(context_));
         if (!context_.in_kubernetes())
-            return fail({ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes", "the target is plain hosts",
-                         Hint("restore rdb"), "NO_POD"});
+            return fail({ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
+                         "the target runs on plain hosts", Hint("restore rdb"), "NO_POD"});
         TRY(find_snapshot());
         TRY(look_at_master());
         TRY(find_model());

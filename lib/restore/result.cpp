@@ -80,7 +80,8 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
             if (replica.caught_up && replica.same == true)
                 say(fmt::format("{} is in sync and has the same number of keys", name));
         if (result.compared->more > 0)
-            say(fmt::format("{} more keys than restored, because other clients are writing", result.compared->more));
+            say(fmt::format("{} more keys than were restored, because other clients are writing",
+                            result.compared->more));
     }
     for (const std::string& refusal : replayed.refusals) say("rejected: " + refusal);
     if (!result.safety_backup.empty()) say("previous data: " + printable(result.safety_backup));

@@ -122,8 +122,8 @@ std::map<std::string, std::string> silent_replicas(const GroupFacts& facts) {
         for (const Recalled& entry : facts.council.members[i].replicas)
             if (entry.standing == Standing::silent)
                 silent.try_emplace(entry.node.empty() ? entry.address : entry.node,
-                                   fmt::format("no response for {}; it counts as gone after {}. Until then the "
-                                               "Sentinels reconfigure it as a replica if it comes back",
+                                   fmt::format("no response for {}; it is considered gone after {}. Until then, the "
+                                               "Sentinels will reconfigure it as a replica if it comes back",
                                                rough_time(entry.told.silent_ms.value_or(0)),
                                                rough_time(topology::gone_after_ms(*master))));
     }

@@ -83,9 +83,8 @@ std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& se
     Verdicts(checks, "sentinels", "",
              "every Sentinel responds and monitors the master, because the setting is applied to all or none",
              Hint("sentinel check"))
-        .good_if(others.empty(), others.empty()
-                                     ? fmt::format("all {} monitor it", count)
-                                     : "these do not monitor it, or do not respond: " + topology::some_of(others));
+        .good_if(others.empty(), others.empty() ? fmt::format("all {} monitor it", count)
+                                                : "not monitoring it, or not responding: " + topology::some_of(others));
     if (setting.name == "quorum")
         Verdicts(checks, "quorum", "", "at most the number of Sentinels, or no failover can start",
                  Hint("sentinel set", "quorum", count / 2 + 1))

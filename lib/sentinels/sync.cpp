@@ -107,7 +107,7 @@ void check_remonitor(const GroupFacts& facts, const Agreement& agreement, const 
     std::vector<std::string> lacks;
     for (const std::string& script : agreement.scripts)
         if (!scripts.contains(script)) lacks.push_back(script);
-    Verdicts(out, "scripts-elsewhere", sentinel.name, "no script that the others have and this one would lack",
+    Verdicts(out, "scripts-elsewhere", sentinel.name, "no script that is configured only on the other Sentinels",
              restart_hint)
         .good_if(lacks.empty(),
                  lacks.empty() ? "none" : fmt::format("the others have a {}", fmt::join(lacks, " and a ")));
@@ -254,12 +254,12 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
         const bool is_foreign = watched == nodes.end() || !watched->view || watched->view->role == redis::Role::master;
         if (same_name && is_foreign && !is_unreachable(*same_name))
             plan.notes.push_back(
-                fmt::format("the Sentinels of {}:{} may still list {}. As long as both masters are called {}, it "
-                            "rediscovers them: reset both sides at once, or rename one master",
+                fmt::format("the Sentinels of {}:{} may still list {}. As long as both masters are called {}, it will "
+                            "rediscover those Sentinels: reset both groups at once, or rename one master",
                             same_name->host, same_name->port.value_or(0), name, agreement.name));
         plan.notes.push_back(
-            fmt::format("{} will log in to Redis as the default user (like the replicas if that user is off), because "
-                        "its auth-user and auth-pass cannot be read back",
+            fmt::format("{} will log in to Redis as the default user (or with the replicas' credentials if that user "
+                        "is disabled), because its auth-user and auth-pass cannot be read back",
                         name));
     }
     if (facts.picture.traits().has_operator())

@@ -45,7 +45,7 @@ Finding partial_restore_finding(const changes::Recorded& one, const topology::Pi
             Severity::critical,
             picture.full_name(),
             "",
-            fmt::format("{} {} was interrupted{}: the instance has only a part of the backup", one.plan.command,
+            fmt::format("{} {} was interrupted{}: the instance has only part of the backup", one.plan.command,
                         one.operation,
                         one.place ? fmt::format(" after {} of {} keys", one.place->done, one.place->of) : ""),
             fmt::format("{}\nto keep the data as it is: {}", one.continue_command,
@@ -65,10 +65,11 @@ std::vector<Finding> recorded_restore_findings(Context& context, const fleet::In
         out.add(Severity::warning, "CHANGE_UNDER_WAY", "", what + " is running: the data is not complete yet",
                 out.command("status"));
     else
-        out.add(Severity::critical, "RESTORE_UNFINISHED", "",
-                what + " was interrupted: the instance has only a part of the backup",
-                fmt::format("restore it again, or continue where it was started: {}\nto keep the data as it is: {}",
-                            Hint("history"), out.command("abort").with(record.operation, "--forget")));
+        out.add(
+            Severity::critical, "RESTORE_UNFINISHED", "",
+            what + " was interrupted: the instance has only part of the backup",
+            fmt::format("restore it again, or resume on the machine that started it: {}\nto keep the data as it is: {}",
+                        Hint("history"), out.command("abort").with(record.operation, "--forget")));
     return out.take();
 }
 
@@ -119,14 +120,14 @@ std::vector<Finding> leftover_findings(Context& context, const fleet::Instance& 
         const redis::NodeView& view = *picture.nodes[indexes[n]].view;
         for (const changes::Leftover& one : changes::find_leftovers(node, view.run_id, settings[n], record))
             out.add(Severity::critical, "CHANGE_LEFTOVER", one.node,
-                    fmt::format("{} still has the temporary {} {} of an interrupted switch: {}", one.node, one.name,
+                    fmt::format("{} still has the temporary {} {} from an interrupted failover: {}", one.node, one.name,
                                 one.found,
                                 one.name == "replica-priority" ? "the Sentinels cannot promote it"
                                                                : "as the master it may refuse writes"),
                     out.command("heal"));
         if (disagreement && record && view.role == redis::Role::master && record->to.is(node, view.run_id))
             out.add(Severity::critical, "CHANGE_LEFTOVER", node.name,
-                    fmt::format("switch {} promoted {}, and was interrupted before it redirected the clients",
+                    fmt::format("failover {} promoted {}, but was interrupted before it redirected the clients",
                                 record->operation(), node.name),
                     out.command("heal"));
     }

@@ -71,7 +71,8 @@ Error unknown_master(const topology::Picture& picture, const Hint& with_node) {
     const auto failed = [](const topology::NodePicture& node) { return !node.view && node.error; };
     if (!picture.nodes.empty() && std::ranges::all_of(picture.nodes, failed)) return *picture.nodes.front().error;
     return {ErrorCode::refused, fmt::format("cannot tell which node of {} is the master", picture.full_name()),
-            "no node was named, so the master is needed", Hint("master-info") + ", or " + with_node, "NO_MASTER"};
+            "no node was specified, so the command defaults to the master", Hint("master-info") + ", or " + with_node,
+            "NO_MASTER"};
 }
 
 }  // namespace redisctl

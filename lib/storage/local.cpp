@@ -159,7 +159,7 @@ class LocalStorage final : public Storage {
         if (!error) return entries;
         return fail(error == std::errc::no_such_file_or_directory ? ErrorCode::not_found : ErrorCode::io,
                     fmt::format("the directory {} cannot be read", printable(directory)), error.message(),
-                    "name the backup directory: --dir DIR");
+                    "specify the backup directory: --dir DIR");
     }
 
     Result<void> read(const std::string& path, const Consumer& consume) override {

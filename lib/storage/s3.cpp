@@ -170,7 +170,7 @@ class S3Storage final : public Storage {
             if (answer.header("ETag") != etag || !range.starts_with(fmt::format("bytes {}-", offset)) || size == 0 ||
                 answer.body().empty())
                 return fail(ErrorCode::io, fmt::format("{} changed while it was read", printable(path)),
-                            "the store sent another version or range", "run the command again");
+                            "the store sent a different version or byte range", "run the command again");
             offset += answer.body().size();
             TRY(consume(answer.body()));
         }
@@ -206,7 +206,7 @@ Result<std::shared_ptr<Storage>> s3_storage(const std::string& url, const Enviro
     const auto is_odd = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-' && c != '.' && c != '_'; };
     if (bucket.empty() || std::ranges::any_of(bucket, is_odd))
         return fail(ErrorCode::usage, "the S3 URL has no valid bucket name", "the form is s3://BUCKET/PREFIX",
-                    "name the server in AWS_ENDPOINT_URL, and the credentials in the AWS variables");
+                    "set the server in AWS_ENDPOINT_URL, and the credentials in the AWS variables");
     // HTTP clients and servers normalize these, which would change the key.
     if (std::ranges::any_of(segments, [](std::string_view one) { return one.empty() || one == "." || one == ".."; }))
         return fail(ErrorCode::usage, fmt::format("{} is not a valid S3 URL", printable(url)),

@@ -42,7 +42,8 @@ std::optional<HttpFailure> failure_of(net::Transfer& transfer, bool is_post, con
     if (!transfer.result()) {
         Error error = transfer.result().error();
         const bool is_transient = error.reason != reasons::certificate;
-        error.hint = is_transient ? "check the endpoint (AWS_ENDPOINT_URL)" : "name the store's CA in AWS_CA_BUNDLE";
+        error.hint = is_transient ? "check the endpoint (AWS_ENDPOINT_URL)"
+                                  : "set AWS_CA_BUNDLE to the store's CA certificate file";
         return HttpFailure{std::move(error), is_transient};
     }
     const int status = transfer.status();
@@ -116,7 +117,7 @@ Result<void> S3Client::renew_credentials() {
     pugi::xml_document xml;
     xml.load_string(request.transfer->body().c_str());
     const pugi::xml_node keys = xml.first_child().child("AssumeRoleWithWebIdentityResult").child("Credentials");
-    if (!keys) return fail(ErrorCode::io, what + " failed", "the answer has no credentials");
+    if (!keys) return fail(ErrorCode::io, what + " failed", "the response has no credentials");
     config_.key_id = keys.child_value("AccessKeyId");
     config_.secret_key = Secret(keys.child_value("SecretAccessKey"));
     config_.session_token = Secret(keys.child_value("SessionToken"));
@@ -175,8 +176,8 @@ Result<pugi::xml_document> S3Client::ask(S3Request& request, const char* root) {
     TRY(wait(request));
     pugi::xml_document xml;
     if (xml.load_string(request.transfer->body().c_str()) && xml.child(root)) return xml;
-    return fail(ErrorCode::io, fmt::format("{} does not answer as an S3 server", printable(config_.s3_endpoint)),
-                fmt::format("its answer has no {}", root), "check the endpoint (AWS_ENDPOINT_URL)");
+    return fail(ErrorCode::io, fmt::format("{} does not respond like an S3 server", printable(config_.s3_endpoint)),
+                fmt::format("its response has no {}", root), "check the endpoint (AWS_ENDPOINT_URL)");
 }
 
 }  // namespace redisctl::storage

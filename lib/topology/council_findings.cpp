@@ -68,8 +68,8 @@ class Judgement {
         if (!sentinel.view) return;
         if (sentinel.view->tilt == true)
             out_.add(Severity::warning, "SENTINEL_TILT", sentinel.name,
-                     fmt::format("Sentinel {} is in TILT mode (its clock jumped or its machine stalled) and starts no "
-                                 "failover for 30 s",
+                     fmt::format("Sentinel {} is in TILT mode (its clock jumped or its machine stalled) and will not "
+                                 "start a failover for 30 s",
                                  sentinel.name),
                      out_.command("sentinel check"));
         if (!sentinel.master) {
@@ -227,7 +227,7 @@ class Judgement {
                      out_.command("sentinel set", "failover-timeout", "10s"));
         if (any && too_long)
             out_.add(Severity::warning, "SENTINEL_TIMEOUT", "",
-                     "down-after-milliseconds is over ten minutes: a dead master is not replaced for that long",
+                     "down-after-milliseconds is over ten minutes: a dead master goes undetected for that long",
                      out_.command("sentinel set", "down-after-milliseconds", "5s"));
     }
 

@@ -15,7 +15,8 @@ std::vector<FindingCode> error_words() {
         {"BUSY",
          critical,
          "a script or a function has run for longer than `busy-reply-threshold`, and blocks all other clients",
-         "`SCRIPT KILL` stops a script that has not written anything; otherwise a failover moves the clients",
+         "`SCRIPT KILL` stops a script that has not written anything; otherwise fail over to move the clients to "
+         "another node",
          {"redisctl exec --node NODE -- SCRIPT KILL", "redisctl slowlog"}},
         {"CLUSTERDOWN",
          critical,
@@ -44,7 +45,7 @@ std::vector<FindingCode> error_words() {
          {"redisctl persistence", "redisctl logs --since 1h", "redisctl bgsave --until-done"}},
         {"MOVED",
          warning,
-         "the server belongs to a Redis Cluster, and the key is on another of its nodes",
+         "the server belongs to a Redis Cluster, and the key is on a different node",
          "enable cluster mode in the client",
          {"redis-cli --cluster check HOST:PORT"}},
         {"NOAUTH",

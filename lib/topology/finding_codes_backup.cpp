@@ -8,7 +8,7 @@ std::vector<FindingCode> backup_finding_codes() {
     return {
         heading_row("Backups: `backup rdb`, `backup list` and `snapshot create`"),
         {"BACKUP_NOT_COUNTED", info,
-         "the RDB has a part of an unknown kind, so not all keys were counted; its checksum covers the whole file",
+         "the RDB contains a section of unknown type, so not all keys were counted; its checksum covers the whole file",
          "use a newer redisctl, or the module's own tool"},
         {"BACKUP_NO_CHECKSUM", warning,
          "the server writes no checksum into its RDB (`rdbchecksum no`), so a corrupt file would not be noticed",
@@ -49,8 +49,8 @@ std::vector<FindingCode> backup_finding_codes() {
         heading_row("Drills: `drill kill` and related commands"),
         {"DRILL_LOST_WRITES",
          critical,
-         "clients lost writes that the old master had acknowledged: a replica lacked them, or the clients kept writing "
-         "to the old master, which became a replica later",
+         "clients lost writes that the old master had acknowledged: the writes had not reached a replica, or the "
+         "clients kept writing to the old master until it was demoted",
          "make the master refuse writes that no replica receives (`min-replicas-to-write 1`, `min-replicas-max-lag "
          "3`), and connect clients through the Sentinels or HAProxy",
          {"redisctl config set min-replicas-to-write 1 --rewrite", "redisctl uri"}},

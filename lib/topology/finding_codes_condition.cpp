@@ -14,14 +14,14 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl pods -o wide", "kubectl auth can-i list networkpolicies.networking.k8s.io"}},
         {"UPGRADE_UNFINISHED",
          warning,
-         "`upgrade run` or `upgrade rollback` is running or was interrupted; until one of them ends, Kubernetes rolls "
-         "out no new revision of the StatefulSet by itself",
+         "`upgrade run` or `upgrade rollback` is running or was interrupted; until the upgrade is finished or rolled "
+         "back, Kubernetes does not roll out new revisions of the StatefulSet automatically",
          "continue or roll back; the annotation `redisctl.io/upgrade` records who started it and the previous state",
          {"redisctl upgrade run --image IMAGE", "redisctl upgrade rollback"}},
         {"MASTER_NOT_PERSISTENT",
          critical,
          "the master has no persistence: after a restart it is empty, and its replicas resync and lose their data too",
-         "before any restart, switch to a node with persistence, or enable persistence on all nodes",
+         "before any restart, fail over to a node with persistence, or enable persistence on all nodes",
          {"redisctl failover --dry-run", "redisctl config set save \"3600 1 300 100 60 10000\"",
           "redisctl bgsave --until-done"},
          "warning if Sentinels or an operator elect another master, or if it has no replicas"},
@@ -80,13 +80,13 @@ std::vector<FindingCode> condition_finding_codes() {
          {"kubectl describe pod POD"}},
         {"WRITES_TO_REPLICA",
          warning,
-         "the replica refused writes (READONLY) since its start: a client uses it as the master",
+         "the replica has refused writes (READONLY) since it started: a client uses it as the master",
          "check the address that the client uses; `uri` prints the right one",
          {"redisctl uri", "redisctl services -o wide"},
-         "info if it refuses none at the moment, as after a switch"},
+         "info if it is not currently refusing writes, for example after a failover"},
         {"WRITES_REFUSED",
          warning,
-         "the master refused writes since its start: memory full (OOM), save failed (MISCONF) or too few replicas "
+         "the master has refused writes since it started: memory full (OOM), save failed (MISCONF) or too few replicas "
          "(NOREPLICAS)",
          "fix the cause that the message names",
          {"redisctl info errorstats"},
@@ -106,7 +106,7 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl password sync"}},
         {"LINK_MISCONFIGURED",
          warning,
-         "a setting breaks a link of a replica or Sentinel, at once, at its next reconnect, or in a failover",
+         "a setting breaks the link of a replica or Sentinel: immediately, at the next reconnect, or during a failover",
          "the message names the setting, and the hint fixes it",
          {"redisctl doctor"},
          "critical if a replica's link is down"},
@@ -158,30 +158,31 @@ std::vector<FindingCode> condition_finding_codes() {
          "replicas needed a full resync because the missing bytes were no longer in the backlog",
          "set a larger `repl-backlog-size`, and find out why links break",
          {"redisctl info stats"},
-         "info if no replica does so at the moment; critical if `client-output-buffer-limit` restarts them"},
+         "info if no replica is currently resyncing; critical if `client-output-buffer-limit` makes the resyncs "
+         "restart"},
         {"SETTINGS_DIFFER",
          warning,
-         "a setting that affects clients differs between the nodes, so a switch changes it",
+         "a setting that affects clients differs between the nodes, so a failover changes it",
          "set the same value on all nodes",
          {"redisctl config set NAME VALUE"}},
         {"FAILOVER_CAN_LOSE_WRITES",
          info,
          "Sentinels or an operator handle failover, and `min-replicas-to-write` is 0: a master that is cut off from "
          "its replicas keeps accepting writes, and the failover loses them",
-         "with 1 such a master refuses writes after `min-replicas-max-lag` seconds; this needs two replicas, or writes "
-         "stop whenever the only replica is down. To keep it, set it in the chart's values or in "
-         "`spec.redis.customConfig`",
+         "set it to 1, so that an isolated master refuses writes after `min-replicas-max-lag` seconds. This needs two "
+         "replicas, or writes stop whenever the only replica is down. To make it permanent, set it in the chart's "
+         "values or in `spec.redis.customConfig`",
          {"redisctl config set min-replicas-to-write 1"}},
         {"NO_PASSWORD",
          info,
-         "a server needs no password: any client that reaches its port can read and delete all keys",
+         "a server does not require a password: any client that reaches its port can read and delete all keys",
          "set a password on all nodes and in all clients; the finding's hint has the line for the chart or the "
-         "operator. A FILE for Helm must not end with a newline",
+         "operator. A password file passed to Helm must not end with a newline",
          {"redisctl password rotate --new-password-file FILE"}},
         {"NAME_NOT_IN_DNS",
          warning,
-         "a server is addressed by a name that no pod has in DNS: its headless Service is missing, or does not select "
-         "the pod",
+         "a server is addressed by a DNS name that does not resolve to any pod: its headless Service is missing, or "
+         "does not select the pod",
          "check `spec.serviceName` of the StatefulSet, and `publishNotReadyAddresses` of its Service",
          {"kubectl get services,endpointslices -o wide"},
          "critical if the link that needs the name is down"},
@@ -198,7 +199,7 @@ std::vector<FindingCode> condition_finding_codes() {
         {"SIDECAR_NOT_RUNNING",
          warning,
          "a sidecar container is not running; without `kubectl-shared` the label `isMaster` is not updated after a "
-         "switch",
+         "failover",
          "check its log, and whether its image can be pulled",
          {"kubectl describe pod POD", "redisctl label sync --dry-run"}},
         {"POLICY_FORBIDS_LINK",

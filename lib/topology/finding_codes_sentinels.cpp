@@ -23,7 +23,7 @@ std::vector<FindingCode> sentinel_finding_codes() {
          "`SENTINEL CKQUORUM` fails",
          "start the missing Sentinels, and remove those that are gone",
          {"redisctl sentinel check", "redisctl sentinel reset --dry-run"},
-         "warning in `sentinel` while others can fail over"},
+         "warning in the output of `sentinel` if the other Sentinels can still fail over"},
         {"SENTINEL_LINK_DOWN",
          warning,
          "a Sentinel marks a node or another Sentinel as down, although redisctl can reach it",
@@ -53,7 +53,7 @@ std::vector<FindingCode> sentinel_finding_codes() {
          critical,
          "a Sentinel monitors a master of another instance, or lists nodes of another instance as its own (often after "
          "pod IPs were reused): it would make them replicas of this master",
-         "`sync` corrects the master, `reset` the rest",
+         "`sentinel sync` corrects the monitored master; `sentinel reset` removes the other instance's nodes",
          {"redisctl sentinel sync --dry-run", "redisctl sentinel reset --dry-run"}},
         {"SENTINEL_DEAD_ADDRESS",
          critical,
@@ -67,7 +67,7 @@ std::vector<FindingCode> sentinel_finding_codes() {
          {"redisctl sentinel sync --dry-run"}},
         {"SENTINEL_TILT",
          warning,
-         "the Sentinel's clock jumped or its machine stalled: for 30 s it starts no failover and does not report the "
+         "the Sentinel's clock jumped or its machine stalled: for 30 s it does not start a failover or report the "
          "master down",
          "wait; if it keeps happening, the machine is overloaded",
          {"redisctl sentinel"}},
@@ -84,7 +84,8 @@ std::vector<FindingCode> sentinel_finding_codes() {
          {"redisctl sentinel"}},
         {"SENTINEL_QUORUM",
          critical,
-         "the quorum is higher than the number of Sentinels and is never reached, or it is below their majority",
+         "the quorum is higher than the number of Sentinels and is never reached, or it is lower than a majority of "
+         "them",
          "set it on each Sentinel",
          {"redisctl sentinel sync --dry-run", "redis-cli -h HOST -p 26379 SENTINEL SET MASTER-NAME quorum NUMBER"},
          "warning if other Sentinels have a lower one; info if it is only below the majority"},

@@ -83,8 +83,9 @@ void about_no_master(Findings& out, const fleet::Instance& instance, const Pictu
     const auto parked =
         std::ranges::find_if(picture.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
     add(parked != picture.nodes.end()
-            ? fmt::format("no node is a master: redisctl detached {}, in an unfinished change or in `migrate finish`",
-                          parked->name)
+            ? fmt::format(
+                  "no node is a master: redisctl detached {} during an unfinished operation or `migrate finish`",
+                  parked->name)
             : fmt::format("the master {} does not respond{}, and no other node is a master: every write fails", dead,
                           lost_since(picture)),
         out.command("failover", "--accept-data-loss"));
@@ -104,7 +105,7 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
     } else if (masters.size() > 1) {
         const char* what =
             one_system(picture, masters)
-                ? "and none of them gets the writes of the others"
+                ? "and none of them receives writes from the others"
                 : "without a common history: they are separate instances, or one restarted without its data";
         out.add(Severity::critical, "SPLIT_BRAIN", "",
                 fmt::format("split brain: {} are masters at the same time, {}", some_of(names), what),
@@ -127,8 +128,8 @@ void about_home(Findings& out, const fleet::Instance& instance, const Picture& p
         node.pod == home_pod(instance, picture.system))
         return;
     out.add(Severity::critical, "HOME_DRIFT", node.name,
-            fmt::format("{} is the master, but it is not the chart's default pod: the restart of any pod can undo the "
-                        "switch and lose all writes since then",
+            fmt::format("{} is the master, but it is not the pod that the chart starts as master: restarting any pod "
+                        "can undo the failover and lose all writes since then",
                         node.name),
             out.command("return-home"));
 }

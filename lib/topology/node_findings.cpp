@@ -52,11 +52,11 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
     if (others_answer && error.code == ErrorCode::unauthenticated) {
         message += "; the others accept this login, so its requirepass or ACL user differs";
         if (node.kind == fleet::NodeKind::redis)
-            hint += "\nto give it the password of the others: " +
+            hint += "\nto give it the same password as the other nodes: " +
                     out.command("password sync", "--to-password-file", "FILE");
     }
     if (error.reason == "BUSY")
-        hint = "wait for it; if it does not end and has not written anything: " +
+        hint = "wait for the script; if it does not finish and has not written anything: " +
                out.command("exec", "--node", name, "--", "SCRIPT", "KILL");
     // As long as the replicas still have their links, nobody else says that the master may be dead.
     if (is_gone(error) && std::ranges::any_of(picture.nodes, [&](const NodePicture& other) {
@@ -78,7 +78,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
     if (word == "PAUSED") {
         return out.add(
             Severity::critical, "WRITES_REFUSED", node.name,
-            fmt::format("{} blocks every write: its clients are paused (CLIENT PAUSE), by a switch or manually",
+            fmt::format("{} blocks every write: its clients are paused (CLIENT PAUSE), by a failover or manually",
                         node.name),
             out.command("heal"));
     }
@@ -103,7 +103,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
         fix = out.command("heal");
     } else {
         const int64_t follow = node.view->good_replicas.value_or(0);
-        why = fmt::format("min-replicas-to-write needs {1} replicas, and only {0} are within min-replicas-max-lag",
+        why = fmt::format("min-replicas-to-write needs {1} replicas, but only {0} are within min-replicas-max-lag",
                           follow, node.view->wanted_replicas);
         // The setting is the cause only if no replica is missing.
         const auto missing = std::ranges::find_if(picture.nodes, [&](const NodePicture& other) {
@@ -124,8 +124,8 @@ void about_link(Findings& out, const fleet::Node& asked, const NodePicture& node
     const auto& view = *node.view;
     if (view.sync_in_progress == true) {
         out.add(Severity::warning, "REPLICA_SYNCING", node.name,
-                fmt::format("{} is in a full resync from {}: it cannot be promoted until it is done", node.name,
-                            master_text(node)),
+                fmt::format("{} is doing a full resync from {}: it cannot be promoted until the resync finishes",
+                            node.name, master_text(node)),
                 out.command("replication-info"));
         return;
     }
@@ -240,7 +240,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         if (view.loading == true && view.role == Role::master && replica_has_data)
             out.add(Severity::critical, "LOADING", node.name,
                     fmt::format("{} is loading its data after a restart; its replicas may have newer data, which they "
-                                "lose when it has finished",
+                                "will lose once it finishes loading",
                                 node.name),
                     out.command("failover", "--accept-data-loss"));
         else if (view.loading == true)
@@ -285,7 +285,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
             const bool meant = view.link_up == true && !has_master;
             out.add(meant ? Severity::warning : Severity::critical, "ORPHAN", node.name,
                     fmt::format("{} replicates from {}, which is not a node of this instance{}", node.name,
-                                master_text(node), meant ? ": clients can write only there" : ""),
+                                master_text(node), meant ? ": clients can write only to that server" : ""),
                     meant ? out.command("role") : out.cure_or("role"));
         }
         if (const ChainEnd end = graph.end[i]; end.kind == ChainEnd::node && picture.nodes[end.last].is_master())
@@ -299,7 +299,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         if (!stranger.named && !stranger.certain && stranger.master && !instance.sentinels.empty())
             out.add(Severity::critical, "OTHER_SYSTEM", stranger.node.name,
                     fmt::format("{} is a master with its own history, but the Sentinels list it as a replica: within "
-                                "about 10 s they make it one, and its own data is lost",
+                                "about 10 s they will demote it, and its data will be lost",
                                 stranger.node.name),
                     Hint("status", "--host", stranger.node.name));
         else if (stranger.named)

@@ -200,7 +200,9 @@ System by_fingerprint(const fleet::Instance& instance, const Picture& picture) {
                 {fmt::format("none of the {} nodes matches a known chart or operator", instance.nodes.size())}};
     const auto& view = picture.nodes.front().view;
     if (view && (view->role == Role::replica || view->connected_replicas.value_or(0) > 0))
-        return {"generic", {fmt::format("{} replicates with a node that was not queried", picture.nodes.front().name)}};
+        return {
+            "generic",
+            {fmt::format("{} has a replication link with a node that was not queried", picture.nodes.front().name)}};
     return {"standalone", {fmt::format("{} is the only node", picture.nodes.front().name)}};
 }
 

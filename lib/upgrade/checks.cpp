@@ -39,8 +39,8 @@ void check_home_pod(const UpgradeQuestion& question, std::vector<Check>& checks)
     if (home.empty() || question.gates.empty()) return;
     const bool at_home = question.facts.picture.master == home;
     checks.push_back({"home", changes::verdict_if(at_home), question.facts.picture.master,
-                      at_home ? "on the chart's default pod" : "not on " + home,
-                      "on the chart's default pod, because restarted pods replicate from that pod",
+                      at_home ? "on the pod that the chart starts as master" : "not on " + home,
+                      "on the pod that the chart starts as master, because restarted pods replicate from that pod",
                       at_home ? "" : Hint("return-home").text()});
 }
 

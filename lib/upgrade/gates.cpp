@@ -107,7 +107,7 @@ std::vector<changes::Check> gates_since(const topology::Picture& picture, const 
                          missing.empty() ? "all" : fmt::format("missing: {}", fmt::join(missing, ", ")),
                          fmt::format("all {} nodes from before the upgrade", before.versions.size()), "pods"),
             upgrade_gate(picture, "keys", has_keys, fmt::format("{} -> {}", gate_keys_text(were), gate_keys_text(are)),
-                         fmt::format("no database with over {}% fewer keys", fewer_percent), "dbsize")};
+                         fmt::format("no database lost more than {}% of its keys", fewer_percent), "dbsize")};
 }
 
 Json to_json(const UpgradeState& state) {

@@ -16,7 +16,7 @@ Result<changes::Report> switch_patiently(Context& context, failover::SwitchOptio
     changes::PartObserver of_switch(observer);
     for (int tries = 1;; tries++) {
         TRY_ASSIGN(const changes::Ended ended, switch_master(context, "switchover", options, of_switch, &parent));
-        if (!ended) return fail(ErrorCode::internal, "the switch was only planned");
+        if (!ended) return fail(ErrorCode::internal, "the switchover was planned but not run");
         TRY(observer.part_ended(*ended));
         if (ended->report.committed) parent.mark_changed();
         const bool too_early = watched && (ended->report.outcome == rolled_back || ended->report.outcome == refused);

@@ -297,7 +297,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
     const std::string home = topology::home_pod(facts.instance, facts.picture.system);
     if (!home.empty() && (master != home || std::ranges::count(job.nodes, master) > 0))
         tasks.push_back({.id = "return-home",
-                         .why = "Switch back to the chart's default pod.",
+                         .why = "Switch back to the pod that the chart starts as master.",
                          .lines = {fmt::format("redisctl switchover --promote {}, under the same lock", home)},
                          .node = home,
                          .run = call(&Roll::return_home)});

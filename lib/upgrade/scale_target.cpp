@@ -39,9 +39,10 @@ void check_spotahome_sentinels(const Facts& facts, const ScaleOptions& options, 
     const auto count = [](const auto& nodes) { return static_cast<int64_t>(nodes.size()); };
     const int64_t servers = is_servers ? options.count : count(facts.instance.nodes),
                   sentinels = is_servers ? count(facts.instance.sentinels) : options.count;
-    failover::Verdicts(out, std::string(operator_check), {},
-                       "at least as many Sentinels as servers, or the operator might not make new servers replicas",
-                       "first: " + (is_servers ? Hint("scale sentinels", servers) : Hint("scale replicas", sentinels)))
+    failover::Verdicts(
+        out, std::string(operator_check), {},
+        "at least as many Sentinels as servers, or the operator might not configure new servers as replicas",
+        "first: " + (is_servers ? Hint("scale sentinels", servers) : Hint("scale replicas", sentinels)))
         .good_if(sentinels >= servers, fmt::format("{} Sentinels, {} servers", sentinels, servers));
 }
 

@@ -95,7 +95,7 @@ class ImageChange {
     Result<void> check_options() {
         if (restarts() && context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "a restart works only in Kubernetes", "you used --host or --sentinel",
-                        "on a plain host, switch away from the master first: " + Hint("failover"));
+                        "on a plain host, fail over before you restart the master: " + Hint("failover"));
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, "an upgrade works only in Kubernetes", "you used --host or --sentinel",
                         Hint("upgrade run", "-n", "NAMESPACE"));
@@ -259,8 +259,7 @@ class ImageChange {
         if (restarts()) return;
         if (begun_) notes.emplace_back("an upgrade is not finished: pods that already have the image are not replaced");
         if (begun_ && !record_)
-            notes.emplace_back(
-                "the previous state was saved on another machine, so the number of keys is not compared with it");
+            notes.emplace_back("the previous state was saved on another machine, so key counts are not compared");
         for (const UpgradedSet& set : job_.sets) {
             const kube::Meta& meta = set.rollout.set.meta;
             if (kube::label(meta, "app.kubernetes.io/managed-by") == "Helm")

@@ -41,7 +41,7 @@ class One(Alone):
             for command in (["heal", "--apply"], ["label sync"], ["promote-replica", pod]):
                 self.check_result(redis.change(*command, XDG_STATE_HOME=self.state), 0, "noop", False)
             self.assertEqual(writer.stop(f"{redis.ip(pod)}:6379").lost, 0)
-        self.refused(redis, "return-home", code="REFUSED", message=f"{instance} has no default pod for the master",
+        self.refused(redis, "return-home", code="REFUSED", message=f"{instance} has no pod that always starts as master",
                      cause=f"its system is {system}: no pod becomes the master at every start")
         self.refused(redis, "guard", code="NO_HOME", message=f"{self.namespace}/{instance} does not need a guard",
                      cause=f"its system is {system}: no pod becomes the master at every start", hint="redisctl status")

@@ -115,7 +115,7 @@ class Guards(Drilled):
         taken = time.monotonic()
         colleague = self.start("drill hang", *flags, *SHORT, "--override", "clients", env={"XDG_STATE_HOME": str(self.state / "colleague")}).finish()
         self.assertEqual(colleague.code, 6, colleague)
-        self.assertIn("another change of", colleague.err)
+        self.assertIn("another change to", colleague.err)
         eventually("the lock is renewed", lambda: time.monotonic() - taken > 10 and nodes[0].command("TTL", "redisctl:lock") > 25, 30, every=0.5)
         self.assertIsNone(running.process.poll())
 

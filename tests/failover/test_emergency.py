@@ -194,7 +194,7 @@ class Emergency(Changing):
         writer = self.writing([nodes[0]], inside=net.inside(nodes[0]))
         net.cut(Net.TOOL, nodes[0])
         self.refused(nodes, "CHECK_FAILED", "the switch is refused by preflight checks: witness-alive", "its link is up, and it last received data from the master", "--timeout", "1s", inside=net.inside(Net.TOOL),
-                     hint="run redisctl from another one")
+                     hint="run redisctl from another machine")
         self.assert_untouched(nodes)
         self.assert_nothing_lost(writer, nodes[0])
 

@@ -49,7 +49,7 @@ class Split(Healing):
         self.assertRegex(answer.out, rf"\Aheal of {one.address} \(generic\): {other.address} becomes the master\n"
                                      rf"at most \d+ bytes of acknowledged writes are lost: {one.address} has 3 writes that {other.address} does not have\n")
         self.assertRegex(answer.out, rf"do    {one.address}> CONFIG SET min-replicas-to-write 1000\n")
-        self.assertRegex(answer.out, rf"do    {one.address}> PSYNC: save the writes that {other.address} does not have to .*-lost-{one.address}.resp\n")
+        self.assertRegex(answer.out, rf"do    {one.address}> PSYNC: save the writes that are missing on {other.address} to .*-lost-{one.address}.resp\n")
         self.assertIn(f"note: {one.address}, {other.address} are masters at the same time\n", answer.out)
         self.assertTrue(answer.out.endswith(f"nothing was changed\n  hint: redisctl heal --apply --confirm {one.address} --keep {other.address} {' '.join(self.hosts(nodes))}\n"), answer)
 
@@ -182,7 +182,7 @@ class Split(Healing):
         self.assertRegex(lost["reason"], r"\Aits backlog begins at byte \d+, but byte \d+ is needed\Z")
         change = self.heal("--keep", other.address, nodes=nodes, confirmed=True)
         self.assertEqual(change.result["lostBytes"], lost["bytes"])
-        self.assertRegex(change.result["lostReason"], rf"\A\d+ bytes that only {one.address} had, saved with all data of that node in \S+\.rdb\Z")
+        self.assertRegex(change.result["lostReason"], rf"\A\d+ bytes that only {one.address} had, saved as part of that node's full dataset in \S+\.rdb\Z")
         self.assert_one_master(nodes, other)
         self.assert_come_back(change, one, other, {f"lost:{n}": "x" * 1000 for n in range(100)})
 
@@ -194,7 +194,7 @@ class Split(Healing):
         lost = self.saved(change, one)
         self.assertEqual((lost["whole"], lost["reason"]), (False, "only the first 1024 bytes were read"))
         self.assertGreater(lost["bytes"], 3000)
-        self.assertEqual(change.result["lostReason"], f"more than {lost['writes']} writes that only {one.address} had, saved with all data of that node in {lost['file']}")
+        self.assertEqual(change.result["lostReason"], f"more than {lost['writes']} writes that only {one.address} had, saved as part of that node's full dataset in {lost['file']}")
         self.assert_one_master(nodes, other)
         self.assert_come_back(change, one, other, {f"lost:{n}": str(n) for n in range(100)})
 
@@ -222,7 +222,7 @@ class Split(Healing):
         nodes = [one, one_replica, other, other_replica]
         plan = self.look("--keep", other.address, nodes=nodes)
         self.assertEqual((plan["mode"], plan["lossBoundBytes"]), ("emergency", None))
-        self.assertEqual(plan["lossReason"], f"it is unknown what {one.address} has that {other.address} does not have (they have no common replication history)")
+        self.assertEqual(plan["lossReason"], f"cannot determine which writes on {one.address} are missing on {other.address} (they have no common replication history)")
         self.heal("--keep", other.address, nodes=nodes, code=6, outcome="refused")
         change = self.heal("--keep", other.address, nodes=nodes, confirmed=True)
         self.assertEqual((change.result["lostBytes"], self.saved(change, one)["writes"]), (None, None))
@@ -258,7 +258,7 @@ class Split(Healing):
         answer = self.text("--apply", "--keep", other.address, "--confirm", one.address, nodes=[one, other])
         self.assertEqual(answer.code, 0, answer)
         self.assertIn(f"\ndone: {other.address} is the master\n{one.address} follows {other.address} (full resync)\n"
-                      f"discarded: an unknown number of writes that only {one.address} had, saved with all data of that node in ", answer.out)
+                      f"discarded: an unknown number of writes that only {one.address} had, saved as part of that node's full dataset in ", answer.out)
         self.assertRegex(answer.out, rf"to replay them: redisctl restore rdb \S+\.rdb --merge --host {other.address}\n")
         self.assertNotIn("writes stopped", answer.out)
         self.assert_one_master([one, other], other)

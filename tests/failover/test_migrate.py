@@ -571,7 +571,7 @@ class Refused(Migrating):
         target = self.enterContext(Server("masterauth pa55-third", password="pa55-old"))
         self.remember(source, target)
         change = self.migrate("start", (source, target), env={"REDISCLI_AUTH": "pa55-old"}, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: login", "masterauth has an unknown password")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: login", "masterauth is set to an unknown password")
         self.assertEqual(target.command("CONFIG", "GET", "masterauth")[1], b"pa55-third")
 
     def test_a_command_that_the_target_does_not_know(self):

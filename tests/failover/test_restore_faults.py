@@ -22,7 +22,7 @@ class Refused(Restoring):
         os.truncate(path, path.stat().st_size - 1)
         self.assert_says(self.confirmed(path, error="NOT_WHOLE"), "NOT_WHOLE", "cannot be restored", "size")
         path.with_suffix(".json").unlink()
-        self.assert_says(self.confirmed(path, error="NOT_WHOLE"), "NOT_WHOLE", "cannot be restored", "ends in the middle")
+        self.assert_says(self.confirmed(path, error="NOT_WHOLE"), "NOT_WHOLE", "cannot be restored", "is truncated")
 
     def test_one_bit(self):
         path = self.backed_up()

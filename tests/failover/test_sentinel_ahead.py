@@ -117,7 +117,7 @@ class Planned(Ahead):
         self.assertEqual(len(lines), 3)
         for line, sentinel in zip(lines, self.sentinels):
             self.assertRegex(line, f"^{sentinel.address}> PUBLISH __sentinel__:hello 127.0.0.1,[0-9]+,[0-9a-f]{{40}},1,{NAME},127.0.0.1,{nodes[1].port},1$")
-        self.assertIn("if redisctl is killed after hand-over, its watchdog process finishes the switch; otherwise the Sentinels would promote "
+        self.assertIn("if redisctl is killed after the hand-over step, its watchdog process finishes the failover; otherwise the Sentinels would promote "
                       "another node 25 s later", plan["notes"])
         self.assertEqual(self.epochs(), {"0"}, "a dry run changed something")
 

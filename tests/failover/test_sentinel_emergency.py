@@ -11,7 +11,7 @@ from servers import eventually
 from watched import NAME, Watched
 
 AT_ONCE = 2
-UNKNOWN = "the old master is unreachable, so it is unknown which of its last writes no replica has received"
+UNKNOWN = "the old master is unreachable, so it is unknown which of its last writes never reached a replica"
 
 
 class Dead(Watched):
@@ -72,7 +72,7 @@ class TheyDoNotAct(Dead):
         self.kill(nodes)
         change = self.emergency(nodes)
         self.assertEqual(change.result["engine"], "sentinel", change)
-        self.assertRegex(str(self.journals()), "the Sentinels cannot agree on a failover: the Sentinels do not reach their quorum")
+        self.assertRegex(str(self.journals()), "the Sentinels cannot agree on a failover: the Sentinels cannot reach their quorum")
         self.assert_unknown_loss(change)
         new = self.new_master(nodes, change)
         self.assert_one_master(nodes[1:], new)
@@ -232,7 +232,7 @@ class LostRole(Dead):
         change = self.emergency(nodes)
         self.assertLess(time.monotonic() - began, 15, change)
         self.assertEqual((change.result["engine"], change.result["from"]), ("sentinel", nodes[0].address), change)
-        self.assert_unknown_loss(change, "the old master was restarted, so it is unknown which of its last writes no replica had received")
+        self.assert_unknown_loss(change, "the old master was restarted, so it is unknown which of its last writes never reached a replica")
         new = self.new_master(nodes, change)
         self.assertIn("old-follows", change.steps())
         self.assert_one_master([new, *(node for node in nodes if node is not new)], new)
@@ -253,7 +253,7 @@ class TheyAct(Dead):
         self.assertRegex(change.answer.err, f"{nodes[0].address} is down; waiting up to [0-9]+ s for the Sentinels to replace it")
         self.assertRegex(change.answer.err, f"the Sentinels made {change.result['to']} the master after [0-9.]+ s")
         self.assertEqual((change.result["engine"], change.result["changed"], change.result["mode"]), ("sentinel", False, "emergency"), change)
-        self.assert_unknown_loss(change, "the Sentinels performed the switch, so it is unknown which of the old master's last writes no replica had received")
+        self.assert_unknown_loss(change, "the Sentinels performed the failover, so it is unknown which of the old master's last writes never reached a replica")
         new = self.new_master(nodes, change)
         eventually("they all name it", lambda: {self.said(sentinel)["port"] for sentinel in self.sentinels} == {str(new.port)})
         self.assert_one_master(nodes[1:], new, seconds=12)
@@ -264,7 +264,7 @@ class TheyAct(Dead):
         self.kill(nodes)
         plan = self.plan("failover", nodes=nodes)
         calm = self.check(plan, "sentinel-calm")
-        self.assertEqual((calm["verdict"], calm["hint"]), ("warn", "the change waits for it first"), plan)
+        self.assertEqual((calm["verdict"], calm["hint"]), ("warn", "redisctl waits for it to end before making any change"), plan)
 
     def test_row_36_their_leader_dies_when_it_is_elected(self):
         """The others begin again after twice the failover-timeout only: they are waited for as long as an election takes, then one is told."""

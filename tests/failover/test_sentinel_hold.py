@@ -106,7 +106,7 @@ class Refused(Watched):
 
     def test_without_sentinels(self):
         nodes = self.system(replicas=1, sentinels=0)
-        self.refused(nodes, cause="no reachable Sentinel monitors it", hint="omit --hold: with FAILOVER writers wait anyway")
+        self.refused(nodes, cause="no reachable Sentinel monitors it", hint="omit --hold: FAILOVER already pauses writes")
 
     def test_before_6_2(self):
         nodes = self.system(replicas=1, version="6.0")

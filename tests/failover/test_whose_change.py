@@ -163,7 +163,7 @@ class OneAtATime(Changing):
         for words in (("config set", "maxmemory-samples", "7", "--yes"), ("flush", "--all", "--confirm", nodes[0].address)):
             answer = self.start(*words, nodes=nodes).finish()
             self.assertEqual(answer.code, 6, answer)
-            self.assertRegex(answer.err, r"another change of \S+ is running")
+            self.assertRegex(answer.err, r"another change to \S+ is in progress")
             self.assertIn(operation, answer.err)
         self.finished(switch.go_on())
         self.assertEqual(nodes[1].command("GET", "one"), b"1")

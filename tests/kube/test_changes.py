@@ -16,7 +16,7 @@ PATCH = ("patch", "services", "default", "redis", "test", "/metadata/resourceVer
 OPS = [{"op": "test", "path": "/metadata/resourceVersion", "value": "7"},
        {"op": "replace", "path": "/spec/selector/statefulset.kubernetes.io~1pod-name", "value": "redis-1"}]
 PATCHED = Answer(200, {"kind": "Service", "metadata": {"name": "redis", "resourceVersion": "8"}})
-UNKNOWN = "the API server may or may not have applied: patch services redis"
+UNKNOWN = "it is unknown whether the API server applied this request: patch services redis"
 
 
 def drop(request) -> None:

@@ -61,7 +61,7 @@ class LeaseIsLost(Guard):
         self.cluster.change("leases", LEASE, lambda lease: lease["spec"].update(holderIdentity="jane@laptop/7/op-2"))
         change = self.finished(running, 6, "refused")
         self.assertLess(change.answer.seconds, 10, change)
-        self.assert_says(change, "LOCK_LOST", "the lock of guard-my-redis was lost", "it is held by jane@laptop/7/op-2", "redisctl history")
+        self.assert_says(change, "LOCK_LOST", "the lock on guard-my-redis was lost", "it is held by jane@laptop/7/op-2", "redisctl history")
         self.assertEqual(self.holder(), "jane@laptop/7/op-2")
         self.come_back()
         self.assert_not_attached()
@@ -113,7 +113,7 @@ class LeaseIsLost(Guard):
         # As if its time was over for all who look, a second one takes it; the first is not asked.
         self.cluster.change("leases", LEASE, lambda lease: lease["spec"].update(leaseDurationSeconds=1, holderIdentity="gone@elsewhere/1/op"))
         change = self.finished(first, 6, "refused")
-        self.assert_says(change, "LOCK_LOST", "the lock of guard-my-redis was lost", "it is held by gone@elsewhere")
+        self.assert_says(change, "LOCK_LOST", "the lock on guard-my-redis was lost", "it is held by gone@elsewhere")
         failing.clear()
         second = self.watching()
         self.assertNotEqual(self.holder(), holder)

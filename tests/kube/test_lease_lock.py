@@ -82,9 +82,9 @@ class LeaseLock(Calling):
     def test_a_held_lock_is_refused_at_once_naming_the_holder(self):
         self.stands("jane@laptop/7/op-2")
         said = self.lock(code=1)
-        self.assertEqual(said.lines, ["error REFUSED LOCKED", "another change of redis is running",
+        self.assertEqual(said.lines, ["error REFUSED LOCKED", "another change to redis is in progress",
                                       "jane@laptop/7/op-2 has held the lock since 2026-01-01T00:00:00.000000Z, renewed 2026-01-01T00:00:05.000000Z",
-                                      "redisctl history; if its process was killed, the lock is free after 30 s"])
+                                      "redisctl history; if its process was killed, the lock expires after 30 s"])
         self.assertLess(said.seconds, 1)
         self.assertEqual(self.api.changes, [])
 
@@ -175,14 +175,14 @@ class LeaseLock(Calling):
     def test_a_lock_that_somebody_took_is_lost_and_left_alone(self):
         process = self.held("pause", "check")
         self.stands("jane@laptop/7/op-2")
-        self.assertEqual(self.after_a_second(process), ["pause", "error CONFLICT LOCK_LOST", "the lock of redis was lost", "it is held by jane@laptop/7/op-2", "redisctl history"])
+        self.assertEqual(self.after_a_second(process), ["pause", "error CONFLICT LOCK_LOST", "the lock on redis was lost", "it is held by jane@laptop/7/op-2", "redisctl history"])
         self.assertEqual(self.lease["spec"]["holderIdentity"], "jane@laptop/7/op-2")
         self.assertEqual(self.methods(), ["POST", "PUT"])
 
     def test_a_lock_whose_lease_was_deleted_is_lost(self):
         process = self.held("pause", "check")
         self.lease = None
-        self.assertEqual(self.after_a_second(process)[1:4], ["error CONFLICT LOCK_LOST", "the lock of redis was lost", "its Lease was deleted"])
+        self.assertEqual(self.after_a_second(process)[1:4], ["error CONFLICT LOCK_LOST", "the lock on redis was lost", "its Lease was deleted"])
 
     def test_a_lease_that_was_only_touched_is_still_ours(self):
         process = self.held("pause", "check")
@@ -199,7 +199,7 @@ class LeaseLock(Calling):
         process = self.held("pause", "check")
         self.before_put = self.fails
         time.sleep(19)
-        self.assertEqual(self.after_a_second(process)[:3], ["pause", "error SERVER_ERROR UNKNOWN_OUTCOME", "the API server may or may not have applied: update leases redisctl-redis"])
+        self.assertEqual(self.after_a_second(process)[:3], ["pause", "error SERVER_ERROR UNKNOWN_OUTCOME", "it is unknown whether the API server applied this request: update leases redisctl-redis"])
 
     def test_a_renewal_that_fails_is_no_error_while_enough_is_left(self):
         process = self.held("pause", "check")

@@ -331,7 +331,7 @@ class Verify(Backup):
     def test_cut(self):
         os.truncate(self.path, self.item["bytes"] - 1)
         checks = self.checks(self.path, code=1)
-        self.assertIn("ends in the middle", checks["rdb"]["says"])
+        self.assertIn("is truncated", checks["rdb"]["says"])
         self.assertEqual((checks["size"]["ok"], checks["sha256"]["ok"]), (False, False))
         listed = self.document("backup list", "BackupList", "--dir", self.folder, code=1)
         self.assertEqual(self.only(listed["items"])["state"], "size")

@@ -147,7 +147,7 @@ class Risks(Asking):
             said = self.said(council)
             master = council.master.address
             self.assertEqual((said["severity"], said["node"], said["message"]), (
-                "info", master, f"min-replicas-to-write is 0: cut off from its replicas, {master} keeps accepting writes, and a failover (after 5 s) loses them"))
+                "info", master, f"min-replicas-to-write is 0: if {master} is cut off from its replicas, it keeps accepting writes, and a failover (after 5 s) loses them"))
             self.assertTrue(said["hint"].startswith("redisctl config set min-replicas-to-write 1 --sentinel "), said)
             with self.subTest("with one replica left the line would stop all writes"):
                 council.replicas[1].command("REPLICAOF", "NO", "ONE")
@@ -168,7 +168,7 @@ class Passwords(Asking):
             answer = redisctl("doctor", "--host", master.address, "--host", replica.address, "--json", env={"REDISCLI_AUTH": PASSWORD})
             found = {finding["code"]: finding for finding in answer.document["findings"]}
             self.assertIn("REPLICA_CANNOT_LOG_IN", found, answer)
-            self.assertIn("its link stays down, or does not come back after its next interruption", found["REPLICA_CANNOT_LOG_IN"]["message"])
+            self.assertIn("its link stays down, or will not recover after the next disconnection", found["REPLICA_CANNOT_LOG_IN"]["message"])
             self.assertIn("MASTER_CANNOT_LOG_IN", found, answer)
             for secret in (PASSWORD, "an-old-one"):
                 self.assertNotIn(secret, answer.out + answer.err)

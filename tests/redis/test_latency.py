@@ -37,7 +37,7 @@ class Latency(Asking):
         self.assertEqual((nodes[self.replica.address]["spikes"], nodes[self.replica.address]["doctor"]), ([], None))
         out = self.ask("latency", *self.hosts, "--duration", "50ms", **self.way)
         self.assertRegex(out.out, r"master +\d+ +0 +\d+\.\d\dms .*command \d+ms")
-        self.assertIn("times include the network from this machine", out.err)
+        self.assertIn("times include the network latency from this machine", out.err)
 
     def test_ctrl_c_ends_it_with_what_was_measured(self):
         answer = redisctl("latency", *self.hosts, "--duration", "20s", interrupt_after=3, **self.way)

@@ -161,7 +161,7 @@ class Serving(Metrics):
         answer = self.ask("metrics", *self.hosts, "--serve", f"127.0.0.1:{self.port}", code=4, **self.way)
         self.assertIn("Address already in use", answer.err)
         self.assertIn("--serve: invalid address 'here'", self.ask("metrics", *self.hosts, "--serve", "here", code=2, **self.way).err)
-        self.assertIn("is not an address to listen on", self.ask("metrics", *self.hosts, "--serve", "no.such.host.invalid:1", code=2, **self.way).err)
+        self.assertIn("is not a valid listen address", self.ask("metrics", *self.hosts, "--serve", "no.such.host.invalid:1", code=2, **self.way).err)
 
 
 if __name__ == "__main__":

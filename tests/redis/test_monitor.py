@@ -62,7 +62,7 @@ class Monitor(Asking):
         self.assertEqual([line["command"][0].lower() for line in lines], ["set", "get"])
         self.assertEqual({(line["node"], line["database"]) for line in lines}, {(self.replica.address, 0)})
         self.assertNotIn("hunter2", answer.out)
-        self.assertIn(f"MONITOR can halve the throughput of {self.replica.address}, for 1 s or 1000 commands", answer.err)
+        self.assertIn(f"MONITOR can halve the throughput of {self.replica.address}; stopping after 1 s or 1000 commands", answer.err)
         self.assertRegex(answer.err, r"ended after \d+ commands: --duration 1 s has passed\n$")
 
     def test_lines_for_people(self):

@@ -130,7 +130,7 @@ class RestoreAll(Asking):
     def test_into_a_system_of_other_names(self):
         with Server(password=PASSWORD) as other:
             answer = self.ask("restore", "all", "--host", other.address, self.backup, "--dir", self.folder, "--confirm", other.address, **self.way)
-            self.assertIn("settings are not restored: the backup has no settings of these nodes", answer.err)
+            self.assertIn("settings are not restored: the backup has no settings for these nodes", answer.err)
             self.assertEqual(other.command("DBSIZE"), 20)
 
 

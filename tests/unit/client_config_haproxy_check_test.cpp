@@ -170,7 +170,7 @@ TEST_CASE("A check is judged by what it would be answered") {
                    without(without(kGood, "QUIT\\r\\n"), "inter 100ms fall 1 rise 1", "inter 1s") + servers,
                std::nullopt);
     CHECK(std::ranges::any_of(slow.problems, [](const HaproxyProblem& problem) {
-        return problem.message == "backend redis notices a switch only after up to 33 s";
+        return problem.message == "backend redis detects a failover only after up to 33 s";
     }));
 }
 

@@ -127,7 +127,7 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
         {"wait 13000: enough Sentinels mark the master as down, or will soon",
          [](DeadMaster& world) { world.each([](SentinelWord& word) { word.master.ping_age_ms = 59'000; }); }},
         {"wait 11000: enough Sentinels mark the master as down, or will soon", down_for(1'000)},
-        {"the Sentinels have marked it as down for 30 s without starting a failover (after a failed one they wait "
+        {"the Sentinels have marked it as down for 30 s without starting a failover (after a failed attempt they wait "
          "twice the failover-timeout)",
          down_for(30'000)},
         {"wait 185000: 10.0.1.2:26379 is running a failover of mymaster",

@@ -317,7 +317,7 @@ TEST_CASE("The pair: what the new master must be able to do as well as the old o
         {"tls-replication", [](auto& w) { w.node("redis-0").settings->values["tls-replication"] = "yes"; },
          "block: no, but the master has yes"},
         {"tls-replication", [](auto& w) { w.node("redis-1").settings->values["tls-replication"] = "yes"; },
-         "ok: yes, and the master's is set to yes"},
+         "ok: yes, and it will be set to yes on the master"},
         {"tls-replication", [](auto& w) { w.node("redis-0").settings->values.erase("tls-replication"); }, "ok: no"},
         {"tls-replication", [](auto& w) { w.node("redis-0").settings = fail(denied("CONFIG GET")); },
          "unknown: unknown: NOPERM: the node does not allow this user to run CONFIG GET"},
@@ -440,7 +440,7 @@ TEST_CASE("Kubernetes: pods, roll-outs, machines, rights") {
          [](auto& w) {
              w.facts.instance.services[0].meta.annotations["redisctl.io/drift"] = "redis-2 instead of redis-0";
          },
-         "ok: on the chart's default pod"},
+         "ok: on the pod that the chart starts as master"},
         {"lock", [](auto& w) { w.facts.kubernetes->lock_holder = "me@there/1/x"; }, "block: held by me@there/1/x"},
         {"lock", [&](auto& w) { w.facts.kubernetes->lock_holder = fail(forbidden); },
          "unknown: unknown: we may not get nodes"},

@@ -245,7 +245,8 @@ TEST_CASE("Ahead of the Sentinels: FAILOVER, and right behind it each is told in
                 "10.0.1.2:26379> PUBLISH __sentinel__:hello 10.0.1.1,26379," + a + ",8,mymaster,10.0.0.2,6379,8",
                 "10.0.1.3:26379> PUBLISH __sentinel__:hello 10.0.1.1,26379," + a + ",8,mymaster,10.0.0.2,6379,8"});
     CHECK(plan.notes.back() ==
-          "if redisctl is killed after hand-over, its watchdog process finishes the switch; otherwise the Sentinels "
+          "if redisctl is killed after the hand-over step, its watchdog process finishes the failover; otherwise the "
+          "Sentinels "
           "would promote another node 25 s later");
     CHECK_FALSE(step(plan, "sentinels-agree").essential);
     const auto again = plan_from_json(to_json(plan));

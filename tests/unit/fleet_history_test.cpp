@@ -103,8 +103,8 @@ TEST_CASE("What of a history can still be read") {
     CHECK(fleet::why_not_in_backlog(view, {"new", 701}) == "");
     CHECK(fleet::why_not_in_backlog(view, {"new", 500}) == "");
     CHECK(fleet::why_not_in_backlog(view, {"old", 301}) == "");
-    CHECK(fleet::why_not_in_backlog(view, {"old", 302}) == "its backlog belongs to another history");
-    CHECK(fleet::why_not_in_backlog(view, {"else", 1}) == "its backlog belongs to another history");
+    CHECK(fleet::why_not_in_backlog(view, {"old", 302}) == "its backlog belongs to a different replication history");
+    CHECK(fleet::why_not_in_backlog(view, {"else", 1}) == "its backlog belongs to a different replication history");
     CHECK(fleet::why_not_in_backlog(view, {"new", 702}) == "its backlog ends before byte 702");
     NodeView late = view;
     late.backlog_first = 600;
@@ -115,5 +115,5 @@ TEST_CASE("What of a history can still be read") {
     NodeView cut = replica("old", 300);
     cut.link_up = false;
     CHECK(fleet::why_not_in_backlog(cut, {"old", 300}) ==
-          "it is a replica without a link to its master, and cannot send its history");
+          "it is a replica without a link to its master, and cannot send its backlog");
 }

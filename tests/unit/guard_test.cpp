@@ -133,8 +133,8 @@ TEST_CASE("It has bytes of the common history that the master never had") {
     it.restart("redis-0");
     it.world.view("redis-0").replid2 = history_a;
     it.world.view("redis-0").second_offset = 1011;
-    CHECK(it.judge({false, 9}) ==
-          Lines{"DIVERGED redis-0: redis-0 has 10 bytes that redis-1 never had, and attaching it would delete them"});
+    CHECK(it.judge({false, 9}) == Lines{"DIVERGED redis-0: redis-0 has 10 bytes of writes that redis-1 never received, "
+                                        "and attaching it would delete them"});
     it.world.view("redis-0").second_offset = 1001;
     CHECK(it.judge({false, 9}) == Lines{"attach redis-0, a master, process run-redis-0-again"});
 }

@@ -212,7 +212,7 @@ TEST_CASE("The value before a fence comes from the newest journal that records i
     CHECK(diagnosis.leftovers.front().back == "2");
     CHECK_FALSE(diagnosis.leftovers.front().assumed);
     CHECK(diagnosis.problems ==
-          Lines{"redis-0 has min-replicas-to-write 1000: an interrupted run left its writes blocked"});
+          Lines{"redis-0 has min-replicas-to-write 1000, left by an interrupted run, so its writes are blocked"});
     input.journals.clear();
     CHECK(diagnose(world.facts, input).leftovers.front().assumed);
 }

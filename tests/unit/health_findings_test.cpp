@@ -220,6 +220,6 @@ TEST_CASE("Why a pod does not come up, and who does not run beside it") {
     const auto sidecar = found(it, "SIDECAR_NOT_RUNNING");
     REQUIRE(sidecar);
     CHECK(sidecar->message ==
-          "container kubectl-shared of redis-0 is not running (ImagePullBackOff): it sets the role labels, which are "
-          "now not updated when the master changes");
+          "container kubectl-shared of redis-0 is not running (ImagePullBackOff): it sets the role labels, so they are "
+          "no longer updated when the master changes");
 }

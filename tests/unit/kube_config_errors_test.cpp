@@ -169,7 +169,7 @@ TEST_CASE("contradictions and bad certificates are refused") {
         {"", cert + "client-key: gone.key", "client-key of user 'u' cannot be read",
          world.dir.path("gone.key") + ": No such file or directory", ""},
         {"", "token: t\nusername: a", "user 'u' has both a token and a password", file, "remove one of the two"},
-        {"", "as-groups: [a]", "a group, uid or extra field can be impersonated only with a user", "", "add --as USER"},
+        {"", "as-groups: [a]", "impersonating a group, uid or extra field also requires a user", "", "add --as USER"},
         {"", "as: \"a\\r\\nX: y\"", "the name to impersonate contains control characters", "", ""},
         {"", "as: a\nas-user-extra: {k: [\"a\\nb\"]}", "the name to impersonate contains control characters", "", ""},
     };

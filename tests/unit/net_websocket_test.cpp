@@ -56,7 +56,8 @@ TEST_CASE("an upgrade is accepted only with the answer to its own key and the pr
         101,
         0,
         {{"sec-websocket-accept", "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="}, {"sec-websocket-protocol", "v4.channel.k8s.io"}}};
-    CHECK(socket.check_upgrade(head).error().message == "the server answered the WebSocket upgrade with a wrong key");
+    CHECK(socket.check_upgrade(head).error().message ==
+          "the server responded to the WebSocket upgrade with an invalid key");
 }
 
 TEST_CASE("a message leaves in one masked final binary frame") {

@@ -72,7 +72,7 @@ TEST_CASE("jsonpath: what is wrong is named, and where") {
     CHECK(cause("{.items[0") == "] is missing at the end");
     CHECK(cause("{.items") == "} is missing at the end");
     CHECK(cause(R"({"\x2"})").starts_with("the escape sequence is invalid"));
-    CHECK(cause("{end}") == "{end} has no {range} at the end");
+    CHECK(cause("{end}") == "{end} has no matching {range} at the end");
     CHECK(cause("{.items[?(@.role==master)]}") == "text must be in quotes: 'master' before 'master)]}'");
     CHECK(cause("") == "a path is missing at the end");
     std::string deep;

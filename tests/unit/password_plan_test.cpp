@@ -56,7 +56,8 @@ TEST_CASE("A rotation needs the user on every node, enabled") {
 TEST_CASE("Only the newest password is kept, and only if the user's replicas log in with it") {
     PasswordFacts state = with_passwords(FactsWorld(), {"old", "new"});
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
-    CHECK(verdict(*finish_checks(state, keeping("old")), "new-password").starts_with("block: not the newest"));
+    CHECK(verdict(*finish_checks(state, keeping("old")), "new-password")
+              .starts_with("block: the newest password is not in use"));
     state.nodes[1].sends = Secret("other");
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") ==
           "block: these log in with a different password: redis-1");

@@ -241,11 +241,11 @@ TEST_CASE("a value says what it is when it is read as something else") {
     CHECK(nil.is_nil());
     CHECK(error.error_word() == "ERR");
     CHECK(word.error_word().empty());
-    CHECK(show(number.as_text().error()) == "PROTOCOL: the reply has an integer where text is expected |  | ");
-    CHECK(show(error.as_text().error()) == "PROTOCOL: the reply has an error reply where text is expected |  | ");
-    CHECK(show(nil.as_integer().error()) == "PROTOCOL: the reply has nil where an integer is expected |  | ");
-    CHECK(show(word.as_array().error()) == "PROTOCOL: the reply has a status where an array is expected |  | ");
-    CHECK(show(text.as_array().error()) == "PROTOCOL: the reply has a string where an array is expected |  | ");
+    CHECK(show(number.as_text().error()) == "PROTOCOL: the reply contains an integer instead of text |  | ");
+    CHECK(show(error.as_text().error()) == "PROTOCOL: the reply contains an error reply instead of text |  | ");
+    CHECK(show(nil.as_integer().error()) == "PROTOCOL: the reply contains nil instead of an integer |  | ");
+    CHECK(show(word.as_array().error()) == "PROTOCOL: the reply contains a status instead of an array |  | ");
+    CHECK(show(text.as_array().error()) == "PROTOCOL: the reply contains a string instead of an array |  | ");
     CHECK(show(Value{Value::Type::string, "1x", 0, {}}.as_integer().error()) ==
-          "PROTOCOL: the reply has other text where an integer is expected |  | ");
+          "PROTOCOL: expected an integer in the reply, but got text |  | ");
 }

@@ -261,9 +261,9 @@ TEST_CASE("what is no INFO is a protocol error") {
     CHECK(show(parse_node_view({text("redis_version:7.0.15"), text("<html>: x"), text(""), role})) ==
           "PROTOCOL: the reply to INFO replication is not valid | it begins with \"<html>: x\"");
     CHECK(show(parse_node_view({Value{}, text(""), text(""), role})) ==
-          "PROTOCOL: the reply has nil where text is expected | ");
+          "PROTOCOL: the reply contains nil instead of text | ");
     CHECK(show(parse_node_view({text("redis_version:7.0.15"), text(""), text(""), text("x")})) ==
-          "PROTOCOL: the reply has a string where an array is expected | ");
+          "PROTOCOL: the reply contains a string instead of an array | ");
     CHECK(show(parse_node_view({text("redis_version:7.0.15"), text(""), text(""), decode("*0\r\n")})) ==
           "PROTOCOL: the reply to ROLE is empty | ");
     CHECK(show(parse_node_view({})) == "PROTOCOL: the node sent 0 replies to 4 requests | ");

@@ -32,13 +32,15 @@ TEST_CASE("passwords: each way to be turned away has its own sentence") {
     CHECK(show("ERR invalid password", "AUTH") ==
           "UNAUTHENTICATED WRONGPASS: the node rejected the password | ERR invalid password | " + hint);
     CHECK(show("ERR Client sent AUTH, but no password is set", "AUTH") ==
-          "UNAUTHENTICATED NO_PASSWORD_SET: a password was given, but the node has none set | ERR Client sent AUTH, "
+          "UNAUTHENTICATED NO_PASSWORD_SET: a password was given, but the node has no password set | ERR Client sent "
+          "AUTH, "
           "but no password is set | leave out the password");
-    CHECK(show("ERR AUTH <password> called without any password configured for the default user. Are you sure your "
-               "configuration is correct?",
-               "AUTH") ==
-          "UNAUTHENTICATED NO_PASSWORD_SET: a password was given, but the node has none set | ERR AUTH <password> "
-          "called without any password configured for the default user | leave out the password");
+    CHECK(
+        show("ERR AUTH <password> called without any password configured for the default user. Are you sure your "
+             "configuration is correct?",
+             "AUTH") ==
+        "UNAUTHENTICATED NO_PASSWORD_SET: a password was given, but the node has no password set | ERR AUTH <password> "
+        "called without any password configured for the default user | leave out the password");
 }
 
 TEST_CASE("permissions: the command is named, and the rule that would allow it") {
@@ -76,13 +78,13 @@ TEST_CASE("states of the node: what it does now, not what it is called") {
              Case{"NOMASTERLINK Can't SYNC while not connected with my master", "SERVER_ERROR NOMASTERLINK",
                   "the replica is not connected to its master"},
              Case{"READONLY You can't write against a read only replica.", "SERVER_ERROR READONLY",
-                  "the node is a replica and accepts no writes"},
+                  "the node is a replica and refuses writes"},
              Case{"NOREPLICAS Not enough good replicas to write.", "SERVER_ERROR NOREPLICAS",
-                  "the master accepts no writes: too few replicas are connected"},
+                  "the master refuses writes: too few replicas are connected"},
              Case{"BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.",
                   "SERVER_ERROR BUSY", "the node is busy with a script"},
              Case{"MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk.",
-                  "SERVER_ERROR MISCONF", "the node accepts no writes: it cannot save its dataset"},
+                  "SERVER_ERROR MISCONF", "the node refuses writes: it cannot save its dataset"},
              Case{"OOM command not allowed when used memory > 'maxmemory'.", "SERVER_ERROR OOM",
                   "the node has reached its maxmemory"},
              Case{"CLUSTERDOWN Hash slot not served", "SERVER_ERROR CLUSTERDOWN",
@@ -93,12 +95,12 @@ TEST_CASE("states of the node: what it does now, not what it is called") {
              Case{"UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
                   "SERVER_ERROR UNBLOCKED", "the node stopped INFO early: its role has changed"},
              Case{"NOGOODSLAVE No suitable replica to promote", "SERVER_ERROR NO_GOOD_REPLICA",
-                  "the Sentinel knows no replica that it can promote"},
+                  "the Sentinel has no replica that it can promote"},
              Case{"INPROG Failover already in progress", "SERVER_ERROR IN_PROGRESS",
                   "a failover is already in progress"},
              Case{"NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the specified quorum for this "
                   "master",
-                  "SERVER_ERROR NO_QUORUM", "the Sentinels do not reach their quorum"},
+                  "SERVER_ERROR NO_QUORUM", "the Sentinels cannot reach their quorum"},
          }) {
         auto shown = show(c.text);
         CAPTURE(shown);

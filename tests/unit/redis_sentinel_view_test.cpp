@@ -139,13 +139,13 @@ TEST_CASE("what is no Sentinel, or does not answer as one, is an error") {
           "NOPERM: the node does not allow this user to run SENTINEL MASTERS | NOPERM User u has no permissions to run "
           "the 'sentinel|masters' command | ask an administrator to run: ACL SETUSER NAME +sentinel|masters");
     CHECK(show(parse_sentinel_view({server, sentinel, text("x")})) ==
-          "PROTOCOL: the reply has a string where an array is expected |  | ");
+          "PROTOCOL: the reply contains a string instead of an array |  | ");
     CHECK(show(parse_sentinel_view({server, sentinel, array({text("x")})})) ==
-          "PROTOCOL: the reply has a string where an array is expected |  | ");
+          "PROTOCOL: the reply contains a string instead of an array |  | ");
     CHECK(show(parse_sentinel_view({server, sentinel, array({array({})})})) ==
           "PROTOCOL: the reply to SENTINEL MASTERS has a master without a name |  | ");
     CHECK(show(parse_sentinel_view({server, sentinel, array({array({Value{}, text("x")})})})) ==
-          "PROTOCOL: the reply has nil where text is expected |  | ");
+          "PROTOCOL: the reply contains nil instead of text |  | ");
     CHECK(show(parse_sentinel_view({server})) == "PROTOCOL: the Sentinel sent 1 replies to 3 requests |  | ");
 }
 

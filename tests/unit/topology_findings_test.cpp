@@ -62,7 +62,8 @@ TEST_CASE("Each trouble with a node has its finding") {
          {"NODE_DENIED", Severity::critical, "redis-2",
           "redis-2 refused the password (WRONGPASS); the others accept this login, so its requirepass or ACL user "
           "differs",
-          "x\nto give it the password of the others: redisctl password sync --to-password-file FILE" + at_redis},
+          "x\nto give it the same password as the other nodes: redisctl password sync --to-password-file FILE" +
+              at_redis},
          Health::critical},
         {[](auto& w) {
              w.silence("redis-2", {ErrorCode::server, "redis-2 is loading", "", "x", "LOADING"});
@@ -94,7 +95,7 @@ TEST_CASE("Each trouble with a node has its finding") {
              w.view("redis-1").sync_in_progress = true;
          },
          {"REPLICA_SYNCING", Severity::warning, "redis-1",
-          "redis-1 is in a full resync from redis-0: it cannot be promoted until it is done",
+          "redis-1 is doing a full resync from redis-0: it cannot be promoted until the resync finishes",
           "redisctl replication-info" + at_redis},
          Health::degraded},
         {[](auto& w) {
@@ -151,10 +152,11 @@ TEST_CASE("Two masters are a split, and every witness is named") {
     world.promote("redis-1");
     auto picture = world.look();
     CHECK(codes(picture) == Texts{"SPLIT_BRAIN", "MASTER_DISAGREEMENT"});
-    check(picture,
-          {"SPLIT_BRAIN", Severity::critical, "",
-           "split brain: redis-0, redis-1 are masters at the same time, and none of them gets the writes of the others",
-           "redisctl heal" + at_redis});
+    check(
+        picture,
+        {"SPLIT_BRAIN", Severity::critical, "",
+         "split brain: redis-0, redis-1 are masters at the same time, and none of them receives writes from the others",
+         "redisctl heal" + at_redis});
     check(picture, {"MASTER_DISAGREEMENT", Severity::critical, "",
                     "nodes, Sentinels and Services disagree on the master: role redis-0, role redis-2, service redis, "
                     "service redis-master report redis-0; role redis-1 reports redis-1",
@@ -263,8 +265,9 @@ TEST_CASE("A chart's master that is not at home is drift") {
     world.follow("redis-2", "redis-1");
     auto picture = world.look();
     check(picture, {"HOME_DRIFT", Severity::critical, "redis-1",
-                    "redis-1 is the master, but it is not the chart's default pod: the restart of any pod can undo the "
-                    "switch and lose all writes since then",
+                    "redis-1 is the master, but it is not the pod that the chart starts as master: restarting any pod "
+                    "can undo the "
+                    "failover and lose all writes since then",
                     "redisctl return-home" + at_redis});
     check(picture,
           {"SERVICE_ROUTES_TO_REPLICA", Severity::critical, "", "Service redis routes to redis-0, which refuses writes",

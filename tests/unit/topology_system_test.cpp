@@ -118,7 +118,7 @@ TEST_CASE("A host that replicates with one that was not asked is not standalone"
     world.view("10.0.0.1:6379").connected_replicas = 1;
     auto picture = world.look();
     CHECK(picture.system == "generic");
-    CHECK(picture.evidence == Texts{"10.0.0.1:6379 replicates with a node that was not queried"});
+    CHECK(picture.evidence == Texts{"10.0.0.1:6379 has a replication link with a node that was not queried"});
 }
 
 TEST_CASE("Masters behind one Service that never followed one another are unrelated") {

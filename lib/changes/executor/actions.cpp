@@ -292,7 +292,7 @@ class Performer {
         }
         Error& error = unshared.error();
         if (save.must || error.code == ErrorCode::interrupted) {
-            error.message = fmt::format("the writes that only {} has cannot be saved: {}", save.node, error.message);
+            error.message = fmt::format("cannot save the writes that exist only on {}: {}", save.node, error.message);
             if (error.hint.empty()) error.hint = fmt::format("to discard them: --discard {}", save.node);
             return fail(std::move(error));
         }

@@ -43,7 +43,7 @@ Millis write_outage_limit(const Plan& plan) {
 Error unmet_condition_error(const Step& step, const Holds& holds, std::string_view when) {
     const ErrorCode code = holds.truth == Truth::no ? ErrorCode::conflict : ErrorCode::timeout;
     return Error{code, fmt::format("{}: {}", step.id, holds.found),
-                 fmt::format("this differs from what the plan expects {} the step", when), Hint("status"),
+                 fmt::format("this is not the state that the plan expects {} the step", when), Hint("status"),
                  holds.truth == Truth::no ? "" : std::string(uncertain)};
 }
 
@@ -459,7 +459,7 @@ class PlanExecution {
         } while (!deadline.passed() && client_.pause(Millis(100)));
         std::optional<Error> error;
         if (holds.truth != Truth::yes) {
-            error = undone ? unmet_condition_error(step, holds, "after the undo of") : std::move(undone).error();
+            error = undone ? unmet_condition_error(step, holds, "after undoing") : std::move(undone).error();
             error->message = fmt::format("it is unknown whether {} was undone: {}", step.id, error->message);
             error->hint = Hint("abort");
             undo_unanswered_ = undo_unanswered_ || holds.truth == Truth::unknown;

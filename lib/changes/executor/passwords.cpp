@@ -27,7 +27,7 @@ Result<Send> with_password(InstanceClient& client, const SendPassword& send) {
         TRY_ASSIGN(const Secret spared, client.password(send.spared));
         if (spared == password)
             return fail(Error{ErrorCode::refused, "redisctl logs in with the password that is to be removed", "",
-                              "use the other one: --password-file FILE", "PASSWORD_IN_USE"});
+                              "log in with the other password: --password-file FILE", "PASSWORD_IN_USE"});
     }
     Send filled{send.to};
     for (Send::To& to : filled.to)

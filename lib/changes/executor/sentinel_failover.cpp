@@ -100,7 +100,7 @@ class SentinelFailoverSupervisor {
         started_late_ = fenced_;
         if (pause_is_half_over() && (!fenced_ || pause_is_over()))
             return fail(ErrorCode::timeout, fmt::format("the write pause on {} is about to expire", failover_.from),
-                        fmt::format("at least {} ms must remain", failover_.held_ms), Hint("status"));
+                        fmt::format("at least {} ms of the pause must remain", failover_.held_ms), Hint("status"));
         // The outage limit has passed. Accept a promotion that has happened meanwhile, but do not start one.
         if (outage_deadline().passed()) {
             poll();
@@ -240,7 +240,7 @@ class SentinelFailoverSupervisor {
                     fmt::format("Sentinel {} promoted {}, not {}", failover_.sentinel, failover_.others[i],
                                 failover_.to),
                     failover_.from.empty()
-                        ? "it preferred that replica"
+                        ? "the Sentinel preferred that replica"
                         : fmt::format("writes on {} stay blocked, because they would be lost", failover_.from)));
         return {};
     }

@@ -24,14 +24,15 @@ std::string operation_of_holder(const std::string& holder) {
 }
 
 Error lock_held(const std::string& instance, std::string by_whom, Millis lifetime) {
-    return {ErrorCode::refused, fmt::format("another change of {} is running", printable(instance)), std::move(by_whom),
-            fmt::format("{}; if its process was killed, the lock is free after {} s", Hint("history"),
+    return {ErrorCode::refused, fmt::format("another change to {} is in progress", printable(instance)),
+            std::move(by_whom),
+            fmt::format("{}; if its process was killed, the lock expires after {} s", Hint("history"),
                         lifetime.count() / 1000),
             reasons::locked};
 }
 
 Error lock_lost(const std::string& instance, std::string why) {
-    return {ErrorCode::conflict, fmt::format("the lock of {} was lost", printable(instance)), std::move(why),
+    return {ErrorCode::conflict, fmt::format("the lock on {} was lost", printable(instance)), std::move(why),
             Hint("history"), reasons::lock_lost};
 }
 

@@ -155,8 +155,8 @@ std::vector<std::string> lines_of(const Action& action) {
             },
             [](const HandOver& over) { return lines_of_hand_over(over); },
             [](const CloseClients& close) {
-                return Lines{
-                    fmt::format("after {} ms: {}> CLIENT KILL ID of each application", close.after_ms, close.node)};
+                return Lines{fmt::format("after {} ms: {}> CLIENT KILL ID of each application client", close.after_ms,
+                                         close.node)};
             },
             [](const TakeBack& back) {
                 return Lines{
@@ -221,7 +221,7 @@ std::vector<std::string> lines_of(const Action& action) {
                 if (save.all)
                     return Lines{fmt::format("{}> PSYNC: save all its data as an RDB in {}", save.node,
                                              save.file.substr(0, save.file.rfind('/')))};
-                return Lines{fmt::format("{}> PSYNC: save the writes that {} does not have to {}", save.node,
+                return Lines{fmt::format("{}> PSYNC: save the writes that are missing on {} to {}", save.node,
                                          save.versus, save.file)};
             },
             [](const Monitor& monitor) { return lines_of_monitor(monitor); },

@@ -112,10 +112,9 @@ Step& add_promotion(Plan& plan, const SwitchNode& node, std::string probe_key) {
 }
 
 Step& add_save_step(Plan& plan, const SaveDivergentWrites& save) {
-    return add_step(
-        plan, "save-" + save.node,
-        fmt::format("Save the writes that only {} has to a file; {} does not have them.", save.node, save.versus),
-        save.node, save);
+    return add_step(plan, "save-" + save.node,
+                    fmt::format("Save the writes that exist on {} but not on {} to a file.", save.node, save.versus),
+                    save.node, save);
 }
 
 Step& add_route(Plan& plan, const MovedService& service, const std::string& target) {
@@ -134,10 +133,12 @@ std::string drift_text(const std::string& pod, const std::string& home, const st
 }
 
 void add_drift(Plan& plan, const std::string& service, const std::string& text) {
-    Step& step = add_step(plan, "annotate-" + service,
-                          text.empty() ? "Remove the annotation that the master is not on the chart's default pod."
-                                       : "Annotate the Service: the master is not on the chart's default pod.",
-                          "", Annotate{service, {{drift_annotation, text}}});
+    Step& step = add_step(
+        plan, "annotate-" + service,
+        text.empty()
+            ? "Remove the annotation that marks the master as different from the pod that the chart starts as master."
+            : "Annotate the Service: the current master is not the pod that the chart starts as master.",
+        "", Annotate{service, {{drift_annotation, text}}});
     step.already = step.after = {AnnotationIs{service, drift_annotation, text}};
     step.essential = false;
 }

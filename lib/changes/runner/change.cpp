@@ -272,7 +272,7 @@ Result<void> none_unfinished(const Environment& environment, const Plan& plan, c
         const std::string_view at =
             recorded.last_step.empty() ? "the first step" : std::string_view(recorded.last_step);
         if (recorded.running)
-            return fail(Error{ErrorCode::refused, fmt::format("another change of {} is running", plan.instance),
+            return fail(Error{ErrorCode::refused, fmt::format("another change to {} is in progress", plan.instance),
                               fmt::format("operation {} is running, at {}", recorded.operation, at), Hint("history"),
                               reasons::locked});
         if (recorded.unreadable)

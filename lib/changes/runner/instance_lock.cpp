@@ -96,8 +96,9 @@ Takeover takeover_for(Context& context, std::set<std::string> holders, std::stri
                has_ended_harmlessly(context.environment(), holder);
     };
     takeover.wait = [&context](const std::string& holder) {
-        context.messages().note(fmt::format("{} holds the lock; waiting up to {} s to see whether it is still running",
-                                            printable(holder), lock_lifetime.count() / 1000));
+        context.messages().note(
+            fmt::format("{} holds the lock; waiting up to {} s to see whether that process is still running",
+                        printable(holder), lock_lifetime.count() / 1000));
     };
     return takeover;
 }

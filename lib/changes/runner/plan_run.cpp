@@ -63,7 +63,7 @@ void measure_outage(const Readings& readings, OperationResult& result) {
 
 std::string describe_saved_writes(const DivergentWrites& one) {
     const std::string kept = one.file.empty() ? "not saved: " + one.reason
-                             : saved_all(one) ? "saved with all data of that node in " + one.file
+                             : saved_all(one) ? "saved as part of that node's full dataset in " + one.file
                                               : "saved in " + one.file;
     return fmt::format("{} that only {} had, {}", amount_of(one), one.node, kept);
 }
@@ -95,7 +95,7 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
     const bool emergency = plan.mode == Mode::emergency;
     const bool planned_switch = !plan.engine.empty() && !emergency;
     if (planned_switch && !report.committed && report.outcome != Outcome::refused && !state.confirmed) {
-        result.lost_reason = fmt::format("it is not confirmed that {} has stayed the only master", plan.from);
+        result.lost_reason = fmt::format("could not confirm that {} remained the only master", plan.from);
         return;
     }
     // The dead master's pod is gone, so its last offset cannot be read.
@@ -125,7 +125,7 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
         result.lost_bytes.reset();
         result.lost_reason = state.two_masters
                                  ? "two masters accept writes"
-                                 : fmt::format("it is not confirmed that {} is the master for all clients", plan.to);
+                                 : fmt::format("could not confirm that {} is the master for all clients", plan.to);
     }
     if (emergency && result.proof->resyncs[plan.from] == Resync::none)
         result.report.warnings.push_back(
@@ -151,7 +151,7 @@ void report_other_choice(const Plan& plan, OperationResult& result) {
     result.report.outcome = Outcome::incomplete;
     result.report.errors.push_back(
         Error{ErrorCode::conflict, fmt::format("the Sentinel promoted {}, not {}", plan.to, plan.wanted),
-              "replica-priority was changed during the switch, so the Sentinel chose another replica",
+              "replica-priority was changed during the failover, so the Sentinel chose another replica",
               Hint("switchover", "--promote", plan.wanted), "OTHER_MASTER"});
 }
 

@@ -119,7 +119,7 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
     recorded.plan = std::move(noted->plan);
     if (recorded.plan.steps.empty())
         return fail(ErrorCode::refused, fmt::format("a {} cannot be resumed", recorded.plan.command),
-                    "run it again: it overwrites what the interrupted run wrote, and continues",
+                    "run the command again: it overwrites what the interrupted run wrote, and continues",
                     Hint(recorded.plan.command) + " …");
     for (const Step& step : recorded.plan.steps)
         if (is_changing(step.action)) recorded.intended.insert(step.id);
@@ -235,7 +235,7 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
     result.command = "abort";
     result.lost_bytes = 0;
     result.report.outcome = Outcome::done;
-    result.achieved = {"nothing was undone. Other changes are possible again; to clean up after this one: " +
+    result.achieved = {"nothing was undone. New changes are no longer blocked; to clean up after this one: " +
                        Hint("heal")};
     return result;
 }
@@ -263,7 +263,7 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     if (!same_system(system_of(recorded->plan), system_of(one.facts.instance, one.facts.picture)))
         return fail(Error{ErrorCode::refused,
                           fmt::format("operation {} belongs to another instance", recorded->operation),
-                          fmt::format("it is a {} of {}, and {} has none of its servers", recorded->plan.command,
+                          fmt::format("it is a {} of {}, which shares no servers with {}", recorded->plan.command,
                                       recorded->plan.instance, one.facts.picture.full_name()),
                           Hint(command_for(how), recorded->operation), "OTHER_SYSTEM"});
     change.resume(*recorded, how);

@@ -29,7 +29,7 @@ constexpr std::chrono::minutes watchdog_retry_time{10};
 constexpr unsigned max_backoff_seconds = 16;
 
 Error watchdog_start_error(std::string_view call) {
-    return {ErrorCode::io, fmt::format("cannot start the watchdog process of this change: {} failed", call),
+    return {ErrorCode::io, fmt::format("cannot start the watchdog process for this change: {} failed", call),
             std::strerror(errno), "", ""};
 }
 
