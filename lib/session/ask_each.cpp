@@ -31,7 +31,10 @@ Result<Asked> ask_each(Context& context, fleet::Found found, const std::vector<s
         add(instance.nodes);
         if (sentinels == Sentinels::asked) add(instance.sentinels);
     }
-    if (calls.empty()) return fail(ErrorCode::not_found, "no Redis found", "only Sentinels were found", Hint("pods"));
+    if (calls.empty())
+        return fail(ErrorCode::not_found, "no Redis server was selected",
+                    "only Sentinels were found or specified, and this command reads masters and replicas",
+                    Hint("status"));
     std::vector<fleet::Outcome> outcomes = context.ask(calls);
     for (size_t i = 0; i < outcomes.size(); i++) {
         asked.nodes[i].replies = std::move(outcomes[i].replies);

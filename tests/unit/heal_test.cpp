@@ -140,7 +140,7 @@ TEST_CASE("Services move before the loser is fenced, and its writes are saved be
     CHECK(
         lines(plan, "save-redis-0") ==
         Lines{
-            "redis-0> PSYNC: save the writes that redis-1 does not have to /state/ops/3f9c1a02b7d4-lost-redis-0.resp"});
+            "redis-0> PSYNC: save the writes that are missing on redis-1 to /state/ops/3f9c1a02b7d4-lost-redis-0.resp"});
     CHECK(lines(plan, "demote") == Lines{"redis-0> MULTI", "redis-0> REPLICAOF redis-1.redis-headless.default.svc 6379",
                                          "redis-0> CONFIG SET min-replicas-to-write 0", "redis-0> EXEC"});
     CHECK(lines(plan, "repoint") == Lines{"redis-2> REPLICAOF redis-1.redis-headless.default.svc 6379"});
