@@ -236,7 +236,7 @@ class Split(Healing):
         plan = self.look("--keep", other.address, nodes=[one, other])
         self.assertEqual([(check["name"], check["node"], check["value"]) for check in plan["checks"]], [("save", one.address, "PSYNC is renamed or disabled on this node")], plan)
         change = self.heal("--keep", other.address, nodes=[one, other], confirmed=True, code=6, outcome="refused")
-        self.assertIn(f"--give-up {one.address}", change.answer.err)
+        self.assertIn(f"--discard {one.address}", change.answer.err)
         self.assertEqual(one.command("GET", "a"), one.address.encode())
         change = self.heal("--keep", other.address, "--give-up", one.address, nodes=[one, other], confirmed=True)
         self.assertRegex(change.result["lostReason"], "not saved: ")

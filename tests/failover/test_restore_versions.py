@@ -88,7 +88,8 @@ class RoundTrip(Versions):
     def round_trip(self, version: str) -> None:
         source, target = self.server(version=version), self.server(version=version)
         fill(source)
-        self.assertEqual(newest_types(source), {"8.0": {"VADD"}, "8.8": {"VADD", "ARSET", "ARINSERT", "XNACK", "XCFGSET"}}.get(version, set()))
+        newest = {"8.0": {"VADD"}, "8.6": {"VADD", "XCFGSET"}, "8.8": {"VADD", "ARSET", "ARINSERT", "XNACK", "XCFGSET"}}
+        self.assertEqual(newest_types(source), newest.get(version, set()))
         rdb, at_rdb = self.back_up(source), contents(source)
         self.assertGreater(len(at_rdb), 45)
         later = ("INCR", "number:70000"), ("DEL", "geo"), ("HSET", "hash:small", "e", "f")
