@@ -187,10 +187,9 @@ class PlanBuilder {
     // Sets the password to keep, because the old one is not known.
     Step& remove_old_password(const std::string& node, bool is_sentinel) {
         const Words reset{"ACL", "SETUSER", state_.user, "resetpass", ">…"};
-        const std::vector<Words> commands = is_sentinel ? saved_on_sentinel(reset)
-                                            : state_.user == "default"
-                                                ? std::vector<Words>{config_set("requirepass", "…")}
-                                                : std::vector<Words>{reset};
+        std::vector<Words> commands = is_sentinel ? saved_on_sentinel(reset) : std::vector<Words>{reset};
+        // requirepass alone is not enough: Redis 7 ignores a value that it already has, as after a rolled-back trial.
+        if (!is_sentinel && state_.user == "default") commands.push_back(config_set("requirepass", "…"));
         Step& step = add_step(plan_, "one-password-" + node, fmt::format("Remove the old password from {}.", node),
                               node, SendPassword{{{node, commands}}, new_password_});
         step.already = step.after = {OnePassword{node, state_.user}};
