@@ -230,7 +230,7 @@ class Judge {
                     : ended   ? "after a failover, the clients of {} stay connected to the old master until the "
                                 "Sentinels close their connections; writes made in the meantime are lost"
                               : "after a failover, the clients of {} stay connected to the old master, and all their "
-                              "writes fail with READONLY";
+                                "writes fail with READONLY";
                 add("HAPROXY_SESSIONS_STAY", writes() && !ended ? Severity::critical : Severity::warning, server.line,
                     fmt::format(fmt::runtime(message), title()),
                     "by default HAProxy leaves connections open when a server goes down",
