@@ -28,9 +28,9 @@ class Ahead(Watched):
                           env=dying.at_intent(step)).until_stopped()
 
     def handed_over(self, nodes: list, *arguments, env: dict = None, **how):
-        """Stopped when the replica is promoted, and no Sentinel has heard of it: the servers need nobody any more when the first GETACK has left, and the write behind it that the new master takes."""
+        """Stopped when the replica is promoted, and no Sentinel has heard of it: the servers complete FAILOVER by themselves."""
         running = self.start("failover", "--engine", "sentinel-ahead", "--promote", nodes[1].address, *arguments, "--yes", nodes=nodes,
-                             env={**(env or {}), **dying.at_send(":after\r\n")}, **how).until_stopped()
+                             env={**(env or {}), **dying.at_send("\r\n$8\r\nFAILOVER\r\n$2\r\nTO\r\n")}, **how).until_stopped()
         eventually("it is promoted", lambda: is_master(nodes[1]))
         return running
 
