@@ -74,9 +74,10 @@ Result<std::string_view> without_url(std::string_view text, std::string_view fla
     if (text.starts_with("unix://")) text.remove_prefix(std::string_view("unix://").size());
     // The error must not repeat the password. StackExchange.Redis writes "HOST,password=…".
     if (!text.starts_with('/') && (text.find('@') != text.npos || lower(text).starts_with("password=")))
-        return fail(ErrorCode::usage, fmt::format("{}: the address must not contain a user or password", flag),
-                    "other users of this machine can read command-line arguments",
-                    fmt::format("{} HOST:PORT, and the password in REDISCLI_AUTH or --password-file FILE", flag));
+        return fail(
+            ErrorCode::usage, fmt::format("{}: the address must not contain a user or password", flag),
+            "other users of this machine can read command-line arguments",
+            fmt::format("use {} HOST:PORT, and put the password in REDISCLI_AUTH or pass --password-file FILE", flag));
     for (const Scheme& scheme : schemes) {
         if (!text.starts_with(scheme.begin)) continue;
         tls = tls || scheme.tls;
@@ -148,7 +149,7 @@ Result<std::vector<std::string>> finding_codes_of(const std::vector<std::string>
         if (std::ranges::find(codes, code) == codes.end()) {
             const auto meant = nearest(code, codes);
             return fail(ErrorCode::usage,
-                        fmt::format("--ignore: there is no finding '{}'{}", printable(word),
+                        fmt::format("--ignore: there is no finding code '{}'{}", printable(word),
                                     meant ? fmt::format("; did you mean '{}'?", *meant) : std::string()),
                         {}, "redisctl explain lists them");
         }

@@ -44,7 +44,7 @@ std::span<const ExitMeaning> exit_meanings() {
         {ExitCode::unreachable, "no node or API server is reachable, or the timeout expired", "no"},
         {ExitCode::not_permitted, "permission denied everywhere (RBAC, NOAUTH, WRONGPASS, NOPERM)", "no"},
         {ExitCode::refused, "refused, nothing changed (failed check, locked, not confirmed, no journal)", "no"},
-        {ExitCode::partial, "partial: some nodes did not answer; the rest is printed", "no"},
+        {ExitCode::partial, "partial: some nodes did not answer; results from the others are printed", "no"},
         {ExitCode::rolled_back, "failed or interrupted after a change, rolled back and verified", "restored"},
         {ExitCode::incomplete, "partly done, or the outcome is unknown: run `redisctl resume`", "yes"},
         {ExitCode::internal, "internal error in redisctl", ""},

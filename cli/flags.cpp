@@ -71,7 +71,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
             {"Passwords (default: the Secret that the pod names, else $REDISCLI_AUTH)",
              {{"--user", "NAME", "ACL user of Redis", &typed.redis.user},
               {"--password-file", "FILE", "Read Redis' password from a file", &typed.redis.file},
-              {"--to-password-file", "FILE", "Fallback password for nodes that reject the first (a migration's target)",
+              {"--to-password-file", "FILE", "Password to try if a node rejects the main one (a migration's target)",
                &typed.to_password_file},
               {"--password-stdin", "", "Read Redis' password from stdin", &typed.redis.from_stdin},
               {"--password-secret", "NAME:KEY", "Read Redis' password from this Secret", &typed.redis.secret},

@@ -79,9 +79,10 @@ std::string lower_first(std::string_view text) {
 std::string tool_page(const Commands& commands) {
     std::string out = head("redisctl", 1, "inspect and change Redis and Valkey replication");
     out += ".SH SYNOPSIS\n.B redisctl\n.I COMMAND\n[flags]\n.SH DESCRIPTION\n" + roff(kTagline) +
-           "\nBy default, a command works on every instance in the namespace of the kubeconfig's current "
-           "context.\nWith \\-\\-host or \\-\\-sentinel it needs no Kubernetes.\nWhat cannot be determined is shown as "
-           "unknown, and the exit code reports it.\n";
+           "\n"
+           "By default, a command works on every instance in the namespace of the kubeconfig's current context.\n"
+           "With \\-\\-host or \\-\\-sentinel it needs no Kubernetes.\n"
+           "A value that cannot be determined is shown as unknown, which is reflected in the exit code.\n";
     for (const std::string_view topic : command_topics(commands)) {
         out += fmt::format(".SH \"{}\"\n", roff(topic));
         for (const Command* command : commands)
@@ -122,7 +123,8 @@ std::string command_page(const Command& command) {
 
 std::string exit_codes_page() {
     std::string out = head("redisctl-exit-codes", 7, "exit codes of redisctl");
-    out += ".SH DESCRIPTION\nScripts can rely on these codes: a code is never changed, only added.\n";
+    out +=
+        ".SH DESCRIPTION\nScripts can rely on these codes: new codes may be added, but existing ones never change.\n";
     for (const ExitMeaning& meaning : exit_meanings()) {
         std::string text(meaning.meaning);
         if (!meaning.changed.empty()) text += fmt::format(". Anything changed: {}", meaning.changed);

@@ -139,7 +139,8 @@ Result<NamedSystems> read_named_systems(const std::string& path, const Environme
     if (!text) return fail(ErrorCode::usage, text.error().message, text.error().cause, text.error().hint);
     try {
         const std::vector<YAML::Node> documents = YAML::LoadAll(*text);
-        if (documents.size() > 1) throw YAML::Exception(YAML::Mark::null_mark(), "it has several documents");
+        if (documents.size() > 1)
+            throw YAML::Exception(YAML::Mark::null_mark(), "it contains more than one YAML document");
         return ConfigReader(file, variable("HOME")).read(documents.empty() ? YAML::Node() : documents.front());
     } catch (const std::exception& error) {
         return fail(ErrorCode::usage, "cannot read the configuration file", fmt::format("{}: {}", file, error.what()),

@@ -293,7 +293,8 @@ Result<Invocation> parse_command(const Command& command, std::span<const char* c
     invocation.flags.globals.change = typed.change;
     if (command.group == Group::change && !invocation.spec.obeys_node && !invocation.flags.globals.nodes.empty())
         return fail(ErrorCode::usage, fmt::format("--node cannot be used with {}", command.name),
-                    "it either does not act on individual nodes, or takes them as arguments", help_hint(&command));
+                    "this command either does not act on individual nodes, or takes node names as arguments",
+                    help_hint(&command));
     invocation.flags.globals.part_of_name = command.group == Group::look || command.group == Group::judge;
     return invocation;
 }

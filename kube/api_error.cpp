@@ -70,7 +70,7 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
                             access.resource, where(access)),
                 body.empty() ? "status 403 with an empty body; the API server itself always sends a body"
                              : printable(body.substr(0, 200)),
-                "check that the gateway or proxy in between allows WebSockets", "FORBIDDEN"};
+                "check that the gateway or proxy in front of the API server allows WebSockets", "FORBIDDEN"};
     // RBAC's words are `User "jane" cannot …`; quotas, admission and a namespace on its way say 403 too.
     if (http_status == 403 && said.find(" cannot") == said.npos)
         return error(ErrorCode::forbidden,
@@ -96,12 +96,13 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
                      "the API server or its gateway limits the rate of requests: try again later");
     if (said.find("Upgrade request required") != said.npos)
         return {ErrorCode::unreachable, "the WebSocket connection to the API server failed",
-                "a gateway or proxy in between removed its Upgrade header: " + said,
+                "a gateway or proxy in front of the API server removed the Upgrade header: " + said,
                 "use --via direct if the pods are reachable from here, or run redisctl inside the cluster", "GATEWAY"};
     if (!status && http_status < 500)
         return {ErrorCode::protocol,
                 fmt::format("the server returned status {} and is not a Kubernetes API server", http_status),
-                printable(body.substr(0, 80)), "check the cluster's server in the kubeconfig", reasons::not_kubernetes};
+                printable(body.substr(0, 80)), "check the cluster's server URL in the kubeconfig",
+                reasons::not_kubernetes};
     return error(ErrorCode::server, fmt::format("the API server returned {} for {} {}", http_status, access.verb, what),
                  status ? status->reason : "");
 }

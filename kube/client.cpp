@@ -130,7 +130,8 @@ void Fetch::advance() {
     Result<std::string> next = consume_(request_->body());
     if (!next) {
         if (next.error().hint.empty())
-            next.error().hint = "check that the cluster's server in the kubeconfig is a Kubernetes API server";
+            next.error().hint =
+                "check that the cluster's server URL in the kubeconfig points to a Kubernetes API server";
         return finish(fail(std::move(next).error()));
     }
     if (next->empty()) return finish({});

@@ -117,9 +117,9 @@ Result<void> await_endpoints(Client& client, const std::string& ns, const std::s
     if (ran.error().code != ErrorCode::timeout) return fail(ran.error());
     return fail(
         ErrorCode::timeout,
-        fmt::format("the endpoints of Service {} did not change as expected in time", printable(service)),
+        fmt::format("timed out waiting for the endpoints of Service {} to change as expected", printable(service)),
         watch.slices() ? fmt::format("current endpoints: {}", endpoints_text(*watch.slices()))
-                       : "the API server did not report them",
+                       : "the API server did not report the endpoints",
         Hint::kubectl("-n", ns, "get", "endpointslices", "-l", fmt::format("kubernetes.io/service-name={}", service)));
 }
 

@@ -63,7 +63,7 @@ Error snapshot_api_error(Error error) {
     return {ErrorCode::refused, "this cluster does not support VolumeSnapshots",
             "its API has no group snapshot.storage.k8s.io: the custom resources and the snapshot controller of "
             "kubernetes-csi/external-snapshotter are not installed",
-            "to back up without them: " + Hint("backup rdb"), "NO_SNAPSHOT_API"};
+            "to back up without a snapshot: " + Hint("backup rdb"), "NO_SNAPSHOT_API"};
 }
 
 Result<VolumeSnapshot> create_volume_snapshot(Client& client, const NewSnapshot& wanted, Deadline deadline) {

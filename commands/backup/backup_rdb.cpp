@@ -50,7 +50,7 @@ class BackupRdb {
                         "--stdout cannot be used with --dir, --retain, --retain-for, --dry-run or an output format");
         if (output.out.tty)
             return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary",
-                        "redirect it to a file or a pipe");
+                        "redirect stdout to a file or a pipe");
         TRY_ASSIGN(settings_, save_settings(context_, flags));
         TRY_ASSIGN(const Look seen, look_at_one(context_));
         TRY_ASSIGN(const NodeNames wanted, NodeNames::among(seen.found, {}, context_.globals().nodes));

@@ -56,7 +56,8 @@ Result<FoundPart> find_part(const std::vector<Named>& named, const BackupShowOpt
 // Data of any size is streamed, so only the exit code tells whether it was undamaged.
 Result<void> stream_part(Context& context, const FoundPart& found) {
     if (found.part.kind == "rdb" && context.output().settings().out.tty)
-        return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary", "redirect it to a file or a pipe");
+        return fail(ErrorCode::usage, "stdout is a terminal", "an RDB is binary",
+                    "redirect stdout to a file or a pipe");
     const storage::Consumer print = [&](std::string_view bytes) { return context.output().write(bytes); };
     if (found.backup.manifest) return backup::read_part(found.backup, found.part, print);
     TRY_ASSIGN(const storage::FileRead file,

@@ -100,7 +100,7 @@ class BackgroundSave {
         savings_[i].role = role_of(*info);
         if (&kind_ == &rewrite_saving && redis::flag_of(*info, "aof_enabled") == false)
             savings_[i].error =
-                Error{ErrorCode::refused, fmt::format("the AOF of {} is off", asked_.nodes[i].node->name),
+                Error{ErrorCode::refused, fmt::format("AOF is disabled on {}", asked_.nodes[i].node->name),
                       "there is nothing to rewrite", Hint("bgsave") + ", or " + Hint("config set", "appendonly", "yes"),
                       "AOF_OFF"};
     }

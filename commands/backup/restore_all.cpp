@@ -77,8 +77,8 @@ class RestoreAll {
             const std::vector<std::string> lines = lines_to_apply(named_.front());
             if (error.code == ErrorCode::not_found && named_.size() == 1 && !lines.empty()) {
                 error.cause += fmt::format(
-                    "{}the backup contains its Kubernetes objects: apply the missing ones in this order, then run this "
-                    "again",
+                    "{}the backup contains the instance's Kubernetes objects: apply the missing ones in this order, "
+                    "then run this command again",
                     error.cause.empty() ? "" : "; ");
                 error.hint = fmt::format("{}", fmt::join(lines, "\n"));
             }
@@ -91,7 +91,7 @@ class RestoreAll {
         if (chosen_.manifest && chosen_.manifest->has_rdb()) return {};
         return fail(
             ErrorCode::not_found, fmt::format("{} has no data", printable(options_.what.front())),
-            chosen_.manifest ? "it contains " + chosen_.manifest->contents() : "it was not created by backup all",
+            chosen_.manifest ? "it contains " + chosen_.manifest->contents() : "it was not created by `backup all`",
             Hint("restore config", options_.what.front()) + ", or " + Hint("backup list"));
     }
 
@@ -179,7 +179,7 @@ class RestoreAll {
         TRY_ASSIGN(const SettingsRestored settings, do_settings(dry));
         if (settings.exit != ExitCode::ok && !settings.only_at_start) {
             context_.output().note(
-                "no key was written, because the settings could not be restored first; to restore only the data: " +
+                "no keys were written, because restoring the settings failed; to restore only the data: " +
                 Hint("restore rdb"));
             return settings.exit;
         }

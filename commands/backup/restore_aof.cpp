@@ -55,7 +55,7 @@ class RestoreAof {
     Result<ExitCode> replay_writes() {
         if (restore_.merge || restore_.replace_all || options_.truncated || !options_.until.empty())
             return fail(ErrorCode::usage, "--replay cannot be used with --merge, --replace-all, --truncated or --until",
-                        "it sends the commands of the file as they are");
+                        "--replay sends the commands in the file unchanged");
         Console console(context_);
         return console.ended(replay_saved_writes(context_, options_.what.front(), console));
     }
@@ -165,7 +165,7 @@ class RestoreAof {
         if (left_out_from_)
             return fmt::format("{} up to {}; the writes from {} on are left out", text, rfc3339(*until_),
                                rfc3339(*left_out_from_));
-        if (until_) text += ", in full: the AOF ends before --until, so any later writes are missing";
+        if (until_) text += " in full: the AOF ends before the --until time, so any later writes are missing";
         if (set.manifest && set.manifest->aof)
             text += fmt::format(", with the writes after its base file, up to {}", printable(set.manifest->aof->time));
         return text;

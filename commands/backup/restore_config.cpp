@@ -58,8 +58,8 @@ constexpr std::array<std::string_view, 25> kOfTheNode{"aclfile",
 // To watch another address a Sentinel has to forget what it does not tell: auth-pass, renamed commands.
 std::string sentinels_not_restored() {
     return fmt::format(
-        "the Sentinels' settings in the backup are not restored; to align the Sentinels: {}; to print what was saved: "
-        "{}",
+        "the Sentinels' settings in the backup are not restored; to give all Sentinels the same settings: {}; to print "
+        "what was saved: {}",
         Hint("sentinel sync"), Hint("backup show"));
 }
 

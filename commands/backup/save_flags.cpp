@@ -19,7 +19,7 @@ Result<backup::BackupWriter::Encodings> encodings_of(const SaveFlags& flags) {
     if (!flags.encrypt && !flags.with_secrets) {
         if (flags.passphrase_file.empty()) return encodings;
         return fail(ErrorCode::usage, "--passphrase-file works only with --with-secrets or --encrypt",
-                    "without them nothing is encrypted", Hint::again("--encrypt"));
+                    "without one of these flags, nothing is encrypted", Hint::again("--encrypt"));
     }
     if (flags.passphrase_file.empty())
         return fail(ErrorCode::usage,

@@ -63,9 +63,10 @@ class ConfigSet {
                         "only one parameter can be set at a time", "to list them: " + Hint("config get", parameter_));
         const int ways = !options_.value.empty() + options_.value_stdin + !options_.value_file.empty();
         if (ways != 1)
-            return fail(ErrorCode::usage, ways == 0 ? "no value given" : "more than one value given",
-                        "give it as the second argument, with --value-stdin or with --value-file",
-                        Hint("config set", "maxmemory", "512mb"));
+            return fail(
+                ErrorCode::usage, ways == 0 ? "no value given" : "more than one value given",
+                "pass the value in exactly one way: as the second argument, via --value-stdin, or via --value-file",
+                Hint("config set", "maxmemory", "512mb"));
         if (!options_.value.empty() && redis::is_secret_parameter(parameter_))
             return fail(ErrorCode::usage, fmt::format("the value of {} is a secret", parameter_),
                         "other processes on this machine can read command-line arguments",

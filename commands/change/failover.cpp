@@ -46,7 +46,7 @@ Option promote_option(SwitchFlags& flags) {
 // Those of a command that may promote when the master is dead.
 std::vector<Option> emergency_options(SwitchFlags& flags) {
     return {{"--accept-data-loss", "", "Promote even if the master is down", &flags.options.accept_data_loss},
-            {"--delete-old-pod", "", "With --accept-data-loss: delete its pod first", &flags.options.delete_old_pod}};
+            {"--delete-old-pod", "", "Delete the old pod (with --accept-data-loss)", &flags.options.delete_old_pod}};
 }
 
 Result<ExitCode> run(Context& context, const SwitchFlags& flags, const std::string& command) {

@@ -68,8 +68,8 @@ Json node_json(const FlushedNode& node, bool is_master, const Flushed& flushed, 
     if (done && unknown && !error) error = *unknown;
     if (done && !error && !node.after) error = node.after.error();
     if (done && !error && !is_master && !node.followed.value_or(false))
-        error = Error{ErrorCode::timeout, fmt::format("{} has not flushed yet", node.node->name),
-                      node.after->link_up.value_or(false) ? "it has not applied all writes of the master"
+        error = Error{ErrorCode::timeout, fmt::format("{} has not been flushed yet", node.node->name),
+                      node.after->link_up.value_or(false) ? "it has not yet applied all writes from the master"
                                                           : "its link to the master is down",
                       Hint("replica-lag"), "NOT_FOLLOWED"};
     Json json{{"name", node.node->name}, {"role", redis::role_name(node.role)}};

@@ -26,8 +26,8 @@ class GuardConsole final : public Console {
     Result<void> agree(const std::string& instance, const changes::Consent& consent) override {
         if (!failover_after_.empty())
             output_.note(
-                fmt::format("if the master of {} is down for {}, its pod is deleted and a replica becomes the "
-                            "master: writes that no replica had received are lost",
+                fmt::format("if the master of {} is down for {}, its pod is deleted and a replica becomes the master; "
+                            "any writes that have not reached a replica are lost",
                             instance, failover_after_));
         return ask(instance, consent, "",
                    fmt::format("Watch {}{} and re-attach pods that come back as a second master?", instance,

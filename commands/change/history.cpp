@@ -68,8 +68,8 @@ Result<ExitCode> run_history(Context& context) {
     }
     document.add_table(std::move(table));
     for (const Error& error : unreadable) document.add_error({"", "", error});
-    document.set_if_empty(instance.empty() ? std::string("no change was made from this machine")
-                                           : "no change was made from this machine to " + printable(instance));
+    document.set_if_empty(instance.empty() ? std::string("no changes have been made from this machine")
+                                           : "no changes have been made from this machine to " + printable(instance));
     TRY(context.output().print(document));
     return unreadable.empty() ? ExitCode::ok : ExitCode::partial;
 }
@@ -81,7 +81,7 @@ Result<Recorded> recorded_one(const Context& context, const std::vector<std::str
     for (Recorded& recorded : changes::read_journals(context.environment(), changes::all_journals))
         if (!recorded.unreadable && (instance.empty() || recorded.plan.instance == instance))
             return std::move(recorded);
-    return fail(ErrorCode::not_found, "no change was made from this machine");
+    return fail(ErrorCode::not_found, "no changes have been made from this machine");
 }
 
 // What its end says of writes, and what went wrong.

@@ -80,8 +80,9 @@ class Relaying {
 
     void tell_next() {
         const bool apart = sides_.stage == migrate::Stage::apart;
-        context_.messages().note(fmt::format("leave this running until migrate finish; in another terminal: {}",
-                                             apart ? sides_.line("start") + " --link relay" : sides_.line("status")));
+        context_.messages().note(
+            fmt::format("leave this running until you have run `migrate finish`; in another terminal, run: {}",
+                        apart ? sides_.line("start") + " --link relay" : sides_.line("status")));
     }
 
     Context& context_;

@@ -33,7 +33,7 @@ void bind_password_rotate(Spec& spec) {
          &flags->options.user},
         {"--sentinels", "", "Also change the Sentinels' own password", &flags->options.sentinels},
         {"--finish", "", "Remove the old password once all clients use the new one", &flags->finish},
-        {"--trial", "DURATION", "With --finish: first watch one replica for failed logins this long (default: 5s)",
+        {"--trial", "DURATION", "With --finish: how long to test one replica for failed logins (default: 5s)",
          &flags->trial},
         {"--override", "CHECK", "Ignore this failed check (only pods-restarted, with --finish)",
          &flags->options.overrides}};

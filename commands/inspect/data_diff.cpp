@@ -98,12 +98,12 @@ migrate::NextLine migration_repair(const migrate::Progress& progress) {
         return {sides.line("cancel"), "empties the new instance; then start the migration again"};
     if (sides.stage == migrate::Stage::apart && !progress.let_go && progress.findings.empty())
         return {sides.line("start").with("--replace-all"),
-                "DELETES the new instance's keys, and copies those of the old one"};
+                "DELETES the new instance's keys, and copies the keys from the old instance"};
     // resync-replica needs both nodes in one instance, and a full resync that the old server can load.
     if (sides.stage == migrate::Stage::moved && sides.from_hosts && sides.to_instance.empty() && !sides.door &&
         redis::can_load({old_side.server, old_side.version}, {new_side.server, new_side.version}) != false)
         return {Hint("resync-replica", sides.source, "--full", "--host", sides.target),
-                "replaces the old instance's data with that of the new one"};
+                "replaces the old instance's data with the new instance's data"};
     return {sides.line("status"), "the new instance has been promoted; no command copies its data back"};
 }
 

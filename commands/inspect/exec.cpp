@@ -56,17 +56,17 @@ Result<void> check_words(const ExecOptions& options) {
         case Danger::changes_roles:
             return fail(
                 Error{ErrorCode::refused, fmt::format("exec does not send {}", name),
-                      "it changes replication without any checks",
+                      "this command would change replication without any safety checks",
                       fmt::format("{}, {}, or {}", Hint("failover"), Hint("resync-replica", "NODE"), Hint("heal")),
                       "CHANGES_ROLES"});
         case Danger::session:
-            return fail(
-                Error{ErrorCode::refused, fmt::format("exec does not send {}{}", name, printable(subcommand)),
-                      "it streams forever or only changes the connection's state; run it from the interactive prompt",
-                      lower(name) == "select"    ? Hint("exec", "--db", "N", "--", "COMMAND").text()
-                      : lower(name) == "monitor" ? Hint("monitor").text()
-                                                 : "",
-                      "ABOUT_THE_SESSION"});
+            return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}{}", name, printable(subcommand)),
+                              "this command streams forever or only changes the connection's state; run it from the "
+                              "interactive prompt",
+                              lower(name) == "select"    ? Hint("exec", "--db", "N", "--", "COMMAND").text()
+                              : lower(name) == "monitor" ? Hint("monitor").text()
+                                                         : "",
+                              "ABOUT_THE_SESSION"});
         default:
             return {};
     }
@@ -156,7 +156,7 @@ Result<void> allowed_on_sentinel(const redis::Request& command) {
     const std::optional<Hint> ours = command_replacing(word);
     return fail(Error{
         ErrorCode::refused,
-        fmt::format("{}{} is not sent to a Sentinel", printable(command.front()),
+        fmt::format("{}{} cannot be sent to a Sentinel", printable(command.front()),
                     word.empty() ? "" : ' ' + printable(command[1])),
         ours ? "redisctl has its own command for this, with checks" : "only read-only commands are sent to Sentinels",
         ours.value_or(Hint("sentinel")), "CHANGES_SENTINEL"});
@@ -180,7 +180,7 @@ Result<void> refuse_writes(Context& context, const std::vector<Target>& targets,
         if (!allowed && writes.value_or(true)) return allowed;
         if (writes.value_or(false))
             return fail(Error{ErrorCode::refused,
-                              fmt::format("{} is not sent to {}", printable(command.front()), calls[i].node->name),
+                              fmt::format("{} cannot be sent to {}", printable(command.front()), calls[i].node->name),
                               "it is a write command, and a replica either rejects writes or loses them later",
                               Hint("exec", "--master", "--") + " …", "WRITE_TO_REPLICA"});
     }
@@ -196,17 +196,18 @@ Result<void> consent_to(const Look& seen, const std::vector<Target>& targets, co
         if (target.instance != targets.front().instance)
             return fail(
                 Error{ErrorCode::refused,
-                      fmt::format("{} is not sent to several instances at once", printable(options.command.front())),
+                      fmt::format("{} cannot be sent to several instances at once", printable(options.command.front())),
                       {},
                       Hint::again("--instance", "NAME"),
                       "SEVERAL_INSTANCES"});
         names += fmt::format("{}{} ({})", names.empty() ? "" : ", ", target.node->name, target.role_word());
     }
     const std::string name = printable(options.command.front());
-    return ask_for_name(picture.name, options.confirm,
-                        danger == Danger::blocks
-                            ? fmt::format("{} blocks all clients. It runs on {}.\n", name, names)
-                            : fmt::format("{} can destroy data or stop the service. It runs on {}.\n", name, names));
+    return ask_for_name(
+        picture.name, options.confirm,
+        danger == Danger::blocks
+            ? fmt::format("{} blocks all clients. It will run on {}.\n", name, names)
+            : fmt::format("{} can destroy data or stop the service. It will run on {}.\n", name, names));
 }
 
 // What CONFIG GET says of a password stays hidden here too.

@@ -110,11 +110,10 @@ void bind_forward(Spec& spec) {
     spec.options = {
         {"--interval", "DURATION", "Time between two checks for the master (default: 1s)", &options->interval},
         {"--duration", "DURATION", "Stop after this long (default: until Ctrl-C)", &options->duration}};
-    spec.positionals = {
-        {"PORT",
-         "Local port on 127.0.0.1; 0 picks a free one (default: 6379, for a Sentinel 26379, or a free one if "
-         "it is in use)",
-         &options->port}};
+    spec.positionals = {{"PORT",
+                         "Local port on 127.0.0.1; 0 picks a free one (default: 6379, or 26379 for a Sentinel; a free "
+                         "one if that is busy)",
+                         &options->port}};
     spec.examples = {"redisctl forward", "redisctl forward 6380 --node redis-1",
                      "redisctl forward --node redis-sentinel-0", "redisctl forward 0 --json"};
     spec.run = [options](Context& context) { return Forwarding(context, *options).run(); };

@@ -26,7 +26,7 @@ Result<void> take_port(std::string_view flag, const std::string& text, uint16_t&
     const auto port = parse_port(text);
     if (!port)
         return fail(ErrorCode::usage, fmt::format("{}: invalid port '{}'", flag, printable(text)),
-                    "it must be 1 to 65535", Hint::again(flag, std::to_string(target)));
+                    "it must be between 1 and 65535", Hint::again(flag, std::to_string(target)));
     target = *port;
     return {};
 }
@@ -70,7 +70,7 @@ Result<clients::HaproxyWish> wish_of(const HaproxyGenerateOptions& options) {
         auto interval = parse_duration(options.interval);
         if (!interval || *interval < Millis(10) || *interval > Millis(60'000))
             return fail(ErrorCode::usage, fmt::format("--interval: invalid time '{}'", printable(options.interval)),
-                        "it must be 10ms to 60s", Hint::again("--interval", "100ms"));
+                        "it must be between 10ms and 60s", Hint::again("--interval", "100ms"));
         wish.interval = *interval;
     }
     wish.with_secrets = options.with_secrets;

@@ -85,7 +85,7 @@ Json rules_of(uint64_t max_bytes, Millis max_age) {
                                      "(namespace, instance) group_right redis_slave_repl_offset > {}",
                                      max_bytes) +
                              unless(told),
-                         "5m", "warning", "has a replica that lags: {{ $labels.pod }}, {{ $value | humanize1024 }}B",
+                         "5m", "warning", "has a lagging replica: {{ $labels.pod }}, {{ $value | humanize1024 }}B",
                          "replica-lag"));
     rules.push_back(rule("RedisBackupTooOld",
                          fmt::format("time() - redisctl_last_backup_timestamp_seconds > {}", max_age.count() / 1000),

@@ -88,7 +88,7 @@ Result<std::vector<const fleet::Node*>> monitor_targets(const Look& seen, const 
     }
     if (targets.empty())
         return fail(ErrorCode::not_found, "no matching node to monitor",
-                    "MONITOR works only on Redis servers; watch shows the events of Sentinels", Hint("watch"));
+                    "MONITOR works only on Redis servers; use the watch command to see Sentinel events", Hint("watch"));
     return targets;
 }
 
@@ -151,7 +151,7 @@ class Monitor {
         for (size_t i = 0; i < sources_.size(); i++) {
             Source& source = sources_[i];
             if (!source.error && !interrupted_ && !source.line->subscribed())
-                end(source, {ErrorCode::timeout, "it sent nothing before the timeout", {}, {}, {}});
+                end(source, {ErrorCode::timeout, "the node sent nothing before the timeout", {}, {}, {}});
             answered_.count(source.error);
             source.line.reset();
             merge_.end(i);

@@ -119,8 +119,8 @@ class Shell {
                         "select one: --instance NAME, or -n NAMESPACE");
         if (instances.empty() || pod_.meta.name.empty())
             return fail(Error{ErrorCode::refused, fmt::format("{} has no pod in this namespace", name),
-                              "a shell opens in a pod, through the Kubernetes API", fmt::format("ssh {}", name),
-                              "NO_POD"});
+                              "the shell command needs a pod, because it connects through the Kubernetes API",
+                              fmt::format("ssh {}", name), "NO_POD"});
         return {};
     }
 

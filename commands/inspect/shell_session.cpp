@@ -83,7 +83,7 @@ Result<int> relay_streams(net::Loop& loop, kube::PodExec& exec, output::Output& 
         const auto news = [&] { return exec.has_output() || exec.ended() || (!told && keyboard->ended()); };
         if (const Result<void> waited = loop.run(news, Deadline::never()); !waited) {
             Error error = waited.error();
-            error.hint = "the command may still run in the pod";
+            error.hint = "the command may still be running in the pod";
             return fail(std::move(error));
         }
         if (const std::string text = exec.take_output(); !text.empty()) TRY(output.write(text));

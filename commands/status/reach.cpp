@@ -44,7 +44,7 @@ Result<std::string> text_for_client(const std::string& file, std::string_view fl
     TRY_ASSIGN(std::string text, text_of_file(file));
     if (text.empty())
         return fail(ErrorCode::usage, fmt::format("{}: {} is empty", flag, printable(file)), {},
-                    "reach reads the file twice, so pass a regular file, not a pipe");
+                    "the reach command reads the file twice, so pass a regular file, not a pipe");
     return text;
 }
 

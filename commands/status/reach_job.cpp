@@ -168,8 +168,8 @@ class ReachJob {
             if (answer.ended) return lines_of(answer);
             if (deadline.passed())
                 return fail(Error{ErrorCode::timeout, fmt::format("the client in {} did not answer in time", wish_.ns),
-                                  printable(answer.message), "--wait 5m, or another image: --image redis:7",
-                                  "NOT_STARTED"});
+                                  printable(answer.message),
+                                  "wait longer with --wait 5m, or try another image: --image redis:7", "NOT_STARTED"});
             context_.messages().progress(answer.message.empty() ? "the client is connecting"
                                                                 : printable(answer.message));
             TRY(context_.loop().pause(Deadline::after(job_looks_again).earlier(deadline)));

@@ -113,7 +113,7 @@ Result<Secret> auth_provider_token(const UserEntry& entry, const std::string& ow
             : "use an exec plugin: kubelogin for OpenID and Azure, gke-gcloud-auth-plugin for Google";
     return fail(ErrorCode::usage,
                 fmt::format("{} authenticates with auth-provider '{}'", owner, printable(entry.auth_provider)),
-                "Kubernetes 1.26 replaced it with exec plugins", hint);
+                "Kubernetes 1.26 replaced this auth-provider with exec plugins", hint);
 }
 
 }  // namespace

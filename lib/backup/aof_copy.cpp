@@ -81,7 +81,7 @@ class AofCopy final : private redis::CommandVisitor {
         if (!stopped_at_)
             return fail(Error{ErrorCode::refused, fmt::format("{} has no timestamps", printable(set_.path)),
                               "only `backup aof --duration` and servers with aof-timestamp-enabled write timestamps",
-                              "omit --until to restore all of it", "NO_TIMESTAMPS"});
+                              "omit --until to restore the whole AOF", "NO_TIMESTAMPS"});
         return fail(Error{ErrorCode::refused,
                           fmt::format("{} does not go back to {}", printable(set_.path), rfc3339(*until_)),
                           "its first timestamp is " + rfc3339(*stopped_at_),

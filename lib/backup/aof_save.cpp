@@ -125,7 +125,7 @@ class AofSaving {
         TRY_ASSIGN(const redis::NodeView view, ask_node_view(context_, node));
         if (view.replid != manifest_.replid || !view.master_offset)
             return fail(Error{ErrorCode::conflict,
-                              fmt::format("{} does not continue the replication history of this backup", node.name),
+                              fmt::format("the replication history of {} no longer matches this backup", node.name),
                               "another node became the master, or the data was replaced", "run the command again",
                               "OTHER_HISTORY"});
         return *view.master_offset;

@@ -96,7 +96,8 @@ void look_at(const SavingKind& kind, Saving& saving, const Result<std::vector<re
     saving.error =
         Error{ErrorCode::server, fmt::format("{} failed", kind.what),
               fmt::format("the server reports {}: {}", kind.status, redis::text_of(*info, kind.status)),
-              "check its log for the cause (the disk, or too little memory to fork): " + Hint("logs"), "SAVE_FAILED"};
+              "check the server's log for the cause (a disk problem, or too little memory to fork): " + Hint("logs"),
+              "SAVE_FAILED"};
 }
 
 }  // namespace redisctl

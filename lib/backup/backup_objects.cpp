@@ -226,7 +226,7 @@ class Adding {
             &resource == &kube::resource::service_accounts || resource.group == "rbac.authorization.k8s.io";
         if (of_the_account && error.code == ErrorCode::forbidden) {
             context_.messages().note(
-                fmt::format("{} were not saved, and pods that use them cannot start without them: {}; {}",
+                fmt::format("{} were not saved, and the pods that need them cannot start if they are missing: {}; {}",
                             resource.plural, error.message, error.hint));
             return {};
         }
@@ -242,7 +242,8 @@ class Adding {
             for (json& object : items) objects.push_back(&object);
         for (const std::string& object : hide_passwords(objects, passwords_in_use(context_, instance_)))
             context_.messages().note(fmt::format(
-                "{} sets a password that no server uses; it was saved unchanged, as a placeholder", printable(object)));
+                "{} contains a password that no server uses; it was treated as a placeholder and saved unchanged",
+                printable(object)));
     }
 
     Result<void> write() {

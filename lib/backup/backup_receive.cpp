@@ -52,10 +52,10 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
     context.messages().progress(fmt::format("{}: creating the RDB", printable(source.node->name)));
     TRY_ASSIGN(const fleet::SnapshotStart start, snapshot.begin(what));
     if (start.view.role != picture.view->role)
-        return fail(Error{ErrorCode::conflict,
-                          fmt::format("{} is now a {}", source.node->name, redis::role_name(start.view.role)),
-                          fmt::format("it was a {} when it was chosen", redis::role_name(picture.view->role)),
-                          "run the command again", "ROLE_CHANGED"});
+        return fail(Error{
+            ErrorCode::conflict, fmt::format("{} is now a {}", source.node->name, redis::role_name(start.view.role)),
+            fmt::format("it was a {} when it was chosen for the backup", redis::role_name(picture.view->role)),
+            "run the command again", "ROLE_CHANGED"});
     manifest.node = source.node->name;
     manifest.role = redis::role_name(start.view.role);
     manifest.server = start.view.server;
@@ -106,7 +106,7 @@ std::string what_became_of(Context& context, const Error& error, const BackupSou
     if (view->master_host != before.master_host || view->master_port != before.master_port)
         return "it now replicates from another master";
     if (view->sync_in_progress == true) return "it is doing a full resync from its master";
-    return "it responds, and its role has not changed: check its log";
+    return "it still responds and its role has not changed; check its log for the cause";
 }
 
 Error explained(Context& context, Error error, const BackupSource& source) {

@@ -41,7 +41,8 @@ Result<void> look_at_claim(Context& context, const std::string& snapshot_class, 
     plan.driver = volume ? volume->csi_driver : plan.claim.provisioner;
     if (plan.driver.empty() && snapshot_class.empty()) {
         Error error = volume.error();
-        error.message = fmt::format("unknown driver for the volume of {}: {}", plan.volume.claim, error.message);
+        error.message =
+            fmt::format("cannot determine the CSI driver for the volume of {}: {}", plan.volume.claim, error.message);
         error.hint += ", or set the class: --class NAME";
         return fail(std::move(error));
     }

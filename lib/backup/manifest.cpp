@@ -198,7 +198,7 @@ Result<Manifest> parse_manifest(std::string_view text) {
         if (!std::ranges::all_of(manifest.files(),
                                  [&](const Part& part) { return in_same_folder(manifest, part.file); }))
             return fail(ErrorCode::io, "it lists a file outside its directory");
-        if (!parse_rfc3339(manifest.time)) return fail(ErrorCode::io, "its time is invalid");
+        if (!parse_rfc3339(manifest.time)) return fail(ErrorCode::io, "its timestamp is invalid");
         if (!manifest.has_rdb() && manifest.parts.empty()) return fail(ErrorCode::io, "it lists no files");
         return manifest;
     } catch (const nlohmann::json::exception& error) {

@@ -47,7 +47,8 @@ Result<bool> run_bgsave(Context& context, const fleet::Node& node, Deadline dead
     while (saving.under_way()) {
         if (deadline.passed())
             return fail(ErrorCode::timeout, fmt::format("{} is still writing its RDB", node.name),
-                        "it did not finish in time, and continues in the background", Hint::again("--wait", "15m"));
+                        "the save did not finish in time, and continues in the background",
+                        Hint::again("--wait", "15m"));
         context.messages().progress(fmt::format("{}: writing its RDB", printable(node.name)));
         TRY(context.loop().pause(Deadline::after(disk_looks_again)));
         look_at(snapshot_saving, saving, poll_disk(context, node, requests_to_look(snapshot_saving, saving), on_disk));

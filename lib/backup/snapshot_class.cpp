@@ -49,7 +49,7 @@ Result<ChosenClass> choose_class(const std::vector<SnapshotClass>& classes, cons
                      all.empty() ? "the cluster has no VolumeSnapshotClass" : "available classes: " + names_of(all),
                      "ask an administrator to create one for the driver, or use " + Hint("backup rdb"), "NO_CLASS"});
     if (defaults.size() == 1) return chosen_class(*defaults.front(), fmt::format("the default for {}", driver));
-    if (fit.size() == 1) return chosen_class(*fit.front(), fmt::format("the only one for {}", driver));
+    if (fit.size() == 1) return chosen_class(*fit.front(), fmt::format("the only class for {}", driver));
     return fail({ErrorCode::refused,
                  fmt::format("there are {} VolumeSnapshotClasses for driver {}", fit.size(), driver),
                  fmt::format("{}: {}", defaults.empty() ? "none is the default" : "several are marked as default",

@@ -153,7 +153,7 @@ class Judge {
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
                     fmt::format("the check of server {} of {} reads the role of a different process", server.name,
                                 title()),
-                    fmt::format("its check goes to port {}", *server.check_port), "remove `port` from the server",
+                    fmt::format("its check goes to port {}", *server.check_port), "remove `port` from the server line",
                     server.name);
     }
 
@@ -226,11 +226,12 @@ class Judge {
                 // A Sentinel ends them with its REPLICAOF, some ten seconds after the switch.
                 const bool ended = upstream_ && !upstream_->sentinels.empty();
                 const char* message =
-                    !writes() ? "after a failover, the clients of {} stay connected to the old replica"
-                    : ended   ? "after a failover, the clients of {} stay connected to the old master until the "
-                                "Sentinels close their connections; writes made in the meantime are lost"
-                              : "after a failover, the clients of {} stay connected to the old master, and all their "
-                                "writes fail with READONLY";
+                    !writes()
+                        ? "after a failover, the clients of {} stay connected to the replica that became the master"
+                    : ended ? "after a failover, the clients of {} stay connected to the old master until the "
+                              "Sentinels close their connections; writes made in the meantime are lost"
+                            : "after a failover, the clients of {} stay connected to the old master, and all their "
+                              "writes fail with READONLY";
                 add("HAPROXY_SESSIONS_STAY", writes() && !ended ? Severity::critical : Severity::warning, server.line,
                     fmt::format(fmt::runtime(message), title()),
                     "by default HAProxy leaves connections open when a server goes down",
@@ -328,7 +329,8 @@ class Judge {
         if (judged_.lets == Lets::master && !backend_.counts_servers && !alone())
             add("HAPROXY_TWO_MASTERS", Severity::info, backend_.line,
                 fmt::format("if two nodes report the role master, {} writes to both", title()),
-                "an old master that comes back reports that role until it is demoted, and its writes are lost",
+                "an old master that comes back still reports the role master until it is demoted, and its writes are "
+                "lost",
                 fmt::format("in the frontend: tcp-request connection reject if {{ nbsrv({}) gt 1 }}", backend_.name));
     }
 

@@ -197,8 +197,8 @@ frontend redis_read
     void servers() {
         if (upstream_.tls)
             line(
-                "    # A TLS handshake must finish within `inter`, so a busy server can fail checks; a wrong role "
-                "fails faster.");
+                "    # A TLS handshake must finish within `inter`, so a busy server can fail checks; a server with the "
+                "wrong role fails its check sooner.");
         line("    default-server check {}", haproxy_check_timing(options_.interval, upstream_.tls));
         line("    # Clients of the old master would get READONLY for every write, so their connections are closed.");
         line("    default-server on-marked-down shutdown-sessions");

@@ -130,10 +130,10 @@ class Findings {
         if (access.tls) certificate(access, reads);
         if (upstream_.passwords_differ)
             add(Severity::warning, "CLIENTS_PASSWORDS_DIFFER", "the nodes have different passwords",
-                "use one password for all nodes; otherwise clients cannot log in after a switch");
+                "use one password for all nodes; otherwise clients cannot log in after a failover");
         if (!library.retry_hint.empty() && !reads && access.way != Way::none)
             add(Severity::info, "CLIENTS_MUST_RETRY",
-                "after a switch clients get READONLY or a closed connection: they have to reconnect and retry",
+                "after a failover, clients get READONLY or a closed connection: they have to reconnect and retry",
                 std::string(library.retry_hint));
         if (upstream_.in_kubernetes() && !upstream_.outside &&
             (reads ? !access.replicas.empty() : access.way != Way::none))
@@ -163,8 +163,8 @@ class Findings {
         const bool by_service = upstream_.replica_service && upstream_.replica_service->leads_there;
         if (!access.replicas.empty() && !by_service && !follows)
             add(Severity::warning, "CLIENTS_FOLLOW_NO_SWITCH",
-                "these are the current replicas: after a failover one of them becomes the master, and the list lacks "
-                "the new replica",
+                "these are the current replicas: after a failover one of them becomes the master, and the old master "
+                "is missing from this list",
                 "for a port that always routes to the replicas: " + Hint("haproxy generate"));
     }
 
@@ -186,12 +186,12 @@ class Findings {
                 Hint("master-info"));
         if (access.way == Way::service && !service->leads_there)
             add(Severity::warning, "CLIENTS_SERVICE_ASTRAY",
-                fmt::format("Service {} is the master's Service, but does not route to the master now", service->name),
+                fmt::format("Service {} should route to the master, but currently does not", service->name),
                 Hint("status"));
         if (access.way == Way::host && (upstream_.nodes.size() > 1 || upstream_.replicated))
             add(Severity::warning, "CLIENTS_FOLLOW_NO_SWITCH",
-                fmt::format("this address is fixed to the current master {}: after a failover clients will not find "
-                            "the new one",
+                fmt::format("this address always points to {}, the current master: after a failover, clients will not "
+                            "find the new master",
                             upstream_.master),
                 Hint("haproxy generate"));
         const UpstreamNode* master = master_of(upstream_);

@@ -122,8 +122,9 @@ std::string celery_connection(const Access& access) {
 )";
     return retrying_connection(access, fmt::format("from kombu.transport.redis import {}\n", channel), constructor) +
            fmt::format(
-               "# Without retries, a worker can lose the task that it is taking from the queue during a switch.\n"
-               "{}.connection_class{} = RetryingConnection\n\n",
+               "# Without retries, a worker can lose the task that it is taking from the queue during a failover.\n"
+               "{}.connection_class{} = RetryingConnection\n"
+               "\n",
                channel, access.tls ? "_ssl" : "");
 }
 

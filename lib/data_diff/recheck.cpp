@@ -23,7 +23,7 @@ constexpr Millis retry_time{2000};
 bool check_link(const Pair& pair, const redis::InfoFields& source, const redis::InfoFields& target) {
     if (pair.failed()) return false;
     const char* cause = redis::text_of(source, "role") != "master"             ? "the source is no longer a master"
-                        : redis::text_of(target, "role") == "master"           ? "it is a master itself"
+                        : redis::text_of(target, "role") == "master"           ? "the target is itself a master"
                         : redis::text_of(target, "master_link_status") != "up" ? "its replication link is down"
                         : redis::text_of(target, "master_replid") != redis::text_of(source, "master_replid")
                             ? "it has a different replication ID"

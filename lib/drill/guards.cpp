@@ -48,8 +48,8 @@ std::vector<std::string> names_of(const GuardFacts& facts) {
 
 std::string allowance_text(const Allowance& allowance) {
     if (allowance.is == Allowance::Is::none) return "no";
-    if (allowance.is == Allowance::Is::of_another) return "they were allowed for a different instance";
-    if (allowance.is == Allowance::Is::too_long) return "the permission does not expire within 7 days";
+    if (allowance.is == Allowance::Is::of_another) return "drills were allowed for a different instance";
+    if (allowance.is == Allowance::Is::too_long) return "the permission for drills does not expire within 7 days";
     return "for " + counted(std::chrono::ceil<std::chrono::minutes>(allowance.left).count(), "more minute");
 }
 

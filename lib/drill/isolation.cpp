@@ -86,10 +86,10 @@ Result<void> Isolation::check_others() const {
         if (!one.ingress || !one.pods.selects(to->meta.labels)) continue;
         for (const kube::Pod* from : instance_.pods)
             if (from != to && kube::reach({one}, *from, *to, master_.address.port).reach != kube::Reach::denied)
-                return fail(
-                    by_commands(fmt::format("cannot isolate {} with a NetworkPolicy", master_.name),
-                                fmt::format("NetworkPolicy {} allows traffic from {}, and no other policy can deny it",
-                                            one.meta.name, from->meta.name)));
+                return fail(by_commands(
+                    fmt::format("cannot isolate {} with a NetworkPolicy", master_.name),
+                    fmt::format("NetworkPolicy {} allows traffic from {}, and another policy cannot block that traffic",
+                                one.meta.name, from->meta.name)));
     }
     return {};
 }

@@ -71,7 +71,7 @@ std::vector<changes::Task> steps_of(const Options& options, const fleet::Node& m
     std::vector<changes::Task> steps{
         {"baseline",
          fmt::format("Measure the baseline: test clients write and read for {} s.", times.baseline.count() / 1000),
-         {"SET redisctl:drill:…, GET: 100 of each per second and client"}}};
+         {"SET redisctl:drill:…, GET: each client sends 100 of each per second"}}};
     steps.push_back({"fault", describe_fault(options.fault, master.name),
                      std::vector{command_of(options, master, hold)}, master.name, changes::Task::Kind::changes, true});
     if (hold > Millis(0)) {

@@ -19,9 +19,8 @@ namespace {
 constexpr int64_t fence_lag = 3;
 // No fence helps here: another replica stays with the old master for a second more.
 constexpr const char* pause_writes =
-    "its preStop script forces a failover while clients write: make it send CLIENT PAUSE 30000 WRITE first, or move "
-    "the "
-    "master before its pod is deleted:\n";
+    "its preStop script forces a failover while clients write: make the script send CLIENT PAUSE 30000 WRITE first, or "
+    "move the master before its pod is deleted:\n";
 
 // Names the instance even if the user did not: remedies are pasted on another day, or from the log of a Job.
 Hint with_target(const Subject& subject, const Hint& hint) {
@@ -77,7 +76,7 @@ std::string fence(Context& context, const Subject& subject, const Options& optio
 
     std::string lines = set_lines(subject, missing, context.in_kubernetes() ? Hint::Words{} : Hint::Words{"--rewrite"});
     if (missing.empty())
-        lines = "min-replicas-to-write is already set: a write is only safe once WAIT 1 has confirmed it";
+        lines = "min-replicas-to-write is already set: a write is safe only after WAIT 1 has confirmed it";
     else if (subject.instance().nodes.size() < 3)
         lines += "\nwith only one replica, writes will be refused while either node is down";
     const std::string lasting = pod_goes ? lines_for_new_pods(context, subject, settings) : std::string();

@@ -192,11 +192,11 @@ Outlook outlook(const Facts& facts) {
     if (!time) {
         result.idle = "too few Sentinels mark the master as down";
     } else if (*time > imminent_ms) {
-        result.idle = fmt::format("the Sentinels will not notice for another {}", seconds(*time));
+        result.idle = fmt::format("the Sentinels will not mark the master as down for another {}", seconds(*time));
     } else {
         result.idle = fmt::format(
-            "the Sentinels have marked it as down for {} without starting a failover (after a failed attempt they wait "
-            "twice the failover-timeout)",
+            "the Sentinels have considered the master down for {} without starting a failover (after a failed attempt "
+            "they wait twice the failover-timeout)",
             seconds(std::max<int64_t>(0, -*time)));
         if (-*time < act_within_ms)
             result.awaited =

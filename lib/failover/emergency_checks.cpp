@@ -116,8 +116,8 @@ Evidence of_sentinel(const Facts& facts, const topology::SentinelPicture& sentin
     // In tilt it calls nobody down, whatever it hears.
     const std::optional<int64_t> silent = sentinel.master->ping_age_ms;
     if (silent && *silent >= 1'000 * (just_now + 1))
-        return say(SaysDead::unknown,
-                   fmt::format("it reports {}, but has had no response for {} s", flags, *silent / 1'000));
+        return say(SaysDead::unknown, fmt::format("it reports {}, but has had no response from the master for {} s",
+                                                  flags, *silent / 1'000));
     return say(SaysDead::no, fmt::format("it reports no problem: {}", flags));
 }
 
@@ -149,7 +149,8 @@ std::vector<Evidence> of_kubernetes(const Facts& facts) {
 
 void judge_evidence(const Facts& facts, Checks& out) {
     const NodeFacts* master = facts.find(facts.master);
-    Verdicts answers(out, "master-answers", facts.master, "no response", "use a planned switch: " + Hint("switchover"));
+    Verdicts answers(out, "master-answers", facts.master, "no response",
+                     "use a planned failover: " + Hint("switchover"));
     if (facts.master.empty())
         answers.block(facts.why_no_master);
     else if (facts.lost_role)
@@ -174,7 +175,7 @@ void judge_evidence(const Facts& facts, Checks& out) {
                  ? "the master is up, and only this machine cannot reach it: run redisctl from another machine"
                  : "the master's pod is being deleted and still serves clients: wait until it is gone")
         .block_if_any(alive, "none");
-    Verdicts(out, "witness-dead", {}, "at least one observer besides redisctl sees the master as down",
+    Verdicts(out, "witness-dead", {}, "at least one observer other than redisctl reports the master as down",
              "wait until the replicas notice that the master is down: " + Hint("replication-info"))
         .good_if(!dead.empty(), join_or(dead, "none"));
 }
@@ -231,8 +232,9 @@ void check_majority(const Facts& facts, Checks& out) {
 
 // An emergency sets it lower where it has to; who reads the plan should know.
 void check_min_replicas(const Facts& facts, const std::string& target, const NodeFacts& node, Checks& out) {
-    Verdicts replicas(out, "min-replicas", target, "at most the number of remaining replicas",
-                      "it is lowered before the promotion; otherwise the new master would refuse writes");
+    Verdicts replicas(
+        out, "min-replicas", target, "at most the number of remaining replicas",
+        "min-replicas-to-write is lowered before the promotion; otherwise the new master would refuse writes");
     const auto wanted = setting_count(node, "min-replicas-to-write");
     if (!wanted) return replicas.warn(fmt::format("unknown: {}", why_no_setting(node, "min-replicas-to-write")));
     int64_t others = 0;

@@ -63,8 +63,8 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
         for (const SentinelFacts& sentinel : facts.sentinels)
             silent.push_back(fmt::format("{}: {}", sentinel.name, shown(sentinel.word.error())));
         return Verdicts(out, "sentinels-silent", {}, "at least one Sentinel responds",
-                        "start a Sentinel, or promote without them with --override sentinels-silent. If they choose "
-                        "another master when they come back, run this again: " +
+                        "start a Sentinel, or use --override sentinels-silent to promote without the Sentinels. If "
+                        "they choose another master when they come back, run this command again: " +
                             Hint("failover"))
             .block(fmt::format("{}", fmt::join(silent, "; ")));
     }
@@ -73,7 +73,7 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
     check_each_replica(facts, seen, out);
     const std::string promoter = promoter_of(seen, target);
     Verdicts sentinels(out, check_names::sentinels, target, "a Sentinel promotes it",
-                       "it is promoted without the Sentinels, and every Sentinel that responds is notified");
+                       "the replica is promoted without the Sentinels, and every Sentinel that responds is notified");
     sentinels.warn_unless(!promoter.empty(), promoter.empty() ? "no Sentinel can" : fmt::format("{} can", promoter));
 }
 

@@ -76,7 +76,8 @@ void check_drift(const Pair& pair, Checks& out) {
         const auto i = pair.facts.index_of(node);
         return i && pair.facts.instance.nodes[*i].pod == home;
     };
-    Verdicts drift(out, "drift", {}, "the master is on, or moves back to, the pod that the chart starts as master",
+    Verdicts drift(out, "drift", {},
+                   "the pod that the chart starts as master is the current master or the failover target",
                    Hint("return-home"));
     // An annotation can be older than the truth.
     if (away.empty() || is_home(pair.master_name()))

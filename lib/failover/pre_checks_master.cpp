@@ -23,7 +23,7 @@ void check_roles(const Pair& pair, Checks& out) {
     one.good_if(!pair.facts.master.empty(), pair.facts.master.empty() ? pair.facts.why_no_master : pair.facts.master);
 
     Verdicts role(out, "master-role", pair.master_name(), "master",
-                  "if it is down, start here: " + Hint("failover", "--dry-run"));
+                  "if the master is down, start with: " + Hint("failover", "--dry-run"));
     if (!pair.master.view) return role.unknown(pair.master.view.error());
     role.good_if(pair.master.view->role == Role::master, std::string(redis::role_name(pair.master.view->role)));
 
@@ -80,7 +80,7 @@ void check_state(const Pair& pair, Checks& out) {
 
     // Told only while SHUTDOWN waits for replicas (7.0 and later).
     const auto shutdown = count_of(pair.master.info, "shutdown_in_milliseconds");
-    Verdicts(out, "shutdown", pair.master_name(), "none running", "wait until the server is gone")
+    Verdicts(out, "shutdown", pair.master_name(), "none running", "wait until the server has shut down")
         .good_if(!shutdown, shutdown ? fmt::format("ends in {}ms", *shutdown) : "none");
 }
 
@@ -99,7 +99,7 @@ void check_read_only(const Pair& pair, Checks& out) {
 void check_latency(const Pair& pair, Checks& out) {
     Verdicts latency(out, "latency", pair.master_name(),
                      fmt::format("at most {} above the network latency", millis(slowest_answer)),
-                     fmt::format("a slow command or a busy server, see: {}, SLOWLOG GET", Hint("doctor")));
+                     fmt::format("a command is slow or the server is busy; see: {}, SLOWLOG GET", Hint("doctor")));
     if (!pair.master.latency) return latency.unknown("no reply to PING");
     Micros way = pair.master.latency->fastest;
     for (const NodeFacts& node : pair.facts.nodes)
@@ -123,8 +123,8 @@ void check_engine(const Pair& pair, Checks& out) {
         modules.warn_unless(pair.master.modules->empty(), join_or(*pair.master.modules, "none"));
 
     Verdicts engine(out, "engine", {}, pair.options.engine.empty() ? "any" : pair.options.engine,
-                    ahead || coordinated ? "omit --engine: then a Sentinel performs the switch"
-                                         : "omit --engine: the fenced engine loses no writes either");
+                    ahead || coordinated ? "omit --engine: then a Sentinel performs the failover"
+                                         : "omit --engine: the fenced engine also prevents write loss");
     const std::string why_not = coordinated
                                     ? why_no_coordination(pair.facts, pair.target_name, pair.options.overrides)
                                     : why_no_failover_command(pair.facts, pair.target_name, pair.options.overrides);
@@ -132,8 +132,9 @@ void check_engine(const Pair& pair, Checks& out) {
         const auto& company = pair.master.company;
         if (const std::string rules = missing_sentinel_rights(pair.facts);
             company && !company->sentinel_users.empty() && !rules.empty())
-            engine.hint(fmt::format("run on every node, and add to its ACL file: ACL SETUSER {} {}; or omit --engine",
-                                    company->sentinel_users.front(), rules));
+            engine.hint(fmt::format(
+                "run this on every node, and add the rules to each ACL file: ACL SETUSER {} {}; or omit --engine",
+                company->sentinel_users.front(), rules));
         return engine.block(why_not);
     }
     const std::string found =

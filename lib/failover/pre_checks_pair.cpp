@@ -100,13 +100,14 @@ void check_memory(const Pair& pair, Checks& out) {
     compare(check_names::maxmemory_policy, {"maxmemory-policy"},
             "run CONFIG SET maxmemory-policy on the target, with the master's value");
     compare(check_names::persistence, {"appendonly", "save"},
-            "run CONFIG SET appendonly and save on the target: otherwise writes are less durable than they are now");
+            "set `appendonly` and `save` on the target with CONFIG SET: otherwise writes are less durable than they "
+            "are now");
 }
 
 void check_tls(const Pair& pair, Checks& out) {
-    Verdicts tls(
-        out, check_names::tls_replication, pair.target_name, "same as on the master",
-        "otherwise the old master cannot replicate from the new one: " + Hint("config set", "tls-replication", "yes"));
+    Verdicts tls(out, check_names::tls_replication, pair.target_name, "same as on the master",
+                 "otherwise the old master cannot replicate from the new master: " +
+                     Hint("config set", "tls-replication", "yes"));
     if (!pair.master.view || !pair.master.settings || !pair.target.view || !pair.target.settings)
         return tls.unknown(why_not_compared(pair));
     const std::string master = tls_replication(pair.master), target = tls_replication(pair.target);

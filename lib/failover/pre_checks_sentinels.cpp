@@ -119,7 +119,7 @@ void check_reachable(const Facts& facts, Checks& out) {
     const std::string refusal = why_no_hello(facts);
     Verdicts reachable(
         out, check_names::sentinel_peers, {}, "each accepts a hello message, and has discovered all the others",
-        refusal.empty() ? Hint("sentinel check").text() : "omit --engine: then a Sentinel performs the switch");
+        refusal.empty() ? Hint("sentinel check").text() : "omit --engine: then a Sentinel performs the failover");
     if (!refusal.empty()) return reachable.block(refusal);
     std::map<std::string, std::string> names;  // by id
     std::vector<std::string> troubles;
@@ -181,7 +181,7 @@ void check_orders(const Pair& pair, Checks& out) {
     const auto say = [&](const std::string& name, const NodeFacts& node) {
         Verdicts orders(
             out, "sentinel-rights", name, "it accepts the Sentinels' commands",
-            "grant the permission, or restore the command's name, on every node; then run " + Hint("sentinel check"));
+            "on every node, grant the permission or undo the rename-command; then run " + Hint("sentinel check"));
         if (!node.view) return orders.unknown(node.view.error());
         const std::string why = why_no_orders(node);
         orders.good_if(why.empty(), why.empty() ? "no known problem" : why);
@@ -249,13 +249,13 @@ void check_sentinels(const Pair& pair, Checks& out) {
     const std::string& engine = pair.options.engine;
     if (pair.options.hold) check_hold(pair, watched, out);
     if (!watched && engine.starts_with("sentinel"))
-        return Verdicts(out, check_names::sentinels, {}, "they perform the switch",
+        return Verdicts(out, check_names::sentinels, {}, "the Sentinels perform the failover",
                         "omit --engine, or specify a Sentinel: --sentinel HOST:PORT")
             .block("no reachable Sentinel monitors it");
     if (!watched) return check_no_sentinels(pair.facts, out, "specify a reachable Sentinel: --sentinel HOST:PORT");
-    Verdicts(
-        out, check_names::sentinels, {}, "they perform the switch",
-        "omit --engine: the Sentinels would revert a switch that they did not perform, and may promote another replica")
+    Verdicts(out, check_names::sentinels, {}, "the Sentinels perform the failover",
+             "omit --engine: the Sentinels would revert a failover that they did not perform, and may promote another "
+             "replica")
         .good_if(engine.empty() || engine.starts_with("sentinel"), engine.empty() ? "sentinel" : engine);
     check_agreement(pair.facts, out);
     check_quorum(pair.facts, out);

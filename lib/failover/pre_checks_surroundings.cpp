@@ -14,7 +14,7 @@ namespace {
 // What the chart does with a switch that it did not make.
 void check_system(const Facts& facts, Checks& out) {
     Verdicts(
-        out, "system", {}, "one that keeps the new master after a restart",
+        out, "system", {}, "a setup that keeps the new master after a restart",
         "this chart makes the same pod the master at every restart and upgrade, unless it is installed with Sentinel")
         .warn_unless(facts.picture.traits().home != topology::Home::master_component, facts.picture.system);
 }
@@ -77,7 +77,8 @@ void check_commands_of(const std::string& name, const NodeFacts& node, const std
             .hint(fmt::format("ask an administrator to run: ACL SETUSER {} +{}", node.user, fmt::join(denied, " +")))
             .block(fmt::format("not allowed for {}: {}", node.user, fmt::join(denied, ", ")));
     else if (!unknown.empty())
-        commands.hint("allow redisctl's user +command|info +acl|whoami +acl|dryrun (before 7.0 +acl|getuser)")
+        commands
+            .hint("grant redisctl's user the ACL rules +command|info +acl|whoami +acl|dryrun (before 7.0 +acl|getuser)")
             .unknown(fmt::format("the server does not report {}", fmt::join(unknown, ", ")));
     else
         commands.good_if(true, "all");
@@ -126,7 +127,7 @@ void check_replicas_agree(const topology::Picture& picture, const std::string& m
 
 void check_other_operations(const Facts& facts, Checks& out) {
     Verdicts others(out, "other-redisctl", {}, "none running",
-                    "wait until it ends; if it was killed: " + Hint("resume"));
+                    "wait until the other operation ends; if its process was killed: " + Hint("resume"));
     std::set<std::string> names;
     std::string unread;
     for (size_t i = 0; i < facts.nodes.size(); i++) {

@@ -87,7 +87,7 @@ void check_gap(const Pair& pair, Checks& out) {
 
 void check_sync(const std::string& node, const NodeFacts& facts, Checks& out) {
     Verdicts sync(out, "target-sync", node, "no full resync running",
-                  "wait: until it ends the node has only part of the data");
+                  "wait for the full resync to end: until then the node has only part of the data");
     if (!facts.view) return sync.unknown(facts.view.error());
     const auto is = facts.view->sync_in_progress;
     sync.good_if(is ? std::optional(!*is) : std::nullopt, shown(is, "running", "none"));
@@ -95,7 +95,8 @@ void check_sync(const std::string& node, const NodeFacts& facts, Checks& out) {
 
 void check_priority(const std::string& node, const NodeFacts& facts, Checks& out) {
     Verdicts priority(out, check_names::target_priority, node, "not 0",
-                      "it must not become the master; to allow it: CONFIG SET replica-priority 100");
+                      "priority 0 prevents this replica from becoming the master; to allow promotion: CONFIG SET "
+                      "replica-priority 100");
     if (!facts.view) return priority.unknown(facts.view.error());
     const auto value = facts.view->priority;
     priority.good_if(value ? std::optional(*value != 0) : std::nullopt, shown(value));

@@ -154,8 +154,8 @@ class SentinelPlanner : SwitchSteps {
         if (plan_.mode != Mode::planned || watch_.sentinels.size() < 2) return;
         std::vector<std::string> others = watch_.sentinels;
         std::erase(others, watch_.leader);
-        await_priorities("preferred-by-all", "Wait until the other Sentinels have read them too.", others).essential =
-            false;
+        await_priorities("preferred-by-all", "Wait until the other Sentinels have also read the priorities.", others)
+            .essential = false;
     }
 
     Step& await_priorities(std::string id, std::string why, const std::vector<std::string>& sentinels) {

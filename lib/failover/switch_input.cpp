@@ -308,7 +308,7 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
     if (input.home != input.target.pod)
         input.notes.push_back(fmt::format(
             "this chart assigns roles at every start: a restart of {} creates a second master, and any other restarted "
-            "pod replicates from {}. Before any restart, drain or helm upgrade, run: {}; until then, run: {}",
+            "pod replicates from {}. Before any restart, drain or helm upgrade, run: {}; in the meantime, run: {}",
             input.home, input.home, Hint("return-home"), Hint("guard")));
     if (!input.services.empty())
         input.notes.push_back(facts.picture.traits().home == topology::Home::master_component

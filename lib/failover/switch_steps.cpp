@@ -104,11 +104,11 @@ void SwitchSteps::ready_to_follow() {
                            fmt::format("Enable TLS replication on {}, as on its replicas.", old), old,
                            replicate_over_tls);
     if (!cast_.old.exits_as_replica) return;
-    Step& step = add_enable_setting(
-        plan_, "outlive-disk",
-        fmt::format("Keep {} running as a replica: it cannot write to its disk, and a replica exits on that error.",
-                    old),
-        old, ignore_disk_errors);
+    Step& step = add_enable_setting(plan_, "outlive-disk",
+                                    fmt::format("Keep {} running as a replica: it cannot write to its disk, and by "
+                                                "default a replica exits on a disk write error.",
+                                                old),
+                                    old, ignore_disk_errors);
     step.achieved = fmt::format("when the disk of {} is writable again, run: {}", old,
                                 Hint("config set", ignore_disk_errors, "no", "--node", old));
     plan_.notes.push_back(
@@ -264,11 +264,11 @@ void SwitchSteps::detach_replicas() {
 void SwitchSteps::lower_minimum() {
     const size_t left = cast_.others.size();
     if (cast_.target.min_replicas.empty() || std::stoul(cast_.target.min_replicas) <= left) return;
-    Step& step = add_step(plan_, "lower-min-replicas",
-                          fmt::format("Lower min-replicas-to-write of {}: it needs {} replicas, and only {} are left.",
-                                      cast_.target.name, cast_.target.min_replicas, left),
-                          cast_.target.name,
-                          send_to(cast_.target.name, {config_set("min-replicas-to-write", std::to_string(left))}));
+    Step& step = add_step(
+        plan_, "lower-min-replicas",
+        fmt::format("Lower min-replicas-to-write of {}: the setting requires {} replicas, and only {} are left.",
+                    cast_.target.name, cast_.target.min_replicas, left),
+        cast_.target.name, send_to(cast_.target.name, {config_set("min-replicas-to-write", std::to_string(left))}));
     step.after = {SettingIs{cast_.target.name, "min-replicas-to-write", std::to_string(left)}};
     step.achieved = "when the replicas are back, run: " +
                     Hint("config set", "min-replicas-to-write", cast_.target.min_replicas, "--node", cast_.target.name);
@@ -346,8 +346,8 @@ void SwitchSteps::confirm_redirection() {
         if (cast_.has_operator || label.is_reconciled) move_label(label, "-again");
     if (!cast_.watch && cast_.proxy_interval_ms == 0 && services_that_lead().empty()) return;
     Step& late = add_step(plan_, "move-late-clients",
-                          "Disconnect applications that connected to the old master during the switch.", cast_.old.name,
-                          CloseClients{cast_.old.name, cast_.watch ? 0 : late_clients_ms});
+                          "Disconnect applications that connected to the old master during the failover.",
+                          cast_.old.name, CloseClients{cast_.old.name, cast_.watch ? 0 : late_clients_ms});
     if (cast_.watch) late.before = {sentinels_name(cast_.target.name, false)};
     late.essential = false;
 }

@@ -224,7 +224,7 @@ class Switch {
         std::string home = topology::home_pod(facts.instance, facts.picture.system);
         if (!home.empty()) return home;
         return fail(ErrorCode::refused, fmt::format("{} has no pod that always starts as master", facts.picture.name),
-                    fmt::format("its system is {}: no pod becomes the master at every start", facts.picture.system));
+                    fmt::format("its system is {}, in which no pod always starts as master", facts.picture.system));
     }
 
     // With Sentinels, in the order of what clients notice least.
@@ -239,7 +239,7 @@ class Switch {
             options_.engine = changes::engines::sentinel_ahead;
             return;
         }
-        engine_notes_.push_back("a Sentinel performs the switch, because redisctl cannot notify the Sentinels: " +
+        engine_notes_.push_back("a Sentinel performs the failover, because redisctl cannot notify the Sentinels: " +
                                 why_not);
         if (!failover::speak_of_coordination(facts)) return;
         why_not = failover::why_no_coordination(facts, result_.to, options_.overrides);
@@ -273,7 +273,7 @@ class Switch {
         plan.candidates = std::move(choice.scores);
         know_other_choices(facts, plan);
         const bool is_emergency = plan.mode == Mode::emergency;
-        changes::Proposal proposal{.what = "the switch", .supersedes = std::move(superseded_)};
+        changes::Proposal proposal{.what = "the failover", .supersedes = std::move(superseded_)};
         if (!options_.move_services)
             proposal.expected_findings = {"MASTER_DISAGREEMENT", "ROLE_LABEL_MISMATCH", "SERVICE_ROUTES_TO_REPLICA"};
         if (is_emergency) proposal.consent.warning = "Recent writes can be lost. ";

@@ -39,7 +39,7 @@ Result<ReplicationAnswers> read_replication_answers(const std::vector<redis::Val
         answers.not_harmless = fmt::format("{} is set, but its value is unknown", setting);
     else if (*view.good_replicas + 1 == *wanted)
         answers.not_harmless =
-            fmt::format("it has too few replicas ({} {}) and would count redisctl as one", setting, *wanted);
+            fmt::format("it has too few replicas ({} {}) and would count redisctl as a replica", setting, *wanted);
     return answers;
 }
 

@@ -43,7 +43,7 @@ Result<void> check(const Node& node, const ReplicationAnswers& answers, bool rdb
                           reasons::loading});
     if (view.role == redis::Role::replica && view.link_up != true)
         return fail(Error{ErrorCode::conflict, fmt::format("{} is a replica without a link to its master", node.name),
-                          "it cannot send its data, which may also be outdated", Hint("status"), "NO_LINK"});
+                          "it cannot send its data, and that data may be outdated", Hint("status"), "NO_LINK"});
     if (!rdb_only && !answers.not_harmless.empty())
         return fail(ErrorCode::refused, fmt::format("cannot request an RDB from {}", node.name), answers.not_harmless,
                     "use a replica: --node NAME");

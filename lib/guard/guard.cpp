@@ -82,7 +82,7 @@ redis::Request called_commands_request(const std::vector<redis::Value>& replies)
 
 Result<OwnWrites> read_own_writes(const std::vector<redis::Value>& replies) {
     if (replies.size() != own_writes_requests().size() + 1)
-        return fail(ErrorCode::protocol, "the node did not respond to INFO, TIME and COMMAND");
+        return fail(ErrorCode::protocol, "the node did not reply to one or more of INFO, TIME and COMMAND");
     TRY_ASSIGN(const redis::InfoFields info, redis::read_info(replies[0], "server"));
     const auto changes = redis::count_of(info, "rdb_changes_since_last_save");
     const auto saved = redis::count_of(info, "rdb_last_save_time"), uptime = redis::count_of(info, "uptime_in_seconds");
@@ -197,16 +197,19 @@ std::optional<Error> Guard::why_not_attach(const NodePicture& node, const Result
     if (writes->wrote)
         return alarm(
             message,
-            fmt::format("{} has accepted writes since it came back, and attaching it would delete them", node.name),
+            fmt::format("{} has accepted writes since it came back, and making it a replica would discard those writes",
+                        node.name),
             "DIVERGED");
     const auto known = known_.find(node.name);
     if (known != known_.end() && known->second.given_up) return std::nullopt;
     const Relation related = relation(*node.view, *find(master_)->view);
     if (related.beyond > 0)
-        return alarm(message,
-                     fmt::format("{} has {} bytes of writes that {} never received, and attaching it would delete them",
-                                 node.name, related.beyond, master_),
-                     "DIVERGED");
+        return alarm(
+            message,
+            fmt::format(
+                "{} has {} bytes of writes that {} never received, and making it a replica would discard those writes",
+                node.name, related.beyond, master_),
+            "DIVERGED");
     const bool followed = known != known_.end() && known->second.followed;
     if (related.known || followed || writes->keys == 0) return std::nullopt;
     return alarm(message,

@@ -113,7 +113,7 @@ class GuardLoop {
     std::optional<Error> why_unneeded(const topology::Picture& picture) const {
         if (context_.in_kubernetes() && picture.traits().home != topology::Home::none) return std::nullopt;
         return Error{ErrorCode::refused, fmt::format("{} does not need a guard", picture.full_name()),
-                     fmt::format("its system is {}: no pod becomes the master at every start", picture.system),
+                     fmt::format("its system is {}, in which no pod always starts as master", picture.system),
                      Hint("status"), "NO_HOME"};
     }
 

@@ -61,7 +61,7 @@ class MasterChooser {
             return block("keep", fmt::format("{}", fmt::join(losses, "; ")), "a master that has all writes",
                          Hint::again("--keep", most_trusted(masters).first), input_.divergent_writes);
         const auto [best, evidence] = most_trusted(safe);
-        settle(best, safe.size() == 1 ? "it has all the writes of the others" : evidence);
+        settle(best, safe.size() == 1 ? "it has all the writes of the other masters" : evidence);
     }
 
     void among_replicas() {

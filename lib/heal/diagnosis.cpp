@@ -70,8 +70,8 @@ class Diagnoser {
         if (input_.record && !input_.record_is_running) check_interrupted_switch(masters);
         if (!sentinels_.empty()) check_sentinels(masters);
         if (input_.record_is_running && !result_.problems.empty())
-            block("operation", "", fmt::format("switch {} is running", input_.record->operation()), "no running switch",
-                  Hint("wait", "--for", "healthy"));
+            block("operation", "", fmt::format("failover {} is running", input_.record->operation()),
+                  "no failover in progress", Hint("wait", "--for", "healthy"));
         return std::move(result_);
     }
 
@@ -153,13 +153,13 @@ class Diagnoser {
         if (result_.promote && !target_is_known && facts_.picture.ns.empty() && !record.to.addresses.empty()) {
             const std::string address = printable(record.to.addresses.front());
             block("operation", "",
-                  fmt::format("switch {} may have promoted {}, which was not examined", record.operation(), address),
-                  "the target of an interrupted switch is known", fmt::format("add --host {}", address));
+                  fmt::format("failover {} may have promoted {}, which was not examined", record.operation(), address),
+                  "the target of an interrupted failover is known", fmt::format("add --host {}", address));
         }
         result_.save_roles =
             facts_.picture.config_stays() && masters.size() == 1 && was_promoted_by_record(masters.front());
         if (result_.save_roles)
-            add_problem("switch {} was interrupted: the configuration files may still hold the old roles",
+            add_problem("failover {} was interrupted: the configuration files may still hold the old roles",
                         record.operation());
     }
 
@@ -169,7 +169,7 @@ class Diagnoser {
         if (masters.size() == 1 && was_promoted_by_record(masters.front()) && watched_by_sentinels(facts_) &&
             !settled_on(facts_, masters.front())) {
             result_.notify_sentinels = true;
-            add_problem("the Sentinels do not report {} as the master, although an interrupted switch promoted it",
+            add_problem("the Sentinels do not report {} as the master, although an interrupted failover promoted it",
                         masters.front());
         }
         if (result_.problems.empty()) return;
@@ -204,7 +204,8 @@ class Diagnoser {
         // The operator points the Sentinels at the remaining master itself.
         if (!named && facts_.picture.traits().has_operator())
             return result_.notes.push_back(
-                "the Sentinels monitor none of these masters; the operator points them at the remaining one");
+                "the Sentinels monitor none of these masters; the operator will point the Sentinels at the master that "
+                "remains");
         if (result_.survivor.empty() || result_.notify_sentinels || settled_on(facts_, result_.survivor)) return;
         std::string sentinel_master;
         for (const std::string& master : masters)
@@ -294,7 +295,7 @@ class Diagnoser {
         Hint with_all_hosts("heal", "--host", other);
         for (const fleet::Node& node : facts_.instance.nodes) with_all_hosts = with_all_hosts.with("--host", node.name);
         block("whose-replica", name_of(i), fmt::format("it replicates from {}", other),
-              fmt::format("it is clear which instance {} belongs to: --host adds it to this instance", other),
+              fmt::format("it is clear which instance {} belongs to: use --host to add it to this instance", other),
               emptied && facts_.instance.ns.empty() ? with_all_hosts : Hint::again("--keep", survivor));
     }
 

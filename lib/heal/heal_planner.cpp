@@ -272,8 +272,9 @@ class HealPlanner {
     void restore_settings() {
         for (const Leftover& leftover : diagnosis_.leftovers) {
             if (leftover.assumed)
-                plan_.notes.push_back(fmt::format("no journal records the previous {} of {}, so it is set to {}",
-                                                  leftover.name, leftover.node, leftover.back));
+                plan_.notes.push_back(
+                    fmt::format("the previous value of {} on {} is not recorded in any journal, so it is set to {}",
+                                leftover.name, leftover.node, leftover.back));
             const bool is_fence = leftover.name == fence_setting;
             if (is_fence && is_loser(leftover.node)) continue;  // the demotion restores it
             Step& step = add_step(plan_, "give-back-" + leftover.node + (is_fence ? "" : "-" + leftover.name),

@@ -30,8 +30,8 @@ std::string loss_text(const DivergentWrites& one) {
         return fmt::format("cannot determine which of its writes are missing on {}: {}", one.versus, one.reason);
     if (*one.bytes == 0 || one.writes == 0) return fmt::format("{} has all its writes", one.versus);
     if (!one.writes)
-        return fmt::format("{} is missing {} bytes of its writes, which cannot be read: {}", one.versus, *one.bytes,
-                           one.reason);
+        return fmt::format("{} is missing {} bytes of this node's writes, and those writes cannot be read: {}",
+                           one.versus, *one.bytes, one.reason);
     return fmt::format("{} does not have {} ({} bytes): {}; keys: {}", one.versus, amount_of(one), *one.bytes,
                        most_frequent(one.commands), most_frequent(one.prefixes));
 }

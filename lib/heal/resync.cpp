@@ -155,7 +155,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     const NodeFacts& node = *facts.find(options.node);
     Verdicts replica(
         out, "is-replica", options.node, "a replica",
-        fmt::format("a master cannot be attached to another one: use {}, or {}", Hint("failover"), Hint("heal")));
+        fmt::format("resync cannot turn a master into a replica: use {}, or {}", Hint("failover"), Hint("heal")));
     if (!node.view) {
         replica.unknown(node.view.error());
         return out;
@@ -178,7 +178,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
         .warn_unless(own.bytes == 0, own.bytes == 0 ? "nothing" : own_writes_text(own));
     const std::string why_full = state.why_full();
     const std::vector<std::string> copies = state.other_copies();
-    Verdicts copy(out, "other-copy", "", "another complete copy during the resync",
+    Verdicts copy(out, "other-copy", "", "wait until another replica is in sync, or make a backup first",
                   "wait for another replica, or make a backup first");
     if (why_full.empty())
         copy.good_if(true, "not needed: a partial resync is enough");
@@ -262,8 +262,8 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
     const auto has_counted = [&](const char* field) { return redis::count_of(state.node.info, field) > 0; };
     if (options.full && (has_counted("unexpected_error_replies") || has_counted("evicted_keys")))
         add_step(plan, "reset-statistics",
-                 "Reset its statistics, because their errors and evictions refer to the replaced data.", options.node,
-                 send_to(options.node, {{"CONFIG", "RESETSTAT"}}))
+                 "Reset the replica's statistics, because the error and eviction counts refer to the replaced data.",
+                 options.node, send_to(options.node, {{"CONFIG", "RESETSTAT"}}))
             .essential = false;
     if (moves && facts.picture.config_stays() && replica.has_config_file)
         add_step(plan, "persist", "Save the role in the configuration file, so that a restart keeps it.", options.node,

@@ -62,7 +62,8 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
 
     for (const NodePicture& node : picture.nodes)
         if (!node.view) silent.push_back(node.name);
-    Verdicts(checks, "nodes-answer", {}, "all, because a node that does not respond may be a master too", Hint("ping"))
+    Verdicts(checks, "nodes-answer", {}, "all nodes respond, because an unresponsive node may also be a master",
+             Hint("ping"))
         .good_if(silent.empty(), silent.empty() ? "all" : fmt::format("not responding: {}", fmt::join(silent, ", ")));
     checks.back().overridable = true;
 

@@ -169,7 +169,9 @@ class Examination {
         int64_t now = 0, before = 0;
         bool grows() const { return now > before; }
         Severity severity() const { return grows() ? Severity::warning : Severity::info; }
-        const char* since() const { return grows() ? "since its start, and still does" : "since its start"; }
+        const char* since() const {
+            return grows() ? "since its start, and the count is still rising" : "since its start";
+        }
     };
 
     // From 6.2 on.

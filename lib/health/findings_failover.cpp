@@ -73,7 +73,7 @@ void about_required_replicas(topology::Findings& out, const failover::Facts& fac
         on_master <= left ? out.command("config set", "min-replicas-to-write", on_master, "--node", candidate).text()
         : left > 0        ? "add a replica; or, if fewer copies of a write are enough: " +
                          out.command("config set", "min-replicas-to-write", left)
-                   : "add a replica, or accept that writes wait until the old master is back");
+                   : "add a replica, or accept that after a failover writes are refused until the old master is back");
 }
 
 void about_certificate(topology::Findings& out, const fleet::Node& node, const Inspection& found) {
@@ -96,10 +96,10 @@ void about_client_certificate(topology::Findings& out, const failover::Facts& fa
                               const Inspection& found) {
     const std::string setting = "tls-client-cert-file";
     if (found.setting(setting).empty() || usual_value(facts, setting) != "") return;
-    out.add(
-        Severity::warning, "SETTINGS_DIFFER", node.name,
-        fmt::format("unlike the other nodes, {} has a {}, which cannot be checked from outside", node.name, setting),
-        "if it is invalid, or not signed by a CA that the other nodes trust: " + set_on(out, node, setting, ""));
+    out.add(Severity::warning, "SETTINGS_DIFFER", node.name,
+            fmt::format("unlike the other nodes, {} has a {}, and redisctl cannot check that certificate remotely",
+                        node.name, setting),
+            "if it is invalid, or not signed by a CA that the other nodes trust: " + set_on(out, node, setting, ""));
 }
 
 void about_connections(topology::Findings& out, const failover::Facts& facts, const fleet::Node& node,
@@ -181,8 +181,8 @@ std::set<std::string> about_users_refused_by(topology::Findings& out, const fail
                 : fmt::format("a {} of {}", denial.reason, fmt::join(patterns_of(there, denial), " "));
         out.add(Severity::warning, "CANDIDATE_DIFFERS", master,
                 printable(fmt::format(
-                    "{} has just refused {} for the ACL user {} (ACL LOG), which is defined differently on {}", master,
-                    refused, denial.user, other->name)),
+                    "{} has just refused {} for the ACL user {} (ACL LOG); this user is defined differently on {}",
+                    master, refused, denial.user, other->name)),
                 "if the master's definition of the user is the wrong one: " + copy_user(out, denial.user, other->name));
     }
     return users;

@@ -39,7 +39,7 @@ bool same(const std::string& wanted, const std::string& is) {
 void about_bootstrap(topology::Findings& out, const kube::FailoverWishes& wishes) {
     if (wishes.bootstrap_port.empty() || wishes.bootstrap_port == std::to_string(wishes.redis_port)) return;
     out.add(Severity::critical, "OPERATOR_BOOTSTRAP_PORT", "",
-            fmt::format("bootstrapNode has port {}, but the pods have port {}: the operator also uses the "
+            fmt::format("bootstrapNode has port {}, but the pods have port {}. The operator also uses the "
                         "bootstrapNode port for its own pods, so it cannot make them replicas of the bootstrap node",
                         printable(wishes.bootstrap_port), wishes.redis_port),
             out.kubectl("get redisfailovers", "-o", "yaml"));
@@ -57,8 +57,8 @@ void about_aof(topology::Findings& out, const Facts& facts, const Wished& for_re
                                 : wanted->second == "yes" ? "by customConfig"
                                                           : "manually, and the operator disables it again";
     out.add(Severity::warning, "AOF_NOT_LOADED", "",
-            fmt::format("{} write an AOF that a restart does not load: it was enabled at run time ({}), not in "
-                        "the operator's redis.conf, so a restart loads the last dump.rdb",
+            fmt::format("{} write an AOF that is not loaded on restart: AOF was enabled at run time ({}), not in the "
+                        "operator's redis.conf, so a restart loads the last dump.rdb",
                         topology::some_of(with), by),
             out.command("info", "persistence"));
 }
@@ -92,8 +92,8 @@ void about_custom_config(topology::Findings& out, const Facts& facts, const Wish
     }
     if (!differ.empty())
         out.add(Severity::warning, "OPERATOR_CONFIG_DIFFERS", "",
-                fmt::format("settings differ from the RedisFailover: the operator cannot apply them, or something "
-                            "else changes them back: {}",
+                fmt::format("these settings differ from the RedisFailover, because the operator cannot apply them or "
+                            "something else reverts them: {}",
                             fmt::join(differ, ", ")),
                 out.kubectl("get redisfailovers", "-o", "yaml"));
 }

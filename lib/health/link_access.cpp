@@ -281,9 +281,10 @@ std::optional<LinkFault> permission_fault(const InspectedLink& at) {
         if (!entry->exists && !shown_to_work)
             return LinkFault{
                 Layer::permissions, node, directive,
-                fmt::format(
-                    "{} has {}{}", node, directive,
-                    link.is_replication() ? "" : ", which Sentinels need unless they have the same rename-command"),
+                fmt::format("{} has {}{}", node, directive,
+                            link.is_replication()
+                                ? ""
+                                : ", but Sentinels need that command, so they must have the same rename-command"),
                 remove_from_file(at.facts, node, directive)};
         // A replica takes NOPERM as an answer to its PING.
         if (link.is_replication() && command == "ping") continue;

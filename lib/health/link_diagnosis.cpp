@@ -70,7 +70,7 @@ void add_directory_lead(const InspectedLink& at, LinkFault& fault) {
     const bool uses_disk = mode == "disabled" || (mode == "on-empty-db" && redis::count_keys(at.from.info) > 0);
     if (!uses_disk || directory.empty() || replica.sync_in_progress == true || replica.loading == true) return;
     fault.why +=
-        fmt::format("; {} is not receiving one, so its dir {} may not be writable", at.link.from.name(), directory);
+        fmt::format("; {} is not receiving an RDB, so its dir {} may not be writable", at.link.from.name(), directory);
     fault.fix += fmt::format("\nif the log shows \"Opening the temp file\": make {} writable on {}", directory,
                              at.link.from.name());
 }
@@ -93,14 +93,15 @@ LinkFault unknown_fault(const InspectedLink& at) {
     if (!link.is_replication() && at.to.certificate) {
         fault.why += "; a Sentinel does not show its tls-replication and tls-ca-cert-file";
         if (redis::has_flag(link.from.sentinel->master->flags, "s_down"))
-            fault.fix += "\nif it is off: " + set_in_file(at.facts, link.from.name(), {"tls-replication yes"});
+            fault.fix +=
+                "\nif tls-replication is off: " + set_in_file(at.facts, link.from.name(), {"tls-replication yes"});
     }
     for (const LinkEnd* end : {&link.from, &link.to})
         for (const std::string setting : link_settings) {
             const std::optional<std::string> usual = usual_value(at.facts, setting);
             if (!usual || !end->inspection->settings.contains(setting) || *usual == end->inspection->setting(setting))
                 continue;
-            fault.why += fmt::format("; {} of {} differs from the other nodes", setting, end->name());
+            fault.why += fmt::format("; {} of {} differs from the value on the other nodes", setting, end->name());
             // From 7.0 on, CONFIG SET refuses to change where a server writes.
             fault.fix +=
                 "\nif the log confirms it: " +

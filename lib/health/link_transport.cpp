@@ -73,7 +73,7 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
         return std::nullopt;
     std::string_view effect;
     if (at.to.announced == AnnouncedAddress::other_process)
-        effect = "another process responds there";
+        effect = "a different process responds at that address";
     else if (at.to.announced == AnnouncedAddress::nothing && (link.state != LinkState::up || link.host.empty()))
         effect = "nothing listens there";
     // In Kubernetes every replica announces its pod's name, so a broken link proves nothing about the name.
@@ -110,7 +110,8 @@ std::optional<LinkFault> local_only_fault(const InspectedLink& at) {
     if (at.to.setting("protected-mode") == "yes" && applies && anybody != nullptr && anybody->no_password)
         return LinkFault{
             Layer::address, link.to.name(), "protected-mode",
-            fmt::format("{} has protected-mode yes and no password, so it refuses other machines", link.to.name()),
+            fmt::format("{} has protected-mode yes and no password, so it refuses connections from other machines",
+                        link.to.name()),
             at.hints.command("password rotate", "--new-password-file", "FILE")};
     return std::nullopt;
 }

@@ -72,15 +72,17 @@ std::optional<LinkFault> tls_lockout(const Refusal& at) {
             "renew its tls-cert-file, then load it: " + load_certificate(at.facts, at.node, {"--insecure"}));
     if (at.peer == nullptr) return std::nullopt;
     if (at.error.reason == reasons::certificate)
-        return at.fault(Layer::tls, "the other nodes' certificates are trusted, so its tls-cert-file differs",
+        return at.fault(Layer::tls,
+                        "the other nodes' certificates are trusted, so this node has a different tls-cert-file",
                         "install a valid certificate, then " + at.set_usual({"tls-cert-file", "tls-key-file"}));
     if (at.says("alert handshake failure") || at.says("alert protocol version"))
-        return at.fault(Layer::tls, "unlike the others, it has no protocol or cipher in common with this client",
+        return at.fault(Layer::tls,
+                        "unlike the other nodes, it has no TLS protocol or cipher in common with this client",
                         at.set_usual({"tls-protocols", "tls-ciphers", "tls-ciphersuites"}));
     // With TLS 1.3 the alert follows the handshake, and a reset can overtake it.
     if (at.error.message.starts_with("no TLS session") && !at.says("alert unknown ca")) return std::nullopt;
     return at.fault(
-        Layer::tls, "the others accept this client's certificate",
+        Layer::tls, "the other nodes accept this client's certificate",
         (at.says("alert unknown ca") ? "install their CA, then " : R"(if its log has "certificate verify failed": )") +
             at.set_usual({"tls-ca-cert-file"}));
 }

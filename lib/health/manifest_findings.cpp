@@ -54,7 +54,7 @@ class Judge {
             add(Severity::critical, "MANIFEST_SEVERAL_MASTERS", instance.full_name(), "",
                 fmt::format("{} pods that never replicate ({}): each would be a master with its own data",
                             instance.nodes.size(), picture.system),
-                "set 1 replica, or install the chart in its replication mode");
+                "set the replica count to 1, or install the chart in its replication mode");
         std::set<std::string> sets;
         for (const kube::Pod* pod : instance.pods) sets.insert(set_of(*pod));
         for (const kube::Scaler& scaler : scalers_)

@@ -299,7 +299,8 @@ std::vector<Request> last_questions() {
 }
 
 Result<redis::NodeView> read_last(const std::vector<Value>& replies, NodeFacts& facts) {
-    if (replies.size() != 2) return fail(ErrorCode::protocol, "the node did not reply to both INFO and ROLE");
+    if (replies.size() != 2)
+        return fail(ErrorCode::protocol, "expected two replies from the node, one to INFO and one to ROLE");
     TRY_ASSIGN(redis::NodeView view, read_view(replies[0], replies[1]));
     TRY_ASSIGN(redis::InfoFields info, redis::read_info(replies[0], "server"));
     facts.info_before = std::exchange(facts.info, std::move(info));

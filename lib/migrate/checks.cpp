@@ -78,7 +78,7 @@ void check_encryption(const StartFacts& start, Checks& out) {
 
 void check_format(const StartFacts& start, const NodeFacts& source, const NodeFacts& target, Checks& out) {
     Verdicts format(out, "format", start.sides.target, "can load the source's data",
-                    "choose a target that is not older");
+                    "choose a target whose version is not older than the source's");
     if (start.untranslated) {
         if (const auto& why = *start.untranslated)
             format.hint(by_relay(start.sides)).block(failover::shown(*why));
@@ -101,7 +101,7 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
     const std::string both = fmt::format("{} from {}", release(target), release(source));
     const auto can = redis::can_load(reader, writer);
     if (can) return format.good_if(can, both);
-    format.hint("try it with empty servers of these versions first").unknown("for " + both);
+    format.hint("test the migration with empty servers of these versions first").unknown("for " + both);
     out.back().overridable = true;
 }
 
@@ -136,7 +136,7 @@ void check_lacking(const StartFacts& start, Checks& out) {
                                                 : fmt::format("missing: {}", fmt::join(lacking.users, ", ")));
     if (!start.refused_rules.empty())
         Verdicts(out, "user-rules", name, "accepts the users' ACL rules",
-                 "create these users on the new instance manually; --copy-users copies the others")
+                 "create these users on the new instance manually; --copy-users copies the remaining users")
             .block_if_any(start.refused_rules, "");
     commands.warn_unless(lacking.commands.empty(), lacking.commands.empty()
                                                        ? "all supported"
@@ -155,7 +155,7 @@ std::optional<int64_t> written_in_a_second(NodeFacts source) {
 // What is written during the copy waits in the source's memory; above the limit the copy begins anew, for ever.
 void check_buffer(const StartFacts& start, const NodeFacts& source, Checks& out) {
     Verdicts buffer(out, "output-buffer", start.sides.source, "large enough for the writes during the full resync",
-                    "raise the replica class of client-output-buffer-limit on the source during the full resync");
+                    "raise client-output-buffer-limit for replicas on the source during the full resync");
     const std::string* limits = setting(source, "client-output-buffer-limit");
     const auto limit = redis::replica_buffer_limit(limits != nullptr ? *limits : "");
     const auto rate = written_in_a_second(source), used = redis::count_of(source.info, "used_memory");
@@ -266,7 +266,9 @@ std::vector<Check> start_checks(const StartFacts& start) {
     for (Check& check : pair) {
         namespace names = failover::check_names;
         if (has_any_name(check, {names::maxmemory_policy, names::settings}))
-            check.hint = "the target's settings will apply to clients: --copy-settings copies those that affect them";
+            check.hint =
+                "the target's settings will apply after the switch; --copy-settings copies the source's settings that "
+                "affect clients";
         // Versions and logins are judged above; whether enough replicas are left shows when it has some.
         if (has_any_name(check, {names::maxmemory, names::maxmemory_policy, names::persistence, names::backlog_size,
                                  names::maxclients, names::settings}))
@@ -289,9 +291,9 @@ bool drops_expiring_keys(const redis::NodeView& replica, const redis::NodeView& 
 // A newer master replicates some old commands in a new form (redis src/t_hash.c hincrbyfloatCommand, src/t_stream.c
 // streamPropagateGroupID and streamPropagateConsumerCreation).
 void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<Check>& out) {
-    Verdicts way_back(
-        out, "way-back", sides.source, "can replicate all writes from the new master",
-        "once such a command has run, `migrate back` is refused, because the old instance lacks that write");
+    Verdicts way_back(out, "way-back", sides.source, "can replicate all writes from the new master",
+                      "once a client runs a write command that the old instance does not support, `migrate back` is "
+                      "refused, because the old instance lacks that write");
     const health::Inspection *old = facts.inspection_of(sides.source), *next = facts.inspection_of(sides.target);
     if (old == nullptr || next == nullptr) return way_back.warn("unknown");
     const auto has_hsetex = [](const health::Inspection& server) {
@@ -369,12 +371,12 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     Verdicts stream(checks, "refused-commands", target, "none in the replication stream", way_out);
     if (refused.value_or(0) == 0 && drops_expiring_keys(*next->view, *master->view))
         stream.hint("such writes since the switch are lost; compare the data first: " + Hint("data diff"))
-            .warn(fmt::format("{} drops SET with an expiry without counting it", release(*next)));
+            .warn(fmt::format("{} drops SET with an expiry without counting it as an error", release(*next)));
     else if (refused)
         stream.good_if(*refused == 0, std::to_string(*refused));
     else
-        stream.hint("compare some keys before you rely on it")
-            .warn(fmt::format("{} does not count them", release(*next)));
+        stream.hint("compare some keys before you rely on the old instance's data")
+            .warn(fmt::format("{} does not count rejected commands", release(*next)));
     check_fence(facts.master, *master, checks);
     return checks;
 }

@@ -106,8 +106,9 @@ class Migration {
                 {ErrorCode::refused, "an instance managed by an operator cannot be migrated through a relay",
                  "the operator makes all its nodes replicate from the other instance, but the relay serves only one "
                  "node",
-                 options_.relayed ? "allow direct connections between the two instances, and omit --link"
-                                  : "stop the writers, and restore a backup there: " + Hint("backup rdb"),
+                 options_.relayed
+                     ? "allow direct connections between the two instances, and omit --link"
+                     : "stop the clients that write, and restore a backup on the new instance: " + Hint("backup rdb"),
                  "LED"});
         const failover::NodeFacts& target = *facts.find(sides_.target);
         // A start that was killed while redisctl passed the copy on leaves it so.
@@ -201,7 +202,7 @@ class Migration {
                    has_sentinel(input.councils.new_ones, sentinel.name);
         });
         const bool all_left_out = facts.sentinels.empty() && !one_->facts.sentinels.empty();
-        const std::string way_out = input.back ? fmt::format("{} lacks data: keep using {}", to, from)
+        const std::string way_out = input.back ? fmt::format("{} is missing data: keep using {}", to, from)
                                                : sides_.line("cancel") + "\n" + sides_.line("start");
         failover::SwitchOptions options = options_.of_switch;
         options.probe = options.probe && replicates_own_keys();

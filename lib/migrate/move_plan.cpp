@@ -99,8 +99,8 @@ class MovePlanner {
             to_, input_.other_password ? ", with its password" : "", Hint("uri", input_.target_flags)));
         if (!input_.back && councils_meet())
             cast.notes.emplace_back(
-                "the Sentinels of both instances will monitor one master and may lack a majority: finish the migration "
-                "soon");
+                "the Sentinels of both instances will monitor the same master and may not reach a majority: finish the "
+                "migration soon");
         return cast;
     }
 

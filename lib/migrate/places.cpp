@@ -42,7 +42,7 @@ Hint::Words flags_of(const fleet::OtherSystem& system) {
 
 Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
     if (!target.given())
-        return fail(ErrorCode::usage, "migrate needs the new instance", {},
+        return fail(ErrorCode::usage, "no target instance was specified for the migration", {},
                     "--to-host HOST:PORT, or in Kubernetes --to-namespace NAMESPACE --to-instance NAME");
     if (target.in_kubernetes() && !target.hosts.empty())
         return fail(ErrorCode::usage, "--to-host and --to-instance cannot be used together", {},

@@ -104,9 +104,11 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
 
     const SideState &old = progress.source, &master = progress.target;
     if (!diverged && linked)
-        suggest("back", redis::can_load({old.server, old.version}, {master.server, master.version}) != false
-                            ? "switches back to the old instance"
-                            : "switches back, unless the old instance restarts: it cannot load the new RDB format");
+        suggest(
+            "back",
+            redis::can_load({old.server, old.version}, {master.server, master.version}) != false
+                ? "switches back to the old instance"
+                : "switches back, but only until the old instance restarts, because it cannot load the new RDB format");
     if (!old.clients || old.clients->empty()) return suggest("finish", "detaches the old instance for good");
     report(
         "MIGRATION_CLIENTS_LEFT", Severity::warning, old.node,

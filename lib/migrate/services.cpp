@@ -61,16 +61,16 @@ Routes routes_there(const Facts& facts, const fleet::Node& node, const kube::Pod
         if (from == to) continue;
         if (const std::string why = obstacle.empty() ? why_it_stays(facts, service, node, pod) : obstacle;
             !why.empty()) {
-            routes.notes.push_back(fmt::format("Service {} stays with the old instance: {}", name, why));
+            routes.notes.push_back(fmt::format("Service {} keeps routing to the old instance: {}", name, why));
             continue;
         }
         routes.ahead.push_back({name, from, to});
         if (const std::string manager = kube::managed_by(service.meta); !manager.empty())
             routes.notes.push_back(kube::put_back_note("Service " + name, manager, "its selector"));
-        routes.notes.push_back(fmt::format(
-            "Service {} will select pod {}, even after a Sentinel failover; helm upgrade of the old release "
-            "resets it, and helm uninstall deletes it",
-            name, node.pod));
+        routes.notes.push_back(
+            fmt::format("Service {} will select pod {}, even after a Sentinel failover. For the old release, helm "
+                        "upgrade resets this Service, and helm uninstall deletes it",
+                        name, node.pod));
     }
     return routes;
 }

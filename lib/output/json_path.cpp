@@ -180,7 +180,7 @@ class Parser {
         Step step{Step::What::slice};
         TRY_ASSIGN(step.from, number());
         if (!take(":")) {
-            if (!step.from && !peek(']')) return wrong("a number, a name in quotes or * is missing");
+            if (!step.from && !peek(']')) return wrong("expected a number, a quoted name or *");
             step.from = step.from.value_or(0);
             if (*step.from != -1) step.to = *step.from + 1;
             return step;

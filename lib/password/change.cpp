@@ -212,7 +212,7 @@ Result<RotateRequest> request_for(const PasswordOptions& options, const Password
     RotateRequest request{options.file, false, options.sentinels};
     const bool from_stdin = options.file == "-";
     if (!state.secret && (options.file.empty() || from_stdin))
-        return fail(ErrorCode::usage, "no file is given for the new password",
+        return fail(ErrorCode::usage, "no file was specified for the new password",
                     "the password is not stored in a Secret, so a file is needed to resume an interrupted rotation",
                     Hint("password rotate", "--new-password-file", "FILE") +
                         ", which generates a password if the file does not exist");
@@ -235,7 +235,7 @@ Result<FinishRequest> finish_request_for(const PasswordOptions& options, const P
     if (ours != state.nodes.end())
         return FinishRequest{{.node = ours->name}, *ours->ours, options.trial, options.overrides};
     if (options.file.empty() || options.file == "-")
-        return fail(ErrorCode::usage, fmt::format("no file is given for the new password of {}", state.user),
+        return fail(ErrorCode::usage, fmt::format("no file was specified for the new password of {}", state.user),
                     "the password in that file is kept, and the other one is removed",
                     Hint::again("--new-password-file", "FILE"));
     TRY_ASSIGN(Secret password, changes::new_password_from(options.file));
@@ -270,7 +270,7 @@ Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions& o
     PasswordChange change(context, observer, "password sync");
     TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
     if (std::ranges::all_of(state.nodes, &NodeLogins::differs))
-        return fail(ErrorCode::usage, "all nodes refuse the first password", {},
+        return fail(ErrorCode::usage, "all nodes reject the password that redisctl tried first", {},
                     "pass the password that they should have with --password-file FILE");
     std::vector<Check> checks = common_checks(state);
     if (!needs_password_sync(state) && std::ranges::none_of(checks, changes::refuses)) return change.nothing_to_do();

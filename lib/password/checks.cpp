@@ -25,9 +25,10 @@ void check_answers(const PasswordFacts& state, Checks& out) {
     }
     for (const topology::SentinelPicture& sentinel : state.facts.picture.sentinels)
         if (!sentinel.view) silent.push_back(sentinel.name);
-    Verdicts answers(out, "nodes-answer", {}, "all respond: a skipped node could not log in to the others later",
+    Verdicts answers(out, "nodes-answer", {},
+                     "all nodes respond, because a skipped node would be unable to log in to the others later",
                      refusing.empty() ? Hint("ping").text()
-                                      : "put the password that it accepts in FILE, then run: " +
+                                      : "put the password that these nodes accept in FILE, then run: " +
                                             Hint("password sync", "--to-password-file", "FILE"));
     if (!refusing.empty())
         answers.block(fmt::format("these nodes reject the password: {}", topology::some_of(refusing)));
@@ -44,10 +45,11 @@ void check_passwords(const PasswordFacts& state, const RotateRequest& request, C
         if (process.user || process.lacks_user()) return;
         const bool too_old = process.user.error().reason == reasons::unknown_command;
         Verdicts(out, "second-password", process.name, "ACL support for two passwords at once",
-                 too_old ? fmt::format("upgrade to {} first; or change it with downtime: {}", since,
+                 too_old ? fmt::format("upgrade to {} first, or change the password with downtime: {}", since,
                                        Hint("config set", "requirepass", "--value-file", "FILE"))
                          : std::string())
-            .block(too_old ? fmt::format("versions before {} support only one", since) : process.user.error().message);
+            .block(too_old ? fmt::format("versions before {} support only one password", since)
+                           : process.user.error().message);
     };
     for (size_t i = 0; i < state.nodes.size(); i++)
         if (state.facts.nodes[i].view) check(state.nodes[i], "6.0");
@@ -127,7 +129,7 @@ void check_new_password(const PasswordFacts& state, const FinishRequest& request
         return check.block(fmt::format("the newest password is not in use on: {}", topology::some_of(older)));
     check.hint(Hint("password sync"))
         .good_if(sending.empty(), sending.empty() ? "yes"
-                                                  : fmt::format("these log in with a different password: {}",
+                                                  : fmt::format("these nodes log in with a different password: {}",
                                                                 topology::some_of(sending)));
 }
 

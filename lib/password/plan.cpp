@@ -321,19 +321,19 @@ void add_notes(Plan& plan, const PasswordFacts& state, const RotateRequest& requ
     if (state.secret) {
         const std::string_view value = topology::traits_of(plan.system).password_value;
         plan.notes.push_back(
-            value.empty()
-                ? fmt::format("also change the password wherever Secret {} is generated from", state.secret->name)
-                : fmt::format("if the chart's values contain the password ({}), change it there too: helm "
-                              "upgrade would restore the old one",
-                              value));
+            value.empty() ? fmt::format("also change the password in the source from which Secret {} is generated",
+                                        state.secret->name)
+                          : fmt::format("if the chart's values contain the password ({}), change it there too: helm "
+                                        "upgrade would restore the old one",
+                                        value));
         plan.notes.emplace_back("a pod that restarts accepts only the new password: update the clients first");
         if (!state.secret_readers.empty())
             plan.notes.push_back(fmt::format("these pods read Secret {}: {}", state.secret->name,
                                              fmt::join(state.secret_readers, ", ")));
     } else if (!plan.ns.empty()) {
         plan.notes.emplace_back(
-            "no Secret with this password was found: change it where the pods read it, or a restart restores the old "
-            "one");
+            "no Secret with this password was found: change the password wherever the pods read it from, or a restart "
+            "will restore the old one");
     }
     if (!new_password.file.empty() && knows_old_password(state, request))
         plan.notes.push_back(fmt::format("afterwards, log in with --password-file {}", shell_word(new_password.file)));

@@ -259,7 +259,7 @@ Result<void> Walk::piece(Front& front) {
         case '*':
             return group(front);
         default:
-            return fail(ErrorCode::internal, "an RDB shape has an unknown word");
+            return fail(ErrorCode::internal, "the layout description of an RDB type contains an unknown token");
     }
     frame.at++;
     return {};

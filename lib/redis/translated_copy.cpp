@@ -73,7 +73,7 @@ Result<void> TranslatedCopy::take_copy(std::string& to_replica) {
     const size_t done = walk_.module_data_begin().value_or(walk_.walked()) - passed_;
     if (walk_.module_data_begin() && held_.size() - done > max_module_data)
         return fail(Error{ErrorCode::refused, "a module has saved more than 64 MiB of auxiliary data",
-                          "Valkey cannot load that, and it is too large for redisctl to skip",
+                          "Valkey cannot load this data, and it is too large for redisctl to skip",
                           "unload the module, then start again", "UNKNOWN_VALUE"});
     std::string_view known = std::string_view(held_).substr(0, done);
     if (passed_ == 0 && done > 0) {

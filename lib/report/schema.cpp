@@ -55,10 +55,11 @@ Json role_item() {
 }
 
 Json ping_item() {
-    return per_instance({{"nodes", nodes_of({{"kind", one_of({"redis", "sentinel"})},
-                                             {"ok", boolean()},
-                                             {"tookMs", number_or_null("from opening the connection to the reply")},
-                                             {"reply", text_or_null()}})}});
+    return per_instance(
+        {{"nodes", nodes_of({{"kind", one_of({"redis", "sentinel"})},
+                             {"ok", boolean()},
+                             {"tookMs", number_or_null("time from opening the connection to receiving the reply")},
+                             {"reply", text_or_null()}})}});
 }
 
 Json pod_list_item() {
@@ -78,13 +79,13 @@ Json pod_list_item() {
 }
 
 Json services_item() {
-    Json endpoint = object({{"name", text("name of a node; or a pod or an address that is not a node")},
+    Json endpoint = object({{"name", text("name of the node, or the pod or address if the endpoint is not a node")},
                             {"kind", one_of({"redis", "sentinel", "proxy", "other"})},
                             {"ready", boolean("whether clients are routed there")},
                             {"role", role()},
                             {"linkStatus", link_status()}});
     Json verdict{{"enum", Json::array({"ok", "warning", "critical", "unknown", nullptr})},
-                 {"description", "null if it is not checked: headless, other, Redis Cluster"}};
+                 {"description", "null if the Service is not checked (headless, other, or Redis Cluster)"}};
     Json service = object({{"name", text()},
                            {"type", service_type()},
                            {"selector", array(text("key=value"))},
@@ -229,8 +230,9 @@ Json sentinel_view_item() {
          {"checkQuorum", or_null(object({{"ok", boolean()}, {"message", text()}}))},
          {"voters", integer_or_null("this Sentinel and all others that it knows")},
          {"votes", integer_or_null("how many of them can vote for this Sentinel in a failover")},
-         {"votesNeeded", integer_or_null("the quorum, or the majority of the voters if that is more")},
-         {"agreeing", integer_or_null("how many of them can confirm that the master is down; the quorum is needed")},
+         {"votesNeeded", integer_or_null("the quorum or a majority of the voters, whichever is larger")},
+         {"agreeing",
+          integer_or_null("number of Sentinels that can confirm that the master is down; must reach the quorum")},
          {"replicas",
           recalled({{"linkStatus", link_status()}, {"offset", integer_or_null()}, {"priority", integer_or_null()}})},
          {"sentinels", recalled({})},

@@ -10,12 +10,13 @@ using namespace pieces;
 Json unshared_item() {
     return object({{"node", text()},
                    {"versus", text("the node that does not have these writes")},
-                   {"bytes", integer_or_null("bytes of its history after the last byte that both nodes have")},
+                   {"bytes", integer_or_null(
+                                 "number of bytes written after the replication histories of the two nodes diverged")},
                    {"writes", integer_or_null("null if they could not be read")},
                    {"commands", map_of(integer())},
                    {"prefixes", map_of(integer())},
                    {"whole", boolean()},
-                   {"reason", text("why something is unknown")},
+                   {"reason", text("why the divergent writes could not be determined or read")},
                    {"file", text("file with the saved writes")}});
 }
 
@@ -94,7 +95,7 @@ Members result_members() {
                         {"tookMs", number_or_null()},
                         {"error", or_null(ref("Error"))}});
     return {
-        {"operation", text_or_null("null if it was refused before it had an ID")},
+        {"operation", text_or_null("null if the operation was refused before it was given an ID")},
         {"command", text()},
         {"instance", text_or_null()},
         {"namespace", text_or_null()},

@@ -32,7 +32,7 @@ Json haproxy_check_item() {
                                  {"severity", one_of({"info", "warning", "critical"})},
                                  {"line", integer()},
                                  {"backend", text_or_null()},
-                                 {"server", text_or_null("null if it concerns the backend")},
+                                 {"server", text_or_null("null if the finding applies to the whole backend")},
                                  {"message", text()},
                                  {"cause", text_or_null()},
                                  {"hint", text_or_null()}});
@@ -63,7 +63,8 @@ Json client_settings_item() {
          {"sentinels", array(text("host:port"))},
          {"writes", text_or_null("host:port that routes to the master; null with Sentinels, or if unknown")},
          {"reads", text_or_null("host:port that routes to replicas; null if there is none")},
-         {"replicas", array(text("host:port to read from: the address in reads, or each connected replica"))},
+         {"replicas",
+          array(text("host:port to read from: the address in the reads field, or that of each connected replica"))},
          {"tls", boolean()},
          {"database", integer()},
          {"user", text_or_null("null: the default user")},

@@ -28,36 +28,39 @@ Json big_keys_item() {
 
 Json data_diff_item() {
     const auto keys = [](Json kind) {
-        return array(object({{"database", integer()},
-                             {"key", text("the name, with escapes for bytes that cannot be printed")},
-                             {"keyBase64", text("the exact name")},
-                             {"kind", std::move(kind)},
-                             {"source", text_or_null("type, size and expiry on the source; null if it is absent")},
-                             {"target", text_or_null("the same on the target")}}));
+        return array(
+            object({{"database", integer()},
+                    {"key", text("the name, with escapes for bytes that cannot be printed")},
+                    {"keyBase64", text("the exact name")},
+                    {"kind", std::move(kind)},
+                    {"source", text_or_null("type, size and expiry on the source; null if it is absent")},
+                    {"target", text_or_null("type, size and expiry on the target; null if the key is absent")}}));
     };
-    return per_instance({{"source", text("the master, or in a migration the side that is replicated from")},
-                         {"target", text("the node that is compared with it")},
-                         {"result", one_of({"identical", "sample-matches", "different", "unknown"})},
-                         {"all", boolean("whether every key of both nodes was visited")},
-                         {"sourceKeys", integer_or_null("number of keys at the start, in all databases")},
-                         {"targetKeys", integer_or_null()},
-                         {"equal", integer()},
-                         {"different", integer()},
-                         {"notCompared", integer("keys that kept changing, or whose type cannot be read")},
-                         {"differences", keys(one_of({"missing", "extra", "type", "value", "expiry"}))},
-                         {"notComparedKeys", keys(one_of({"changing", "unsupported"}))},
-                         {"hint", text_or_null("the command to run next")},
-                         {"error", or_null(ref("Error"))}});
+    return per_instance(
+        {{"source", text("the master or, in a migration, the node that the other instance replicates from")},
+         {"target", text("the node that is compared with the source")},
+         {"result", one_of({"identical", "sample-matches", "different", "unknown"})},
+         {"all", boolean("whether every key of both nodes was visited")},
+         {"sourceKeys", integer_or_null("number of keys at the start, in all databases")},
+         {"targetKeys", integer_or_null()},
+         {"equal", integer()},
+         {"different", integer()},
+         {"notCompared", integer("keys that kept changing, or whose type cannot be read")},
+         {"differences", keys(one_of({"missing", "extra", "type", "value", "expiry"}))},
+         {"notComparedKeys", keys(one_of({"changing", "unsupported"}))},
+         {"hint", text_or_null("the command to run next")},
+         {"error", or_null(ref("Error"))}});
 }
 
 Json clients_item() {
-    Json group = object({{"value", text("the value shared by the connections in this group")},
-                         {"connections", integer()},
-                         {"types", map_of(integer(), "normal, replica, master, pubsub")},
-                         {"blocked", integer()},
-                         {"oldestSeconds", integer_or_null("age of the oldest connection")},
-                         {"idleSeconds", integer_or_null("time since the last command of any of them")},
-                         {"outputBytes", integer("bytes waiting to be sent")}});
+    Json group =
+        object({{"value", text("the value shared by the connections in this group")},
+                {"connections", integer()},
+                {"types", map_of(integer(), "normal, replica, master, pubsub")},
+                {"blocked", integer()},
+                {"oldestSeconds", integer_or_null("age of the oldest connection")},
+                {"idleSeconds", integer_or_null("time since the last command on any connection in this group")},
+                {"outputBytes", integer("bytes waiting to be sent")}});
     return per_instance(
         {{"nodes", nodes_of({{"role", role()},
                              {"connections", integer_or_null("number of connections, without those of redisctl")},

@@ -12,7 +12,8 @@ Json background_save_item() {
         {{"nodes",
           nodes_of({{"role", role()},
                     {"state",
-                     {{"description", "joined: a save was already running; it contains the data as of when it started"},
+                     {{"description",
+                       "joined: a save was already running, so the RDB contains the data from when that save started"},
                       {"enum", Json::array({"unknown", "started", "scheduled", "joined", "done", "failed"})}}},
                     {"seconds", integer_or_null("how long it took")},
                     {"copyOnWriteBytes", integer_or_null("additional memory that it used")}})}});
@@ -27,7 +28,7 @@ Json config_change_item() {
          {"nodes", nodes_of({{"role", role()},
                              {"before", text()},
                              {"after", text_or_null("value reported by the node; null: it was not set")},
-                             {"rewritten", boolean_or_null("null if it was not requested")}})}});
+                             {"rewritten", boolean_or_null("null if CONFIG REWRITE was not requested")}})}});
 }
 
 Json config_restore_item() {
@@ -40,7 +41,7 @@ Json config_restore_item() {
     return per_instance({{"backup", text()},
                          {"outcome", one_of({"noop", "planned", "done", "rolled-back", "incomplete"})},
                          {"notes", array(text("how long the changes last"))},
-                         {"leftAlone", array(text("a parameter that differs, but depends on the node itself"))},
+                         {"leftAlone", array(text("a parameter that differs, but is specific to the node"))},
                          {"settings", array(setting)}});
 }
 
@@ -64,7 +65,7 @@ Json latency_item() {
                          {"p99Ms", number_or_null()},
                          {"maxMs", number_or_null()}});
     Json spike = object({{"event", text("name of the event in LATENCY LATEST")},
-                         {"time", text("RFC 3339; time of the latest one")},
+                         {"time", text("RFC 3339; time of the latest spike")},
                          {"latestMs", integer()},
                          {"worstMs", integer("since the start or the last LATENCY RESET")}});
     return per_instance(
@@ -98,14 +99,14 @@ Json drill_item() {
     const Json client =
         object({{"name", text("sentinel: asks the Sentinels; node: stays on the old master's address; no-timeout; a "
                               "Service's name; or a name from --add-client")},
-                {"follows", boolean("whether it is meant to find the new master")},
+                {"follows", boolean("whether the client is expected to find the new master")},
                 {"writesAwayMs",
                  integer_or_null("longest time without an acknowledged write; 0: no unusual gap; null: not measured")},
                 {"readsAwayMs", integer_or_null()},
                 {"acknowledged", integer("writes")},
                 {"lost", integer_or_null("acknowledged writes that the master does not have at the end")},
                 {"cameBack", boolean("whether it had recovered at the end")},
-                {"refusals", map_of(integer("by the first word of the error"))}});
+                {"refusals", map_of(integer("number of errors, grouped by the first word of the error message"))}});
     const Json problem = object(
         {{"code", text()}, {"message", text()}, {"cause", text_or_null()}, {"hint", text_or_null("what mends it")}});
     return object(
@@ -163,7 +164,7 @@ Json manifest_check_item() {
                    {"name", text()},
                    {"namespace", text()},
                    {"accepted", boolean_or_null("null if the API server could not be asked")},
-                   {"reason", text_or_null("why not, in the API server's words")}});
+                   {"reason", text_or_null("the API server's reason for rejecting the request")}});
 }
 
 Json metrics_rules_item() {
@@ -181,7 +182,7 @@ Members log_line_members() {
             {"node", text()},
             {"pod", text()},
             {"container", text()},
-            {"text", text("the line; passwords that a Sentinel was given are \"(hidden)\"")},
+            {"text", text("the log line; passwords that were set on a Sentinel are shown as \"(hidden)\"")},
             {"failover", boolean("whether it is about a change of roles, a link, or a decision of a Sentinel")}};
 }
 
@@ -213,7 +214,7 @@ Members monitor_line_members() {
         {"instance", text("namespace/name")},
         {"node", text()},
         {"database", integer()},
-        {"client", text("HOST:PORT, unix:PATH, or lua: by a script")},
+        {"client", text("HOST:PORT, unix:PATH, or lua if a script ran the command")},
         {"key", or_null(bytes("the first key; null if there is none, or if its position is unknown"))},
         {"command", array(bytes("an argument; \"(12 bytes)\" replaces a value, \"(hidden)\" a possible password"))}};
 }

@@ -71,7 +71,7 @@ class RestoreJudge {
         if (!file_.manifest || !file_.manifest->aof) return;
         const backup::Aof& aof = *file_.manifest->aof;
         add("commands", Verdict::warn,
-            fmt::format("{} after the RDB, up to {}, will not be restored",
+            fmt::format("{} logged after the RDB was saved (up to {}) will not be restored",
                         counted(static_cast<int64_t>(aof.commands), "command"), aof.time),
             "the RDB only", Hint("restore aof", printable(file_.manifest->id)));
     }
@@ -192,7 +192,7 @@ class RestoreJudge {
     void modules() {
         if (file_.of_modules == 0) return;
         const std::string value =
-            fmt::format("{} module values, the first is {}", file_.of_modules, file_.first_of_module);
+            fmt::format("{} module values, starting with {}", file_.of_modules, file_.first_of_module);
         const bool none = target_.modules == size_t{0};
         add("modules", none ? Verdict::block : Verdict::warn, value + (none ? "; no module is loaded" : ""),
             "the same modules are loaded", Hint("exec", "--", "MODULE", "LIST"));
@@ -238,7 +238,7 @@ class RestoreJudge {
                                "a complete backup", Hint("backup list")});
         if (!target_.spare_database)
             add("record", Verdict::warn,
-                "all databases are in use, so an interruption would be recorded only on this machine",
+                "all databases are in use, so an interrupted restore would be recorded only on this machine",
                 "an unused database between 1 and 15");
     }
 

@@ -106,8 +106,8 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
             continue;
         }
         if (other)
-            return nothing(fmt::format("operation {} restored another file later: {}", other->recorded.operation,
-                                       printable(other->file)));
+            return nothing(fmt::format("a later operation, {}, restored a different file: {}",
+                                       other->recorded.operation, printable(other->file)));
         if (!changes::is_left(recorded))
             return nothing(fmt::format("operation {} has ended: {}", recorded.operation, recorded.outcome));
         return stopped;

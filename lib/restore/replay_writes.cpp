@@ -99,11 +99,12 @@ Result<changes::Ended> replay_saved_writes(Context& context, const std::string& 
                        .no_return = true,
                        .run = [&](changes::TaskRun& run) { return send_saved_writes(context, *master, saved, run); }};
     for (const auto& [name, count] : saved.commands.by_name) task.lines.push_back(fmt::format("{} {}", count, name));
-    const changes::Proposal proposal{.consent = {"The writes overwrite newer values of their keys. "},
-                                     .about = fmt::format("{} -> {}", printable(path), master->name),
-                                     .describe = [&](changes::OperationResult& result) {
-                                         if (result.report.errors.empty()) result.achieved = {"replayed " + writes};
-                                     }};
+    const changes::Proposal proposal{
+        .consent = {"The replayed writes will overwrite any newer values of the same keys. "},
+        .about = fmt::format("{} -> {}", printable(path), master->name),
+        .describe = [&](changes::OperationResult& result) {
+            if (result.report.errors.empty()) result.achieved = {"replayed " + writes};
+        }};
     return change.run(change.empty_plan(), proposal, {task});
 }
 

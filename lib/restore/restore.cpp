@@ -138,7 +138,7 @@ std::string Restore::going_on_text() const {
         return fmt::format("the restore resumes after {} of {} keys and libraries, which are not sent again",
                            *resumed_at_, places_in(*file_));
     return fmt::format(
-        "{} received the first keys, but is no longer the master. The restore starts again from the first key, "
+        "{} received some of the keys, but is no longer the master. The restore starts again from the first key, "
         "without deleting anything and without a new safety backup; newer values of these keys are overwritten",
         stopped_->master);
 }
@@ -189,7 +189,7 @@ Result<void> check_restore_options(const RestoreOptions& options) {
         return fail(ErrorCode::usage, "--merge and --replace-all cannot be used together");
     if (options.resume && (options.merge || options.replace_all))
         return fail(ErrorCode::usage, "--resume cannot be used with --merge or --replace-all",
-                    "it continues with the mode of the interrupted restore");
+                    "--resume continues in the mode of the interrupted restore");
     if (!options.wait.empty()) TRY(parse_duration(options.wait));
     return {};
 }

@@ -80,7 +80,7 @@ std::vector<std::string> lost_by_reset(const GroupFacts& facts, size_t i) {
         const auto other = facts.index_of(entry.node);
         const bool sends_hello = other ? facts.council.members[*other].on_master
                                        : entry.told.hello_ms.value_or(hello_fresh_ms + 1) <= hello_fresh_ms;
-        if (!sends_hello) lost.push_back(fmt::format("{} sends no hello messages on this master", name));
+        if (!sends_hello) lost.push_back(fmt::format("{} sends no hello messages through this master", name));
     }
     return lost;
 }
@@ -137,7 +137,7 @@ Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOpti
         facts.council.members, [](const CouncilMember& member) { return member.on_master && !member.error; });
     const int64_t quorum = highest_quorum(facts);
     Verdicts(checks, quorum_left, "", fmt::format("at least the quorum, {}", quorum), "start the missing Sentinels")
-        .good_if(on_master - 1 >= quorum, fmt::format("{} while one of them is reset", on_master - 1));
+        .good_if(on_master - 1 >= quorum, fmt::format("{} left while one Sentinel is being reset", on_master - 1));
     checks.back().overridable = true;
     for (const size_t i : unreadable(facts, options)) {
         const Error& error = *facts.council.members[i].error;
@@ -205,7 +205,8 @@ Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
         plan.notes.emplace_back("if a removed replica comes back as a master, no Sentinel will demote it");
     if (facts.picture.traits().has_operator())
         plan.notes.emplace_back(
-            "the operator resets all Sentinels at once if their counts differ from the RedisFailover");
+            "the operator resets all Sentinels at once if the number of replicas or Sentinels that they report differs "
+            "from the RedisFailover spec");
     return plan;
 }
 

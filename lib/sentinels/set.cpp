@@ -32,8 +32,8 @@ std::string as_value_name(std::string_view name) {
 std::string revert_note(const topology::Picture& picture, std::string_view name) {
     if (picture.traits().has_operator())
         return fmt::format(
-            "the operator reverts {} within 30 s if spec.sentinel.customConfig of the RedisFailover sets it: change it "
-            "there too",
+            "if {} is set in spec.sentinel.customConfig of the RedisFailover, the operator reverts it within 30 s: "
+            "change it there too",
             name);
     if (const std::string_view values = picture.traits().sentinel_values; !values.empty())
         return fmt::format("a restarted Sentinel pod reloads the chart's values: set {}.{} there too", values,
@@ -83,8 +83,9 @@ std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& se
     Verdicts(checks, "sentinels", "",
              "every Sentinel responds and monitors the master, because the setting is applied to all or none",
              Hint("sentinel check"))
-        .good_if(others.empty(), others.empty() ? fmt::format("all {} monitor it", count)
-                                                : "not monitoring it, or not responding: " + topology::some_of(others));
+        .good_if(others.empty(), others.empty()
+                                     ? fmt::format("all {} monitor it", count)
+                                     : "not monitoring the master, or not responding: " + topology::some_of(others));
     if (setting.name == "quorum")
         Verdicts(checks, "quorum", "", "at most the number of Sentinels, or no failover can start",
                  Hint("sentinel set", "quorum", count / 2 + 1))

@@ -102,7 +102,8 @@ void check_remonitor(const GroupFacts& facts, const Agreement& agreement, const 
     std::set<std::string> scripts;
     for (const SentinelMaster& master : fix.old) scripts.insert(master.scripts.begin(), master.scripts.end());
     Verdicts(out, "scripts", sentinel.name,
-             "no script, because SENTINEL REMOVE deletes it and SENTINEL SET may not restore it", restart_hint)
+             "no script, because SENTINEL REMOVE deletes scripts and SENTINEL SET may be unable to restore them",
+             restart_hint)
         .good_if(scripts.empty(), scripts.empty() ? "none" : fmt::format("it has a {}", fmt::join(scripts, " and a ")));
     std::vector<std::string> lacks;
     for (const std::string& script : agreement.scripts)
@@ -254,8 +255,8 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
         const bool is_foreign = watched == nodes.end() || !watched->view || watched->view->role == redis::Role::master;
         if (same_name && is_foreign && !is_unreachable(*same_name))
             plan.notes.push_back(
-                fmt::format("the Sentinels of {}:{} may still list {}. As long as both masters are called {}, it will "
-                            "rediscover those Sentinels: reset both groups at once, or rename one master",
+                fmt::format("the Sentinels of {}:{} may still list {}. As long as both masters are called {}, this "
+                            "Sentinel will rediscover those Sentinels: reset both groups at once, or rename one master",
                             same_name->host, same_name->port.value_or(0), name, agreement.name));
         plan.notes.push_back(
             fmt::format("{} will log in to Redis as the default user (or with the replicas' credentials if that user "
@@ -264,7 +265,7 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
     }
     if (facts.picture.traits().has_operator())
         plan.notes.emplace_back(
-            "the operator restores the settings of the RedisFailover within 30 s: change them there");
+            "the operator reapplies the settings from the RedisFailover within 30 s: change them there");
     return plan;
 }
 

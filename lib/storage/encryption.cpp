@@ -105,7 +105,8 @@ class Passphrase::Decryptor final : public MessageStage {
         }
         key_is_right_ = true;
         if ((tag == final_tag) != is_last)
-            return not_decrypted(is_last ? "the file is incomplete" : "there is more data after its end");
+            return not_decrypted(is_last ? "the file is incomplete"
+                                         : "there is extra data after the end of the encrypted stream");
         return out_(plain_);
     }
 

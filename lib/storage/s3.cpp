@@ -206,7 +206,7 @@ Result<std::shared_ptr<Storage>> s3_storage(const std::string& url, const Enviro
     const auto is_odd = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-' && c != '.' && c != '_'; };
     if (bucket.empty() || std::ranges::any_of(bucket, is_odd))
         return fail(ErrorCode::usage, "the S3 URL has no valid bucket name", "the form is s3://BUCKET/PREFIX",
-                    "set the server in AWS_ENDPOINT_URL, and the credentials in the AWS variables");
+                    "set the endpoint in AWS_ENDPOINT_URL, and the credentials in the AWS environment variables");
     // HTTP clients and servers normalize these, which would change the key.
     if (std::ranges::any_of(segments, [](std::string_view one) { return one.empty() || one == "." || one == ".."; }))
         return fail(ErrorCode::usage, fmt::format("{} is not a valid S3 URL", printable(url)),

@@ -24,7 +24,8 @@ Result<std::shared_ptr<Storage>> storage_for(const std::string& path, const Envi
     if (is_url(path))
         return fail(ErrorCode::usage, fmt::format("{} is not a supported storage URL", printable(path)),
                     "backups are kept in a local directory or in s3://BUCKET/PREFIX",
-                    "for other storage systems, pipe the backup into its client: " + Hint("backup rdb", "--stdout"));
+                    "for other storage systems, pipe the backup into their command-line client: " +
+                        Hint("backup rdb", "--stdout"));
     std::error_code unknown;
     if ((path == "~" || path.starts_with("~/")) && !std::filesystem::exists(path, unknown))
         return fail(ErrorCode::usage, fmt::format("the shell did not expand the ~ in {}", printable(path)), {},

@@ -243,12 +243,12 @@ class Judgement {
         const auto majority = seats / 2 + 1;
         if (seats == 0) return;
         if (highest > seats)
-            out_.add(
-                lowest > seats ? Severity::critical : Severity::warning, "SENTINEL_QUORUM", "",
-                fmt::format("the quorum is {}, but there are only {} Sentinels: it is never reached", highest, seats),
-                // Fewer than three Sentinels survive no failure, so there the missing ones are the cause.
-                seats >= 3 ? out_.command("sentinel set", "quorum", majority).text()
-                           : "start the missing Sentinels; they find each other through the master");
+            out_.add(lowest > seats ? Severity::critical : Severity::warning, "SENTINEL_QUORUM", "",
+                     fmt::format("the quorum is {}, but there are only {} Sentinels, so it can never be reached",
+                                 highest, seats),
+                     // Fewer than three Sentinels survive no failure, so there the missing ones are the cause.
+                     seats >= 3 ? out_.command("sentinel set", "quorum", majority).text()
+                                : "start the missing Sentinels; they find each other through the master");
         else if (seats > 1 && lowest < majority)
             out_.add(Severity::info, "SENTINEL_QUORUM", "",
                      fmt::format("the quorum is {}, below the majority of {} Sentinels: {} can report the master down, "
@@ -313,12 +313,11 @@ class Judgement {
             if (!known) unknown.push_back(other.name);
         }
         if (!unknown.empty())
-            out_.add(
-                Severity::warning, "SENTINEL_UNKNOWN_PEER", picture_.sentinels[i].name,
-                fmt::format(
-                    "Sentinel {} does not know {}; they find each other within seconds if both can reach the master",
-                    picture_.sentinels[i].name, some_of(unknown)),
-                out_.command("sentinel", "sentinels"));
+            out_.add(Severity::warning, "SENTINEL_UNKNOWN_PEER", picture_.sentinels[i].name,
+                     fmt::format("Sentinel {} has not discovered {}; they find each other within seconds if both can "
+                                 "reach the master",
+                                 picture_.sentinels[i].name, some_of(unknown)),
+                     out_.command("sentinel", "sentinels"));
     }
 
     void about_failover() {

@@ -14,10 +14,11 @@ std::vector<FindingCode> backup_finding_codes() {
          "the server writes no checksum into its RDB (`rdbchecksum no`), so a corrupt file would not be noticed",
          "set `rdbchecksum yes` in `redis.conf`, and restart"},
         {"BACKUP_OF_NAMESAKE", info,
-         "retention kept backups of the same name, because nothing shows that they belong to this instance",
+         "the retention policy kept backups with the same instance name, because nothing shows that they belong to "
+         "this instance",
          "delete them manually if they are from an earlier installation"},
         {"BACKUP_SHRUNK", warning,
-         "retention kept an old backup, because all newer ones have less than half its keys or data",
+         "the retention policy kept an old backup, because all newer ones have less than half its keys or data",
          "restore it, or delete its files if the data was removed on purpose"},
         {"BACKUP_UNFINISHED", info, "a temporary file of a backup that is running or was killed",
          "delete it if no backup is running"},
@@ -31,10 +32,10 @@ std::vector<FindingCode> backup_finding_codes() {
         {"DELETE_WITHOUT_BACKUP",
          critical,
          "an instance that would be deleted has no complete backup from the last 24 hours in the directory",
-         "create one first; `--dir` selects the directory",
+         "create a backup before you delete the instance; `--dir` selects the directory",
          {"redisctl backup all --dir DIR"}},
         {"DELETE_TAKES_OTHERS", critical,
-         "the CRD has other RedisFailovers too, in any namespace, or the namespace has other instances: all of them "
+         "other RedisFailovers (in any namespace) use the CRD, or the namespace contains other instances: all of them "
          "would be deleted",
          "delete only the instance instead"},
         {"DELETE_LOSES_DATA", warning,

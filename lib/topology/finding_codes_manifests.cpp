@@ -14,8 +14,8 @@ std::vector<FindingCode> manifest_finding_codes() {
          "delete only the StatefulSet before the upgrade: its pods keep running, and the new one adopts them",
          {"kubectl delete statefulset NAME --cascade=orphan"}},
         {"MANIFEST_SEVERAL_MASTERS", critical,
-         "several pods that never replicate would be behind one Service, each with its own data",
-         "set 1 replica, or install the chart in its replication mode"},
+         "several pods that do not replicate from each other would be behind one Service, each with its own data",
+         "set the replica count to 1, or install the chart in its replication mode"},
         {"MANIFEST_DROPS_PASSWORD",
          critical,
          "the servers have a password now, and the new pods would have none: Helm discards the previous values as soon "

@@ -45,8 +45,8 @@ std::vector<FindingCode> operator_finding_codes() {
          {"redisctl info persistence"}},
         {"OPERATOR_BOOTSTRAP_PORT",
          critical,
-         "`bootstrapNode.port` differs from `spec.redis.port`, and the operator uses it for its own pods too: it "
-         "cannot make them replicas of the bootstrap node",
+         "`bootstrapNode.port` differs from `spec.redis.port`; the operator uses the bootstrap port to connect to its "
+         "own pods too, so it cannot make them replicas of the bootstrap node",
          "use the same port for both",
          {"kubectl get redisfailovers -o yaml"}},
         {"OPERATOR_NOT_READY",

@@ -50,7 +50,7 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
             ? std::ranges::any_of(picture.nodes, [](const auto& other) { return other.view.has_value(); })
             : std::ranges::any_of(picture.sentinels, [](const auto& other) { return other.view.has_value(); });
     if (others_answer && error.code == ErrorCode::unauthenticated) {
-        message += "; the others accept this login, so its requirepass or ACL user differs";
+        message += "; the other nodes accept this login, so this node's requirepass or ACL user differs";
         if (node.kind == fleet::NodeKind::redis)
             hint += "\nto give it the same password as the other nodes: " +
                     out.command("password sync", "--to-password-file", "FILE");
@@ -95,7 +95,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
                   ? out.command("config set", "maxmemory", node.view->larger_maxmemory, "--node", node.name)
                   : out.command("info", "memory");
     } else if (node.view->wanted_replicas >= redis::fencing_minimum) {
-        why = "an interrupted change left the writes blocked";
+        why = "an interrupted operation left writes blocked";
         fix = out.command("heal");
     } else if (picture.master != node.name) {
         // Lowering the setting would let a deposed master accept writes that are then lost.

@@ -150,10 +150,10 @@ std::optional<System> sb_standalone(const fleet::Instance& instance) {
                only_config && !candidate.subdomain.empty() && has_owner(candidate, candidate.subdomain);
     });
     if (pod == nullptr) return std::nullopt;
-    return System{
-        "sb-standalone",
-        {fmt::format("pod {} has the chart {} but no component label, and its StatefulSet is named like its Service",
-                     pod->meta.name, kube::label(pod->meta, "helm.sh/chart"))}};
+    return System{"sb-standalone",
+                  {fmt::format("pod {} belongs to the chart {} but has no component label, and its StatefulSet has the "
+                               "same name as its Service",
+                               pod->meta.name, kube::label(pod->meta, "helm.sh/chart"))}};
 }
 
 // Several masters of which nobody ever followed another: no replica, no common history, one Service over them.

@@ -159,7 +159,8 @@ class Roll {
         return wait_until(run, "not all replaced pods are in-sync replicas", [&]() -> std::string {
             for (const UpgradedSet& set : job_.sets)
                 if (!set.rollout.seen())
-                    return fmt::format("the controller has not processed the change of {}", set.rollout.set.meta.name);
+                    return fmt::format("the controller has not yet processed the update to {}",
+                                       set.rollout.set.meta.name);
             if (picture().master.empty()) return "the master is unknown";
             size_t wanted = 0;
             for (const UpgradedSet& set : job_.sets) wanted += static_cast<size_t>(set.rollout.set.replicas);

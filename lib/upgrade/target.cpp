@@ -80,10 +80,11 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
                                            const topology::Picture& picture, const std::string& container,
                                            bool keeps_image) {
     if (picture.traits().is_cluster())
-        return fail({ErrorCode::refused, fmt::format("{} is a Redis Cluster", picture.full_name()),
-                     "each of its masters has its own replicas, but this command handles one master and its replicas",
-                     "replace its pods one by one, and masters only after CLUSTER FAILOVER on a replica",
-                     "CLUSTER_MODE"});
+        return fail(
+            {ErrorCode::refused, fmt::format("{} is a Redis Cluster", picture.full_name()),
+             "each of its masters has its own replicas, but this command handles one master and its replicas",
+             "replace its pods one by one; before you replace a master, run CLUSTER FAILOVER on one of its replicas",
+             "CLUSTER_MODE"});
     std::map<std::string, const fleet::Node*> names;
     for (const fleet::Node& node : instance.nodes) {
         const kube::Pod* pod = pod_of(instance, node.name);

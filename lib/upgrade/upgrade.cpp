@@ -102,7 +102,7 @@ class ImageChange {
         if (options_.way == UpgradeWay::forward &&
             (options_.image.empty() || options_.image.find_first_of(" \t\n") != std::string::npos))
             return fail(ErrorCode::usage, "--image is missing or not a valid image name",
-                        "it needs the name of the new image",
+                        "the command needs the name of the new image",
                         Hint("upgrade run", "--image", "REGISTRY/REPOSITORY:TAG"));
         const auto& ours = overridable_upgrade_checks();
         for (const std::string& name : options_.overrides)
@@ -257,7 +257,9 @@ class ImageChange {
                                                  : owner->note("revert image and strategy"));
         }
         if (restarts()) return;
-        if (begun_) notes.emplace_back("an upgrade is not finished: pods that already have the image are not replaced");
+        if (begun_)
+            notes.emplace_back(
+                "an earlier upgrade is unfinished: pods that already have the new image are not replaced");
         if (begun_ && !record_)
             notes.emplace_back("the previous state was saved on another machine, so key counts are not compared");
         for (const UpgradedSet& set : job_.sets) {
@@ -269,7 +271,7 @@ class ImageChange {
                                 meta.name));
         }
         if (!facts.picture.sentinels.empty())
-            notes.emplace_back("only the Redis container gets the image; Sentinels keep their image");
+            notes.emplace_back("only the Redis container gets the new image; Sentinels keep their current image");
     }
 
     WaysOn ways_on(const topology::Picture& picture) const {

@@ -42,9 +42,9 @@ class One(Alone):
                 self.check_result(redis.change(*command, XDG_STATE_HOME=self.state), 0, "noop", False)
             self.assertEqual(writer.stop(f"{redis.ip(pod)}:6379").lost, 0)
         self.refused(redis, "return-home", code="REFUSED", message=f"{instance} has no pod that always starts as master",
-                     cause=f"its system is {system}: no pod becomes the master at every start")
+                     cause=f"its system is {system}, in which no pod always starts as master")
         self.refused(redis, "guard", code="NO_HOME", message=f"{self.namespace}/{instance} does not need a guard",
-                     cause=f"its system is {system}: no pod becomes the master at every start", hint="redisctl status")
+                     cause=f"its system is {system}, in which no pod always starts as master", hint="redisctl status")
         self.refused(redis, "resync-replica", pod, code="IS_MASTER", message=f"{pod} is a master", cause="as a replica it would lose its own data")
 
     def test_bitnami(self):

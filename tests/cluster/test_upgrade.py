@@ -217,7 +217,7 @@ class Stopped(Upgrading):
         self.assertEqual(plan(self.state).code, 0, "its own machine knows that it has ended")
         refused = plan()
         self.assertEqual((refused.code, "lock" in refused.result["errors"][0]["message"]), (6, True), refused)
-        self.assertIn("another change is running, or was killed less than 30 s ago: redisctl history", json.dumps(refused.result["errors"]))
+        self.assertIn("another operation is running, or was killed less than 30 s ago: redisctl history", json.dumps(refused.result["errors"]))
         eventually("the pod is back", lambda: self.images().get("plain-2") == NEW and all(map(ready, pods(self.redis.namespace).values())), 60)
         self.assertEqual(self.images(), {"plain-0": OLD, "plain-1": OLD, "plain-2": NEW})
         self.assertEqual((self.strategy(), self.note()["image"]), ("OnDelete", OLD))

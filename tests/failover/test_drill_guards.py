@@ -47,7 +47,7 @@ class Guards(Drilled):
         other = self.written()
         other[0].command("RESTORE", MARK, 3_600_000, staging[0].command("DUMP", MARK))
         said = self.refused("allowed", "hang", *self.hosts(other), "--confirm", other[0].address, *SHORT)
-        self.assertIn("they were allowed for a different instance", said)
+        self.assertIn("drills were allowed for a different instance", said)
 
     def test_a_client_that_leads_to_another_system(self):
         _, flags = self.marked()

@@ -178,7 +178,7 @@ class Leftovers(Healing):
         master.command("CONFIG", "SET", "min-replicas-to-write", 1000)
         plan = self.look(nodes=nodes)
         self.assertIn(f"{master.address} has min-replicas-to-write 1000, left by an interrupted run, so its writes are blocked", plan["notes"])
-        self.assertIn(f"no journal records the previous min-replicas-to-write of {master.address}, so it is set to 0", plan["notes"])
+        self.assertIn(f"the previous value of min-replicas-to-write on {master.address} is not recorded in any journal, so it is set to 0", plan["notes"])
         self.heal(nodes=nodes)
         self.assert_one_master(nodes, master)
         self.assert_healthy(nodes, master)

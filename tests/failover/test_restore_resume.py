@@ -219,7 +219,7 @@ class Refused(Stopped):
         other = self.server()
         other.command("SET", "other", "1")
         self.restore(self.back_up(other), "--replace-all", "--no-safety-backup", nodes=self.nodes)
-        self.refuses("restored another file later")
+        self.refuses("restored a different file")
 
     def test_a_mode(self):
         answer = redisctl("restore", "rdb", self.path, "--resume", "--merge", *self.hosts(self.nodes))

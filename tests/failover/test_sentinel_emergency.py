@@ -47,7 +47,7 @@ class TheyDoNotAct(Dead):
         plan = self.plan("failover", nodes=nodes)
         self.assertEqual([step["id"] for step in plan["steps"]],
                          ["sentinel-failover", "tell-sentinels", "repoint", "replicas-linked", "write", "sentinels-agree", "persist"])
-        self.assertRegex(" ".join(plan["notes"]), "the Sentinels will not notice for another [0-9]+ s")
+        self.assertRegex(" ".join(plan["notes"]), "the Sentinels will not mark the master as down for another [0-9]+ s")
         began = time.monotonic()
         change = self.emergency(nodes)
         self.assertLess(time.monotonic() - began, 15, change)
@@ -192,7 +192,7 @@ class TheyCannot(Dead):
         for sentinel in self.sentinels:
             sentinel.stop()
         refused = self.emergency(nodes, code=6, outcome="refused")
-        self.assert_says(refused, "CHECK_FAILED", "the switch is refused by preflight checks: sentinels-silent", f"{self.sentinels[0].address}: .*at least one Sentinel responds", "--override sentinels-silent")
+        self.assert_says(refused, "CHECK_FAILED", "the failover is refused by preflight checks: sentinels-silent", f"{self.sentinels[0].address}: .*at least one Sentinel responds", "--override sentinels-silent")
         self.assertEqual([is_master(node) for node in nodes[1:]], [False, False])
         change = self.emergency(nodes, "--override", "sentinels-silent")
         self.assert_one_master(nodes[1:], self.new_master(nodes, change))
@@ -203,7 +203,7 @@ class TheyCannot(Dead):
         self.kill(nodes)
         self.silence()
         change = self.emergency(nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the switch is refused by preflight checks: sentinels", "no Sentinel monitors it", "specify a reachable Sentinel: --sentinel HOST:PORT")
+        self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: sentinels", "no Sentinel monitors it", "specify a reachable Sentinel: --sentinel HOST:PORT")
 
 
 class LostRole(Dead):
@@ -278,7 +278,7 @@ class TheyAct(Dead):
             if sentinel not in dead:
                 sentinel.command("SENTINEL", "SIMULATE-FAILURE", "help")
         change = self.finished(running)
-        self.assertRegex(change.answer.err, "the Sentinels took no action for [0-9.]+ s: the Sentinels have marked it as down for [0-9]+ s without starting a failover")
+        self.assertRegex(change.answer.err, "the Sentinels took no action for [0-9.]+ s: the Sentinels have considered the master down for [0-9]+ s without starting a failover")
         new = self.new_master(nodes, change)
         self.assertEqual(change.result["engine"], "sentinel", change)
         self.assert_one_master(nodes[1:], new)

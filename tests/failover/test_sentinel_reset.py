@@ -148,7 +148,7 @@ class Refused(Resetting):
         council = self.council()
         self.kill(council, council.sentinels[1])
         alive = [council.sentinels[0], council.sentinels[2]]
-        self.assertEqual(self.refused(council, "quorum-left", *alive), "1 while one of them is reset")
+        self.assertEqual(self.refused(council, "quorum-left", *alive), "1 left while one Sentinel is being reset")
         self.change("sentinel reset", *council.flags(*alive), "--yes", "--override", "quorum-left")
         self.assert_remembers(council, alive, council.replicas)
 

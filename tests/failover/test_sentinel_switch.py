@@ -57,8 +57,8 @@ class Planned(BySentinel):
         nodes = self.system()
         for engine in ("failover-command", "fenced"):
             change = self.change("failover", "--engine", engine, "--yes", nodes=nodes, code=6, outcome="refused")
-            self.assert_says(change, "CHECK_FAILED", "the switch is refused by preflight checks: sentinels", f"sentinels: {engine}, required: they perform the switch",
-                             "omit --engine: the Sentinels would revert a switch that they did not perform, and may promote another replica")
+            self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: sentinels", f"sentinels: {engine}, required: the Sentinels perform the failover",
+                             "omit --engine: the Sentinels would revert a failover that they did not perform, and may promote another replica")
         self.assert_untouched(nodes)
 
     def test_sentinels_that_nobody_named_are_heard(self):
@@ -68,7 +68,7 @@ class Planned(BySentinel):
         change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes)
         self.sentinels = theirs
         self.assertEqual((change.result["engine"], change.result["to"], change.result["lostBytes"]), ("sentinel", nodes[1].address, 0), change)
-        self.assertIn(f"found Sentinels that monitor it as {NAME}", change.answer.err)
+        self.assertIn(f"found Sentinels that monitor this master as {NAME}", change.answer.err)
         self.assert_sentinels_name(nodes[1])
         self.assert_nothing_lost(writer, nodes[1])
 

@@ -41,7 +41,7 @@ class Versions(Changing):
         """Row 34: asked for by name it is refused."""
         nodes = self.system(version="6.0", replicas=1)
         change = self.change("failover", "--engine", "failover-command", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the switch is refused by preflight checks: engine", "FAILOVER needs 6.2|does not support FAILOVER", "omit --engine: the fenced engine loses no writes either")
+        self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: engine", "FAILOVER needs 6.2|does not support FAILOVER", "omit --engine: the fenced engine also prevents write loss")
         self.assert_untouched(nodes)
 
     def test_row_34_to_a_newer_one(self):

@@ -168,7 +168,7 @@ class Doctor(Looking):
             server.command("CONFIG", "SET", "appendonly", "yes")
             self.addCleanup(server.command, "CONFIG", "SET", "appendonly", "no")
         found = self.examined()
-        self.assertIn(f"{FIRST}, {SECOND}, {THIRD} write an AOF that a restart does not load", found["AOF_NOT_LOADED"]["message"])
+        self.assertIn(f"{FIRST}, {SECOND}, {THIRD} write an AOF that is not loaded on restart", found["AOF_NOT_LOADED"]["message"])
         self.assertIn("(by customConfig)", found["AOF_NOT_LOADED"]["message"])
         self.assertIn(f"maxclients 10000 on {FIRST} instead of 123", found["OPERATOR_CONFIG_DIFFERS"]["message"])
 

@@ -68,13 +68,13 @@ class EndpointsWatch(Calling):
 
     def test_out_of_time_names_the_endpoints_as_they_are(self):
         said = self.await_(listed(slice_of("redis-0"), slice_of("redis-1", name="redis-b", ready=False)), self.stream(hold=True), code=1, timeout_ms=300)
-        self.assertEqual(said.lines[1:], ["error TIMEOUT ", "the endpoints of Service redis did not change as expected in time",
+        self.assertEqual(said.lines[1:], ["error TIMEOUT ", "timed out waiting for the endpoints of Service redis to change as expected",
                                           "current endpoints: redis-0 ready, redis-1 not ready", "kubectl -n default get endpointslices -l kubernetes.io/service-name=redis"])
 
     def test_out_of_time_without_an_answer(self):
         said = self.await_(lambda request: time.sleep(0.6), code=1, timeout_ms=300)
         self.assertEqual(said.lines[0], "error TIMEOUT ")
-        self.assertEqual(said.lines[2], "the API server did not report them")
+        self.assertEqual(said.lines[2], "the API server did not report the endpoints")
 
     def test_ctrl_c_ends_the_wait(self):
         said = self.await_(listed(slice_of("redis-0")), self.stream(hold=True), code=1, interrupt_when=lambda: len(self.api.asked) == 2)

@@ -56,7 +56,7 @@ class Snapshot(unittest.TestCase):
         self.assertFalse((self.master.folder / "dump.rdb").exists())
         self.assertEqual({key: item[key] for key in ("outcome", "node", "role", "claim", "volume", "driver", "class", "classWhy", "restoreSize", "keys", "aof", "synced", "directory")},
                          {"outcome": "ready", "node": SECOND, "role": "replica", "claim": f"data-{SECOND}", "volume": f"pv-{SECOND}", "driver": DRIVER, "class": "snapclass",
-                          "classWhy": f"the only one for {DRIVER}", "restoreSize": "1Gi", "keys": {"db0": 3}, "aof": False, "synced": True, "directory": str(self.replica.folder)})
+                          "classWhy": f"the only class for {DRIVER}", "restoreSize": "1Gi", "keys": {"db0": 3}, "aof": False, "synced": True, "directory": str(self.replica.folder)})
         [made] = cluster.made()
         self.assertEqual(made["spec"], {"source": {"persistentVolumeClaimName": f"data-{SECOND}"}, "volumeSnapshotClassName": "snapclass"})
         self.assertEqual(made["metadata"]["labels"], {"app.kubernetes.io/managed-by": "redisctl", "redisctl.io/instance": NAME})
@@ -147,7 +147,7 @@ class Snapshot(unittest.TestCase):
         self.cluster.on("GET", "/apis/snapshot.storage.k8s.io/", no_group, for_ever=True)
         error = self.refusal("NO_SNAPSHOT_API")
         self.assertEqual(error["message"], "this cluster does not support VolumeSnapshots")
-        self.assertRegex(error["hint"], r"^to back up without them: redisctl backup rdb --kubeconfig \S+ --via port-forward$")
+        self.assertRegex(error["hint"], r"^to back up without a snapshot: redisctl backup rdb --kubeconfig \S+ --via port-forward$")
         self.assertEqual(self.ask("list", "--json", code=6).document["errors"][0]["code"], "NO_SNAPSHOT_API")
 
     def test_a_volume_that_no_csi_driver_made(self):

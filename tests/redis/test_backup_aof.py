@@ -346,7 +346,7 @@ class Kept(Aof):
     def test_a_restore_says_that_it_leaves_its_commands_out(self):
         with Server() as empty:
             answer = self.ask("restore", "rdb", self.item["id"], "--dir", self.folder, "--host", empty.address, "--dry-run")
-            self.assertRegex(answer.out, r"commands .*1 command after the RDB, up to .*, will not be restored", answer)
+            self.assertRegex(answer.out, r"commands .*1 command logged after the RDB was saved \(up to .*\) will not be restored", answer)
 
     def test_its_commands_can_be_printed(self):
         self.assertIn("SELECT", self.ask("backup", "show", self.item["id"], "incr", "--dir", self.folder).out)

@@ -82,7 +82,7 @@ class Doctor(Asking):
         finally:
             ended.set()
             writer.join()
-        self.assertIn("with READONLY since its start, and still does: a client writes", found["message"])
+        self.assertIn("with READONLY since its start, and the count is still rising: a client writes", found["message"])
 
     def test_a_master_that_refuses_writes(self):
         self.master.command("CONFIG", "SET", "maxmemory", "1mb")

@@ -104,7 +104,7 @@ class Named(Asking):
                  ("systems:\n  orders: {host: {a: b}}\n", "--host of system 'orders' has no value", "line 2"),
                  ("default: x\nsystems: {orders: {host: a}}\n", "the default system 'x' is not defined", "line 1"),
                  ("systems:\n  orders: &a {<<: *a}\n", "system 'orders' has no flags", "line 2"),
-                 ("systems: {orders: {host: a}}\n---\nother: 1\n", "cannot read the configuration file", "several documents"),
+                 ("systems: {orders: {host: a}}\n---\nother: 1\n", "cannot read the configuration file", "more than one YAML document"),
                  ("instances: {}\n", "has no 'systems'", "line 1"),
                  ("systems: [\n", "cannot read the configuration file", "line 2"),
                  ("[" * 100_000, "cannot read the configuration file", "")]

@@ -78,7 +78,7 @@ class RestoreAll(Asking):
     def test_what_a_server_refuses_leaves_the_data_alone(self):
         self.master.command("ACL", "SETUSER", "default", "-config|set")
         stopped = self.restore("--confirm", self.master.address, code=8)
-        self.assertIn("no key was written", stopped.err)
+        self.assertIn("no keys were written", stopped.err)
         self.assertEqual(self.now(), self.SINCE)
 
     def test_the_name_is_asked_for_once(self):

@@ -88,7 +88,7 @@ class Saving(Asking):
 
     def test_an_aof_that_is_off_has_nothing_to_rewrite(self):
         answer = self.ask("aof-rewrite", *self.hosts, self.master.address, "--wait", code=6, **self.way)
-        self.assertIn(f"the AOF of {self.master.address} is off", answer.err)
+        self.assertIn(f"AOF is disabled on {self.master.address}", answer.err)
         nodes = self.nodes("aof-rewrite", "AofRewrite", "--wait", code=7)
         self.assertEqual([nodes[server.address]["state"] for server in (self.master, self.replica)], ["unknown", "done"])
         self.assertEqual(nodes[self.master.address]["error"]["code"], "AOF_OFF")

@@ -41,7 +41,7 @@ class SentinelCommands(Asking):
                               (("SHUTDOWN",), "redisctl sentinel")):
             with self.subTest(command=command):
                 answer = self.sent(*command, code=6)
-                self.assertIn("is not sent to a Sentinel", answer.err)
+                self.assertIn("cannot be sent to a Sentinel", answer.err)
                 self.assertIn(f"hint:  {ours} --sentinel ", answer.err)
         after = master(COUNCIL.sentinels[0])
         self.assertEqual({key: after[key] for key in ("quorum", "config-epoch", "port")}, {key: before[key] for key in ("quorum", "config-epoch", "port")})

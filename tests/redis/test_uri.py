@@ -53,7 +53,7 @@ class Settings(Asking):
         self.assertEqual(found, {("CLIENTS_FOLLOW_NO_SWITCH", "warning"), ("CLIENTS_MUST_RETRY", "info")})
         answer = self.ask("uri", "--host", master.address, env=self.env)
         self.assertEqual(answer.out, f"redis://:$REDIS_PASSWORD@{master.address}/0\n")
-        self.assertIn(f"this address is fixed to the current master {master.address}: after a failover clients will not find the new one", answer.err)
+        self.assertIn(f"this address always points to {master.address}, the current master: after a failover, clients will not find the new master", answer.err)
         self.assertEqual(self.ask("uri", "--host", master.address, "-o", "name", env=self.env).out, answer.out)
 
     def test_sentinels_with_a_password_of_their_own(self):

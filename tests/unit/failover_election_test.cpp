@@ -123,11 +123,12 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
         };
     };
     const Case cases[] = {
-        {"the Sentinels will not notice for another 55 s", [](DeadMaster&) {}},
+        {"the Sentinels will not mark the master as down for another 55 s", [](DeadMaster&) {}},
         {"wait 13000: enough Sentinels mark the master as down, or will soon",
          [](DeadMaster& world) { world.each([](SentinelWord& word) { word.master.ping_age_ms = 59'000; }); }},
         {"wait 11000: enough Sentinels mark the master as down, or will soon", down_for(1'000)},
-        {"the Sentinels have marked it as down for 30 s without starting a failover (after a failed attempt they wait "
+        {"the Sentinels have considered the master down for 30 s without starting a failover (after a failed attempt "
+         "they wait "
          "twice the failover-timeout)",
          down_for(30'000)},
         {"wait 185000: 10.0.1.2:26379 is running a failover of mymaster",
@@ -149,7 +150,7 @@ TEST_CASE("Sentinels are waited for where they act, and nowhere else") {
              for (size_t i : {0, 1}) world.facts.sentinels[i].word = fail(ErrorCode::timeout, "no answer");
          }},
         // A process that lives and has lost its role: they hear it, and doubt its role in time.
-        {"the Sentinels will not notice for another 60 s",
+        {"the Sentinels will not mark the master as down for another 60 s",
          [](DeadMaster& world) {
              world.facts.lost_role = true;
              world.node(dead).view = world.view(second);

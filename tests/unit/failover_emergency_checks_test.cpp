@@ -173,7 +173,8 @@ TEST_CASE("Sentinels are witnesses, and their systems are left to them") {
     CHECK(says("master,s_down,o_down") == "redis-sentinel-0 yes: it reports master,s_down,o_down");
     CHECK(says("master,disconnected") == "redis-sentinel-0 unknown: it reports master,disconnected");
     sentinel.master->ping_age_ms = 5'000;  // it is in tilt
-    CHECK(says("master") == "redis-sentinel-0 unknown: it reports master, but has had no response for 5 s");
+    CHECK(says("master") ==
+          "redis-sentinel-0 unknown: it reports master, but has had no response from the master for 5 s");
     sentinel.master->ping_age_ms = 1'100;
     CHECK(says("master") == "redis-sentinel-0 no: it reports no problem: master");
     CHECK(refusals(world.facts) ==

@@ -123,9 +123,8 @@ TEST_CASE("It has taken writes since it came back: those would be destroyed") {
     Guarded it;
     it.restart("redis-0");
     it.restart("redis-2");
-    CHECK(
-        it.judge({true, 1}) ==
-        Lines{"DIVERGED redis-0: redis-0 has accepted writes since it came back, and attaching it would delete them"});
+    CHECK(it.judge({true, 1}) == Lines{"DIVERGED redis-0: redis-0 has accepted writes since it came back, and making "
+                                       "it a replica would discard those writes"});
 }
 
 TEST_CASE("It has bytes of the common history that the master never had") {
@@ -134,7 +133,7 @@ TEST_CASE("It has bytes of the common history that the master never had") {
     it.world.view("redis-0").replid2 = history_a;
     it.world.view("redis-0").second_offset = 1011;
     CHECK(it.judge({false, 9}) == Lines{"DIVERGED redis-0: redis-0 has 10 bytes of writes that redis-1 never received, "
-                                        "and attaching it would delete them"});
+                                        "and making it a replica would discard those writes"});
     it.world.view("redis-0").second_offset = 1001;
     CHECK(it.judge({false, 9}) == Lines{"attach redis-0, a master, process run-redis-0-again"});
 }
@@ -314,7 +313,8 @@ TEST_CASE("Whether a node has taken writes since its start is read from its INFO
     CHECK(wrote("0", "900")->keys == 0);
     CHECK(wrote("0", "900", "db0:keys=7,expires=1,avg_ttl=0\r\ndb3:keys=5,expires=0,avg_ttl=0\r\n")->keys == 12);
     CHECK(wrote("", "900").error().message == "the node does not report how many changes it has made since it started");
-    CHECK(read_own_writes({text("")}).error().message == "the node did not respond to INFO, TIME and COMMAND");
+    CHECK(read_own_writes({text("")}).error().message ==
+          "the node did not reply to one or more of INFO, TIME and COMMAND");
 }
 
 TEST_CASE("Data loaded from an AOF does not count as accepted writes") {

@@ -112,7 +112,7 @@ TEST_CASE("Two masters: the one with all writes stays, whatever the witnesses na
     SplitWorld world;
     const Diagnosis diagnosis = world.diagnosed(0, 7);
     CHECK(diagnosis.survivor == "redis-1");
-    CHECK(diagnosis.why == "it has all the writes of the others");
+    CHECK(diagnosis.why == "it has all the writes of the other masters");
     CHECK_FALSE(diagnosis.loses());
 }
 

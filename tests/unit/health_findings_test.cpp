@@ -133,7 +133,7 @@ TEST_CASE("An AOF that the operator switched on after the start is not loaded") 
     REQUIRE(by_config);
     CHECK(by_config->severity == Severity::warning);
     CHECK(by_config->message ==
-          "redis-0, redis-1, redis-2 write an AOF that a restart does not load: it was enabled at run time (by "
+          "redis-0, redis-1, redis-2 write an AOF that is not loaded on restart: AOF was enabled at run time (by "
           "customConfig), not in the operator's redis.conf, so a restart loads the last dump.rdb");
     CHECK(!found(it, "OPERATOR_CONFIG_DIFFERS", wishing({"appendonly yes"})));
     const auto against = found(it, "AOF_NOT_LOADED", wishing({"appendonly no"}));

@@ -236,7 +236,7 @@ TEST_CASE("of the auth-providers an unexpired OpenID token is used, the others n
     for (const auto& other : others)
         check_error(world.load_fields(kServer, fmt::format("auth-provider: {{name: {}}}", other.name)),
                     fmt::format("user 'u' authenticates with auth-provider '{}'", other.name),
-                    "Kubernetes 1.26 replaced it with exec plugins", other.hint);
+                    "Kubernetes 1.26 replaced this auth-provider with exec plugins", other.hint);
 }
 
 TEST_CASE("no error shows a secret") {

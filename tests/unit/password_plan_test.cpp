@@ -60,7 +60,7 @@ TEST_CASE("Only the newest password is kept, and only if the user's replicas log
               .starts_with("block: the newest password is not in use"));
     state.nodes[1].sends = Secret("other");
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") ==
-          "block: these log in with a different password: redis-1");
+          "block: these nodes log in with a different password: redis-1");
     state.nodes[1].logs_in_as_user = false;
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
 }

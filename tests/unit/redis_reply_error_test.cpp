@@ -55,7 +55,8 @@ TEST_CASE("permissions: the command is named, and the rule that would allow it")
           "run the 'config|get' command | ask an administrator to run: ACL SETUSER NAME +config|get");
     CHECK(show("DENIED Redis is running in protected mode because protected mode is enabled and no password is set for "
                "the default user. In this mode …") ==
-          "FORBIDDEN DENIED: the node is in protected mode and answers only its own host | DENIED Redis is running in "
+          "FORBIDDEN DENIED: the node is in protected mode and accepts only local connections | DENIED Redis is "
+          "running in "
           "protected mode because protected mode is enabled and no password is set for the default user | set a "
           "password on the node, or connect from its own host: --via port-forward");
     CHECK(show("ERR unknown command `INFO`, with args beginning with: `server`, ") ==

@@ -236,7 +236,8 @@ TEST_CASE("each difference between Sentinels has its finding") {
         {[](auto& s) { s.memory(0).sentinels.pop_back(); },
          {"SENTINEL_UNKNOWN_PEER redis-sentinel-5c-a"},
          "SENTINEL_UNKNOWN_PEER",
-         "Sentinel redis-sentinel-5c-a does not know redis-sentinel-5c-c; they find each other within seconds if both "
+         "Sentinel redis-sentinel-5c-a has not discovered redis-sentinel-5c-c; they find each other within seconds if "
+         "both "
          "can reach the master"},
         {[](auto& s) {
              s.memory(1).my_id = "id-2";

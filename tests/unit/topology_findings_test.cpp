@@ -60,7 +60,8 @@ TEST_CASE("Each trouble with a node has its finding") {
                        {ErrorCode::unauthenticated, "redis-2 refused the password", "WRONGPASS", "x", "WRONGPASS"});
          },
          {"NODE_DENIED", Severity::critical, "redis-2",
-          "redis-2 refused the password (WRONGPASS); the others accept this login, so its requirepass or ACL user "
+          "redis-2 refused the password (WRONGPASS); the other nodes accept this login, so this node's requirepass or "
+          "ACL user "
           "differs",
           "x\nto give it the same password as the other nodes: redisctl password sync --to-password-file FILE" +
               at_redis},

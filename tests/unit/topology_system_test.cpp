@@ -25,7 +25,8 @@ TEST_CASE("Each system is recognised, healthy, with its master and what gave it 
         {World(sb_standalone(1)),
          "sb-standalone",
          "redis-0",
-         {"pod redis-0 has the chart redis-0.4.0 but no component label, and its StatefulSet is named like its "
+         {"pod redis-0 belongs to the chart redis-0.4.0 but has no component label, and its StatefulSet has the same "
+          "name as its "
           "Service"},
          {"NO_REPLICAS redis-0"}},
         {World(bitnami_replication(0)),

@@ -43,7 +43,7 @@ Millis write_outage_limit(const Plan& plan) {
 Error unmet_condition_error(const Step& step, const Holds& holds, std::string_view when) {
     const ErrorCode code = holds.truth == Truth::no ? ErrorCode::conflict : ErrorCode::timeout;
     return Error{code, fmt::format("{}: {}", step.id, holds.found),
-                 fmt::format("this is not the state that the plan expects {} the step", when), Hint("status"),
+                 fmt::format("the state is not what the plan expects {} the step", when), Hint("status"),
                  holds.truth == Truth::no ? "" : std::string(uncertain)};
 }
 
@@ -147,7 +147,8 @@ class PlanExecution {
     Error too_late() const {
         Error error{ErrorCode::refused, {}, {}, Hint("resume"), {}};
         if (plan_.to.empty()) {
-            error.message = fmt::format("{} is done, so the change cannot be undone", commit_step(plan_)->id);
+            error.message =
+                fmt::format("step {} is already done, so the change cannot be undone", commit_step(plan_)->id);
         } else {
             error.message = fmt::format("{} is already the master, so the change cannot be undone", plan_.to);
             error.hint += "\n" + Hint("failover", "--promote", plan_.from);

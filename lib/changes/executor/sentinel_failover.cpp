@@ -90,7 +90,8 @@ class SentinelFailoverSupervisor {
         return fail(ErrorCode::timeout,
                     fmt::format("Sentinel {} did not promote {} within {} ms", failover_.sentinel, failover_.to,
                                 since_start().count()),
-                    "the failover was cancelled, so that the old master accepts writes again", Hint("sentinel check"));
+                    "the failover was cancelled, so that the old master can accept writes again",
+                    Hint("sentinel check"));
     }
 
     Result<void> start() {

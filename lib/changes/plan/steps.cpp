@@ -136,7 +136,7 @@ void add_drift(Plan& plan, const std::string& service, const std::string& text) 
     Step& step = add_step(
         plan, "annotate-" + service,
         text.empty()
-            ? "Remove the annotation that marks the master as different from the pod that the chart starts as master."
+            ? "Remove the annotation saying that the current master is not the pod that the chart starts as master."
             : "Annotate the Service: the current master is not the pod that the chart starts as master.",
         "", Annotate{service, {{drift_annotation, text}}});
     step.already = step.after = {AnnotationIs{service, drift_annotation, text}};

@@ -31,7 +31,7 @@ using Ended = std::optional<OperationResult>;
 
 // What the runner must know besides the plan.
 struct Proposal {
-    std::string what = {};  // "the switch", as a refusal names it; empty: the command
+    std::string what = {};  // "the failover", as a refusal names it; empty: the command
     Consent consent = {};
     std::optional<Error> refusal = {};  // a reason besides the checks, which does not stop a dry run
     std::string about = {};             // for the plan's heading: "dump.rdb -> redis-0"

@@ -118,7 +118,7 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
     if (!result.lost_bytes)
         result.lost_reason = !plan.loss_reason.empty() ? plan.loss_reason
                                                        : "the last offset of the old master is unknown, because it did "
-                                                         "not reconnect to the new one with a partial resync";
+                                                         "not reconnect to the new master with a partial resync";
     for (const DivergentWrites& one : report.readings.saved)
         if (one.writes != 0) result.lost_reason = describe_saved_writes(one);
     if (planned_switch && !state.confirmed && report.outcome != Outcome::refused && result.lost_bytes == 0) {

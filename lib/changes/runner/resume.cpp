@@ -52,7 +52,7 @@ Error needs_own_command(const Recorded& recorded, Continue how) {
                 "run the original command again to continue it", recorded.continue_command, "OWN_COMMAND"};
     if (how == Continue::forward) return error;
     if (recorded.undone_by.empty()) return std::move(error).with_cause("the previous data was not saved");
-    error.cause = "the previous data was saved, and another command restores it";
+    error.cause = "the previous data was saved, and can be restored with a separate command";
     error.hint = recorded.undone_by;
     return error;
 }
@@ -115,7 +115,7 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
     recorded.operation = std::move(noted->operation);
     if (!wanted.empty() && wanted != recorded.operation)
         return fail(ErrorCode::not_found, fmt::format("there is no operation {}", wanted),
-                    "the unfinished one is " + recorded.operation, Hint("resume", recorded.operation));
+                    "the unfinished operation is " + recorded.operation, Hint("resume", recorded.operation));
     recorded.plan = std::move(noted->plan);
     if (recorded.plan.steps.empty())
         return fail(ErrorCode::refused, fmt::format("a {} cannot be resumed", recorded.plan.command),
@@ -235,7 +235,7 @@ Result<Ended> forget_operation(Context& context, const std::string& operation, C
     result.command = "abort";
     result.lost_bytes = 0;
     result.report.outcome = Outcome::done;
-    result.achieved = {"nothing was undone. New changes are no longer blocked; to clean up after this one: " +
+    result.achieved = {"nothing was undone. New changes are no longer blocked; to clean up after this operation: " +
                        Hint("heal")};
     return result;
 }
