@@ -1,5 +1,6 @@
 #include "failover/check_names.h"
 #include "failover/pre_checks_parts.h"
+#include "failover/switch_steps.h"
 #include "health/comparison.h"
 
 #include <fmt/format.h>
@@ -32,7 +33,9 @@ void check_version(const Pair& pair, Checks& out) {
                                          pair.master.view->server, pair.master.view->version);
     const auto up = at_least(target, master), down = at_least(master, target);
     if (!up || !down) return version.unknown("a server does not report its version");
-    if (*up && !*down)
+    if (drops_expiring_keys(pair.master.view->version, pair.target.view->version))
+        version.hint("upgrade the old master at once: as a replica it will miss every SET with an expiry").warn(both);
+    else if (*up && !*down)
         version.hint("upgrade the old master soon: it may be unable to read data from a newer master").warn(both);
     else
         version.good_if(*up, *up ? pair.target.view->version : both);

@@ -38,6 +38,10 @@ NotifySentinels sentinel_notice(const SentinelWatch& watch, const SwitchNode& ma
     return tell;
 }
 
+bool drops_expiring_keys(std::string_view replica_version, std::string_view master_version) {
+    return at_least(replica_version, "6.2") == false && at_least(master_version, "7.0") == true;
+}
+
 SwitchSteps::SwitchSteps(const SwitchInput& input, const SwitchOptions& options) : cast_(input), options_(options) {
     plan_.command = input.command;
     plan_.instance = input.instance;
@@ -86,7 +90,10 @@ Condition SwitchSteps::sentinels_name(const std::string& node, bool all) const {
 }
 
 std::string SwitchSteps::second_probe() const {
-    return options_.probe ? plan_.probe_key + ":after" : std::string();
+    // Our own key must not make a replica differ from its master.
+    const auto drops = [&](const SwitchNode& node) { return drops_expiring_keys(node.version, cast_.target.version); };
+    if (!options_.probe || drops(cast_.old) || std::ranges::any_of(cast_.others, drops)) return {};
+    return plan_.probe_key + ":after";
 }
 
 void SwitchSteps::probe_before() {
@@ -389,7 +396,7 @@ void SwitchSteps::await_old() {
 }
 
 void SwitchSteps::probe_after() {
-    if (!options_.probe) return;
+    if (second_probe().empty()) return;
     add_step(plan_, "write", "Check that the new master accepts a write.", cast_.target.name,
              WriteProbe{cast_.target.name, second_probe()});
     if (!options_.through_services) return;

@@ -16,6 +16,10 @@ namespace redisctl::failover {
 // A Sentinel asks nodes for INFO every ten seconds (redis src/sentinel.c SENTINEL_INFO_PERIOD).
 inline constexpr int64_t seen_within_ms = 15'000;
 
+// Redis 7.0 and later replicate every SET with an expiry as SET … PXAT (redis src/t_string.c setGenericCommand). A
+// replica before 6.2 drops that, and does not count it in unexpected_error_replies.
+bool drops_expiring_keys(std::string_view replica_version, std::string_view master_version);
+
 class SwitchSteps {
   protected:
     // `input` outlives it. The plan knows who is who, and has no steps yet.
@@ -89,7 +93,7 @@ class SwitchSteps {
     void persist();
     void finish();  // all that every engine does when the new master takes writes
 
-    std::string second_probe() const;  // the key; empty without probes
+    std::string second_probe() const;  // the key; empty if none is written to the new master
 
     const SwitchInput& cast_;
     SwitchOptions options_;

@@ -5,6 +5,7 @@
 #include "failover/pre_checks.h"
 #include "failover/pre_checks_parts.h"
 #include "failover/switch_input.h"
+#include "failover/switch_steps.h"
 #include "migrate/watchers.h"
 #include "redis/info_fields.h"
 #include "redis/rdb_version.h"
@@ -284,10 +285,6 @@ Result<void> override_start_checks(std::vector<Check>& checks, const std::vector
     return failover::apply_overrides(checks, overrides, names);
 }
 
-bool drops_expiring_keys(const redis::NodeView& replica, const redis::NodeView& master) {
-    return failover::at_least(replica.version, "6.2") == false && failover::at_least(master.version, "7.0") == true;
-}
-
 // A newer master replicates some old commands in a new form (redis src/t_hash.c hincrbyfloatCommand, src/t_stream.c
 // streamPropagateGroupID and streamPropagateConsumerCreation).
 void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<Check>& out) {
@@ -310,7 +307,7 @@ void check_way_back(const failover::Facts& facts, const Sides& sides, std::vecto
             (name == "xreadgroup" && crosses("6.2")) || ((name == "xreadgroup" || name == "xclaim") && crosses("7.0")))
             if (!is_among(names, name)) names.push_back(name);
     // The statistics do not show whether a SET had an expiry.
-    if (drops_expiring_keys(source, target)) {
+    if (failover::drops_expiring_keys(source.version, target.version)) {
         names.emplace_back("SET with an expiry (also SETEX, PSETEX)");
         way_back.hint("the old instance drops such writes without an error, so `migrate back` could lose them");
     }
@@ -369,7 +366,7 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     if (next == nullptr || !next->view || master == nullptr || !master->view) return checks;
     const auto refused = refused_commands(next->info);
     Verdicts stream(checks, "refused-commands", target, "none in the replication stream", way_out);
-    if (refused.value_or(0) == 0 && drops_expiring_keys(*next->view, *master->view))
+    if (refused.value_or(0) == 0 && failover::drops_expiring_keys(next->view->version, master->view->version))
         stream.hint("such writes since the switch are lost; compare the data first: " + Hint("data diff"))
             .warn(fmt::format("{} drops SET with an expiry without counting it as an error", release(*next)));
     else if (refused)

@@ -41,10 +41,6 @@ Result<std::vector<changes::Check>> switch_checks(const failover::Facts& facts, 
                                                   const failover::SwitchOptions& options, Lending lending,
                                                   const std::string& way_out);
 
-// Redis 7.0 and later replicate every SET with an expiry as SET … PXAT (redis src/t_string.c setGenericCommand). A
-// replica before 6.2 drops that, and does not count it in unexpected_error_replies.
-bool drops_expiring_keys(const redis::NodeView& replica, const redis::NodeView& master);
-
 // Warns of commands in use that the old system could not replicate from the new one.
 void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<changes::Check>& out);
 

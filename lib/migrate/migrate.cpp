@@ -8,6 +8,7 @@
 #include "failover/check_names.h"
 #include "failover/engine_choice.h"
 #include "failover/pre_checks.h"
+#include "failover/switch_steps.h"
 #include "health/one_instance.h"
 #include "health/survey_redis.h"
 #include "kube/reads.h"
@@ -365,7 +366,8 @@ class Migration {
 
     // Probe and lock keys have an expiry. If the old master drops one, the data check refuses the next switch.
     bool replicates_own_keys() const {
-        return !drops_expiring_keys(*one_->facts.view_of(sides_.source), *one_->facts.view_of(sides_.target));
+        return !failover::drops_expiring_keys(one_->facts.view_of(sides_.source)->version,
+                                              one_->facts.view_of(sides_.target)->version);
     }
 
     const fleet::Node& node(const std::string& name) const { return node_named(one_->facts, name); }

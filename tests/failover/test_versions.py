@@ -44,6 +44,15 @@ class Versions(Changing):
         self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: engine", "FAILOVER needs 6.2|does not support FAILOVER", "omit --engine: the fenced engine also prevents write loss")
         self.assert_untouched(nodes)
 
+    def test_the_probe_does_not_make_an_old_replica_differ(self):
+        """Redis 6.0 drops a SET with an expiry that Redis 7 replicates. Without a writer, no lag hides the missing key."""
+        master = self.enterContext(Server(version="6.0"))
+        target = self.enterContext(Server(replica_of=master)).wait_linked()
+        self.remember(master, target)
+        change = self.change("failover", "--yes", nodes=[master, target])
+        self.assertIn("it will miss every SET with an expiry", change.answer.out + change.answer.err)
+        self.assertEqual(sorted(master.command("KEYS", "*")), sorted(target.command("KEYS", "*")))
+
     def test_row_34_to_a_newer_one(self):
         """Row 34: as in a rolling upgrade: the way there is open, the way back is not."""
         for old, new, engine in (("6.0", INSTALLED, "fenced"), (INSTALLED, "8.0", "failover-command"), (INSTALLED, "valkey-8.1", "failover-command"),
