@@ -126,7 +126,7 @@ void bind_bigkeys(Spec& spec) {
     spec.options = {{"--limit,--top", "N", "Show the N largest keys of each type (default: 5)", &options->top},
                     database_option(options->database),
                     {"--rate", "N", "Check at most N keys per second (default: 20000)", &options->rate}};
-    spec.positionals = {{"PATTERN", "Pattern of keys: user:* (default: all)", &options->pattern}};
+    spec.positionals = {{"PATTERN", "Key pattern, such as user:* (default: all keys)", &options->pattern}};
     spec.examples = {"redisctl bigkeys", "redisctl bigkeys 'cart:*' --limit 20 --rate 2000",
                      "redisctl bigkeys --node redis-1 --json"};
     spec.run = [options](Context& context) { return run(context, *options); };

@@ -146,7 +146,7 @@ void bind_keys(Spec& spec) {
                      "List only keys of this type (needs Redis 6.0)",
                      &options->type,
                      {"string", "list", "set", "zset", "hash", "stream"}}};
-    spec.positionals = {{"PATTERN", "Pattern of keys: user:* (default: all)", &options->pattern}};
+    spec.positionals = {{"PATTERN", "Key pattern, such as user:* (default: all keys)", &options->pattern}};
     spec.examples = {"redisctl keys 'user:*'", "redisctl keys --type stream --limit 0 --node redis-1 -o name"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }

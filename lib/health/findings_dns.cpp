@@ -49,8 +49,9 @@ class Names {
         else if (broken)
             out_.add(
                 Severity::info, "CONDITION_UNKNOWN", node,
-                fmt::format("{} {}; it is unknown whether this name resolves, because no pod of this instance has it",
-                            says, printable(host)));
+                fmt::format(
+                    "{} {}; cannot check whether this name resolves, because it belongs to no pod of this instance",
+                    says, printable(host)));
     }
 
     // Empty: it is found. nullopt: unknown.

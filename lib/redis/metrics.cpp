@@ -51,7 +51,7 @@ constexpr std::array<KnownField, 49> gauges{{
      "Duration of the current AOF rewrite in seconds"},
     {"aof_last_cow_size", "aof_last_cow_size_bytes", "Copy-on-write bytes of the last rewrite"},
     {"aof_current_size", "aof_current_size_bytes", "Bytes of the AOF"},
-    {"aof_base_size", "aof_base_size_bytes", "Bytes of the AOF after its last rewrite"},
+    {"aof_base_size", "aof_base_size_bytes", "AOF size in bytes at the end of the last rewrite"},
     {"aof_delayed_fsync", "aof_delayed_fsync", "Delayed fsync calls"},
     {"aof_last_bgrewrite_status", "aof_last_bgrewrite_status", "The last rewrite succeeded"},
     {"aof_last_write_status", "aof_last_write_status", "The last write to the AOF succeeded"},

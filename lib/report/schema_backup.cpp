@@ -49,7 +49,7 @@ Json with_manifest(const Members& more) {
         {"parts",
          array(object(
              {{"kind", one_of({"config", "sentinel", "k8s", "aof"})},
-              {"name", text("the node, or the kind of objects; for an AOF: incr, manifest")},
+              {"name", text("node name, Kubernetes resource kind, or AOF file type (incr or manifest)")},
               {"file", text("name of the file, in the same directory or, for an AOF, in a subdirectory")},
               {"bytes", integer()},
               {"sha256", text("checksum of the file as it is stored")},

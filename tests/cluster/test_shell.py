@@ -135,7 +135,7 @@ class OlderServer(Shell):
             process.stdin.write(b"one line\n")
             process.stdin.close()
             self.assertEqual(process.stdout.readline(), b"one line\n")
-            self.assertIn(b"cannot tell the command that its input ended", process.stderr.readline())
+            self.assertIn(b"cannot close the command's stdin", process.stderr.readline())
             process.send_signal(signal.SIGINT)
             self.assertEqual(process.wait(timeout=10), 130)
 
