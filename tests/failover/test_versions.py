@@ -49,8 +49,9 @@ class Versions(Changing):
         master = self.enterContext(Server(version="6.0"))
         target = self.enterContext(Server(replica_of=master)).wait_linked()
         self.remember(master, target)
-        change = self.change("failover", "--yes", nodes=[master, target])
-        self.assertIn("it will miss every SET with an expiry", change.answer.out + change.answer.err)
+        plan = redisctl("failover", *self.hosts([master, target]), "--override", "latency", "--dry-run", "--json")
+        self.assertIn("it will miss every SET with an expiry", plan.out)
+        self.change("failover", "--yes", nodes=[master, target])
         self.assertEqual(sorted(master.command("KEYS", "*")), sorted(target.command("KEYS", "*")))
 
     def test_row_34_to_a_newer_one(self):

@@ -116,7 +116,7 @@ TEST_CASE("What cannot be known about a name is unknown, and only told where it 
         it.view("redis-1").link_up = false;
         CHECK(!found(it, "NAME_NOT_IN_DNS"));
         REQUIRE(found(it, "CONDITION_UNKNOWN"));
-        CHECK(found(it, "CONDITION_UNKNOWN")->message.find("is unknown") != std::string::npos);
+        CHECK(found(it, "CONDITION_UNKNOWN")->message.find("cannot check whether") != std::string::npos);
     }
     Named blind;
     blind.without_endpoint("redis-0");
