@@ -166,7 +166,7 @@ Result<void> allowed_on_sentinel(const redis::Request& command) {
 Result<void> refuse_writes(Context& context, const std::vector<Target>& targets, const redis::Request& command) {
     for (const Target& target : targets)
         if (target.is_sentinel()) TRY(allowed_on_sentinel(command));
-    const Result<void> allowed = changes::changes_allowed(context.environment());
+    Result<void> allowed = changes::changes_allowed(context.environment());
     if (!allowed && danger_to(command) != Danger::none) return allowed;
     std::vector<fleet::Call> calls;
     for (const Target& target : targets)
@@ -245,6 +245,7 @@ Result<ExitCode> run(Context& context, ExecOptions options) {
     if (database) requests.push_back({"SELECT", std::to_string(*database)});
     requests.push_back(options.command);
     std::vector<fleet::Call> calls;
+    calls.reserve(targets.size());
     for (const Target& target : targets) calls.push_back({target.node, requests});
     const std::vector<fleet::Outcome> outcomes = context.ask(calls);
 

@@ -81,6 +81,6 @@ class Killed(Chart):
                     self.assertEqual((refused.code, refused.result["outcome"]), (6, "refused"), refused)
                     resumed = self.change("resume")
                     self.ended(resumed, "done", "my-redis-1")
-                    self.assertIn(f"{holder} holds the lock; waiting up to 30 s to see whether it is still running", resumed.answer.err)
+                    self.assertIn(f"{holder} holds the lock; waiting up to 30 s to see whether that process is still running", resumed.answer.err)
                     self.check_state("my-redis-1")
                     self.assertEqual(writer.stop(f"{self.redis.ip('my-redis-1')}:6379").lost, 0)
