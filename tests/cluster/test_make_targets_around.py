@@ -37,7 +37,7 @@ class Around(Away):
         with self.assertRaisesRegex(AssertionError, "Metrics API not available"):
             kubectl("top", "pod", "-n", self.redis.namespace)
         self.assertEqual(sorted(self.nodes("top", "Stats")), PODS)
-        self.assertRegex(self.ask("top", *TARGET).out, r"CPU +MEMORY")
+        self.assertRegex(self.ask("top", *TARGET).out, r"CPU +RSS")
 
     def test_health(self):
         """A ping, memory and clients of the first pod: all is well while another one has lost its master."""
