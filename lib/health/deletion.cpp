@@ -183,8 +183,8 @@ int64_t count_applications(Context& context, const Look& seen) {
             if (!node.not_running) calls.push_back({&node, {{"CLIENT", "LIST"}, {"CLIENT", "ID"}}});
     int64_t count = 0;
     for (const fleet::Outcome& outcome : context.ask(calls)) {
-        const auto clients = outcome.replies ? redis::read_client_list(outcome.replies->at(0))
-                                             : Result<std::vector<redis::ConnectedClient>>();
+        if (!outcome.replies) continue;
+        const auto clients = redis::read_client_list(outcome.replies->at(0));
         if (!clients) continue;
         const auto own = outcome.replies->at(1).as_integer();
         count += std::ranges::count_if(*clients, [&](const redis::ConnectedClient& client) {
