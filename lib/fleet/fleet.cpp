@@ -27,6 +27,9 @@ Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
         return timed_out(fmt::format("{} was not queried before the timeout", address),
                          "the nodes queried before it took too long");
     if (!link->connected()) return timed_out(fmt::format("no connection to {} before the timeout", address), {});
+    if (link->awaits_password())
+        return timed_out(fmt::format("the password of {} was not read before the timeout", address),
+                         "the API server has not returned the Secret: it is slow, or is throttling requests (429)");
     return {ErrorCode::timeout, fmt::format("no response from {} before the timeout", address),
             "connected, but the node does not respond: it is frozen, or busy with a long command",
             "raise --timeout, or check the node's load", reasons::no_answer};

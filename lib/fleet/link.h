@@ -32,6 +32,7 @@ class Link final : public net::Task {
     bool sent() const { return sent_; }    // false: no byte of the batch has left
 
     bool connected() const { return line_.connected(); }
+    bool awaits_password() const { return connected() && !line_.connection(); }
     // Idle and, as far as one can know, still open: it may be asked again.
     bool usable();
     // Before an idle one is closed: the server ends a connection at once then. Through a port-forward it would

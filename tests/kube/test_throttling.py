@@ -31,6 +31,12 @@ class Throttling(Looking):
         self.look(self.cluster, f"{NAME}-0", command="logs")
         self.assert_waited("/log")
 
+    def test_a_secret_that_stays_throttled(self):
+        self.cluster.on("GET", f"/secrets/{NAME}", RETRY, for_ever=True)
+        answer = self.look(self.cluster, "--timeout", "2s", command="ping", code=1)
+        self.assertIn("429", answer.out + answer.err)
+        self.assertNotIn("frozen", answer.out + answer.err)
+
     def test_one_that_stays_is_the_api_servers(self):
         for behaviour in (plain_text, refused(429, "TooManyRequests", ("Retry-After", "600"))):
             rule = self.cluster.on("GET", "/portforward", behaviour, for_ever=True)
