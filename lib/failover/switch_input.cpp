@@ -248,8 +248,12 @@ std::vector<MovedService> services_to_move(const Facts& facts, const std::string
         MovedService move{picture.name, {service->selector.begin(), service->selector.end()}, {}};
         move.to = selector_for(facts, move.from, new_pod);
         if (move.to == move.from) continue;
-        if (std::ranges::any_of(service->meta.owners, &kube::OwnerReference::controller)) {
-            notes.push_back(fmt::format("Service {} is not changed, because a controller owns it", picture.name));
+        if (const auto owner = std::ranges::find_if(service->meta.owners, &kube::OwnerReference::controller);
+            owner != service->meta.owners.end()) {
+            notes.push_back(
+                fmt::format("Service {0} is not changed, because {1} {2} controls it: writes through it fail until its "
+                            "controller selects {3}; if that does not happen, edit {1} {2}",
+                            picture.name, owner->kind, owner->name, new_pod));
             continue;
         }
         moved.push_back(std::move(move));
