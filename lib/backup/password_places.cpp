@@ -145,6 +145,10 @@ bool is_secret_name(std::string_view name) {
         return word.find("existing") == std::string::npos;
     if (ends_with_any(word, {"file", "path", "dir", "name", "key", "env", "var", "length", "_sh", "_conf"}))
         return false;
+    // Settings about passwords.
+    if (ends_with_any(word, {"policy", "encoder", "encoding", "algorithm", "format", "method", "mode", "type",
+                             "enabled", "required", "ttl", "timeout", "expiry", "rotation", "_age", "days"}))
+        return false;
     return word == "pass" || word == "secret" || word.find("password_") != std::string::npos;
 }
 

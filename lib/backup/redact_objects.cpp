@@ -31,6 +31,27 @@ bool is_word_character(std::string_view text, size_t at) {
     return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
 }
 
+// The password as it is, and as JSON, HAProxy, a shell, a URL or base64 would write it.
+std::set<std::string> spellings_of(std::string_view password) {
+    const auto escaped = [&](std::string_view special, const auto& escape) {
+        std::string text;
+        for (const char c : password) text += special.find(c) == special.npos ? std::string(1, c) : escape(c);
+        return text;
+    };
+    const auto backslash = [](char c) { return std::string{'\\', c}; };
+    const auto json_of_go = [&](char c) {
+        return c == '"' || c == '\\' ? backslash(c) : fmt::format("\\u{:04x}", int{c});
+    };
+    constexpr std::string_view punctuation = R"( !"#$%&'()*+,/:;<=>?@[\]^`{|})";
+    return {std::string(password),
+            escaped(R"("\)", backslash),
+            escaped(R"("\&<>)", json_of_go),
+            escaped(R"( #\)", backslash),
+            escaped(R"( "#$&'()*;<>?\`|)", backslash),
+            escaped(punctuation, [](char c) { return fmt::format("%{:02X}", int{c}); }),
+            base64_encode(password)};
+}
+
 class Redactor {
   public:
     explicit Redactor(PasswordsInUse in_use) : in_use_(std::move(in_use)) {}
@@ -46,7 +67,10 @@ class Redactor {
         for (Text& text : texts_)
             std::erase_if(text.places, [&](auto& place) { return !judge(text, place, doubtful); });
         std::map<json*, int64_t> counts;
-        for (Text& text : texts_) counts[text.object] += hide(text);
+        std::set<std::string> spellings;
+        for (const Secret& known : in_use_.values)
+            if (is_distinctive(known.reveal())) spellings.merge(spellings_of(known.reveal()));
+        for (Text& text : texts_) counts[text.object] += hide(text, spellings);
         for (const auto& [object, count] : counts)
             if (count > 0 && text_at(*object, "kind") != "Secret")
                 (*object)["metadata"]["annotations"][hidden_annotation] = fmt::format("{} passwords", count);
@@ -146,17 +170,14 @@ class Redactor {
                std::ranges::none_of(names_, [&](const std::string& name) { return name.find(password) != name.npos; });
     }
 
-    int64_t hide(Text& text) const {
+    static int64_t hide(Text& text, const std::set<std::string>& spellings) {
         std::string& value = *text.value;
-        for (const Secret& known : in_use_.values) {
-            const std::string_view password = known.reveal();
-            for (size_t at = 0; !password.empty() && (at = value.find(password, at)) != value.npos; at++) {
+        for (const std::string& password : spellings)
+            for (size_t at = 0; (at = value.find(password, at)) != value.npos; at++) {
                 const bool is_whole =
                     !is_word_character(value, at - 1) && !is_word_character(value, at + password.size());
-                if ((is_whole || password.size() >= 12) && is_distinctive(password))
-                    text.places.push_back({at, password.size()});
+                if (is_whole || password.size() >= 12) text.places.push_back({at, password.size()});
             }
-        }
         std::ranges::sort(text.places, {}, &PasswordPlace::begin);
         std::string redacted;
         size_t done = 0;

@@ -83,6 +83,17 @@ TEST_CASE("a secret is replaced, and no byte around it") {
     CHECK(redacted_text(R"(requirepass "a\"b")", using_password("a\"b")) == "requirepass \"(hidden)\"");
 }
 
+TEST_CASE("a password is hidden also where it is escaped or encoded") {
+    for (const std::string form : {R"(p@ss\ w/rd$&+1)", R"(p@ss w/rd$\u0026+1)", R"(p@ss\ w/rd\$\&+1)",
+                                   "p%40ss%20w%2Frd%24%26%2B1", "cEBzcyB3L3JkJCYrMQ=="})
+        CHECK(redacted_text("x \"" + form + "\" y", using_password("p@ss w/rd$&+1")) == "x \"(hidden)\" y");
+}
+
+TEST_CASE("a setting about passwords is no password") {
+    const std::string text = "password_policy: strict\npassword_encoder: bcrypt\nPASSWORD_POLICY=strict";
+    CHECK(redacted_text(text) == text);
+}
+
 TEST_CASE("placeholders, scripts and comments stay, whether or not the servers answer") {
     for (const char* text :
          {"requirepass PUT\nsentinel auth-pass main PUT\ntcp-check send AUTH\\ PUT\\r\\n\nsed -i \"s/PUT/$AUTH/\" f",
