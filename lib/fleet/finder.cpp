@@ -61,12 +61,12 @@ Result<void> select_instance(Inventory& inventory, const Selection& selection,
     for (const Instance& instance : inventory.instances) names.push_back(instance.full_name());
     const std::string place = selection.ns.empty() ? "any namespace" : fmt::format("namespace {}", selection.ns);
     if (names.empty() && !services.empty())
-        return fail(
-            ErrorCode::not_found, fmt::format("no Redis found in {}", place),
-            fmt::format("there is no pod behind Service {}: it may be scaled to 0, or its pods cannot be created",
-                        fmt::join(services, ", ")),
-            selection.ns.empty() ? Hint::kubectl("get statefulsets,deployments", "-A")
-                                 : Hint::kubectl("get statefulsets,deployments", "-n", selection.ns));
+        return fail(ErrorCode::not_found, fmt::format("no Redis found in {}", place),
+                    fmt::format("there is no pod behind Service {} that is recognized as Redis: it may be scaled to 0, "
+                                "its pods may not have been created, or no container or port is named redis or valkey",
+                                fmt::join(services, ", ")),
+                    selection.ns.empty() ? Hint::kubectl("get statefulsets,deployments", "-A")
+                                         : Hint::kubectl("get statefulsets,deployments", "-n", selection.ns));
     if (names.empty())
         return fail(ErrorCode::not_found, fmt::format("no Redis found in {}", place), {},
                     selection.ns.empty() ? "for plain hosts use --host HOST:PORT"
