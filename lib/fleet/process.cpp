@@ -90,11 +90,11 @@ std::optional<NodeKind> kind_by_port(const kube::Container& container) {
 }
 
 // The image's own entry point runs the server unless the arguments are a command of their own (`kubectl run x
-// --image=redis -- redis-cli`).
+// --image=redis -- redis-cli`). A start script hides the server, but a client declares no port.
 std::optional<NodeKind> kind_by_image(const kube::Container& container, const Words& list) {
     bool own_entry_point = container.command.empty() &&
                            (list.empty() || list.front().substr(0, 1) == "-" || contains(list.front(), ".conf"));
-    if (!own_entry_point) return std::nullopt;
+    if (!own_entry_point && container.ports.empty()) return std::nullopt;
     auto image = image_name(container.image);
     if (is_one_of(image, {"redis-sentinel", "valkey-sentinel"})) return NodeKind::sentinel;
     if (is_one_of(image, {"redis", "valkey", "redis-stack-server", "redis-stack", "keydb"})) return NodeKind::redis;
@@ -232,6 +232,11 @@ uint16_t listening_port(const Process& process, bool tls) {
 
     for (const auto& candidate : container.ports)
         if (sentinel ? is_sentinel_port(candidate) : is_redis_port(candidate)) return candidate.port;
+    // The only port of a server, whatever its name; 9121 is redis_exporter's.
+    if (const auto& ports = container.ports; ports.size() == 1 && ports[0].port != 9121 &&
+                                             !contains(ports[0].name, "metrics") && !is_sentinel_port(ports[0]) &&
+                                             !is_redis_port(ports[0]))
+        return ports[0].port;
     return sentinel ? 26379 : 6379;
 }
 

@@ -39,6 +39,11 @@ class PasswordSearch(Looking):
         self.look(api, "--via", "direct")
         return self.look(api, "--via", "direct", "--json", command="uri").document["items"][0]["passwordSource"]
 
+    def test_a_server_behind_a_start_script_with_a_port_of_any_name(self):
+        pod = self.redis_pod(name="db", image="redis:8.0", command=["sh", "/conf/start.sh"], args=[], env=[variable("X", "store", "x")],
+                             ports=[{"name": "wire", "containerPort": self.server.port}])
+        self.assertEqual(self.source(self.fake(pod).on(f"{SECRETS}/store", secret("store", x=PASSWORD))), "Secret store:x (env X of container db)")
+
     def test_a_variable_of_any_name(self):
         api = self.fake(self.redis_pod(env=[variable("LICENSE", "store", "license"), variable("X", "store", "x")]))
         api.on(f"{SECRETS}/store", secret("store", license="wrong", x=PASSWORD))
