@@ -30,7 +30,7 @@ class ValkeyChart(Asking):
         seen = self.until_healthy(PODS[0])
         self.assertEqual((seen["system"], [node["name"] for node in seen["nodes"]]), ("valkey-replica", PODS))
         self.assertEqual({service["name"]: service["type"] for service in seen["services"]},
-                         {"orders-valkey": "master", "orders-valkey-read": "replicas", "orders-valkey-headless": "headless"})
+                         {"orders-valkey": "master", "orders-valkey-read": "all", "orders-valkey-headless": "headless"})
         # The chart gives its master no masterauth, so after a switch it could not follow. The refusal says what to type.
         switch = ["failover", "--promote", PODS[1], "--override", "latency"]
         refused = self.change(*switch, code=6)
