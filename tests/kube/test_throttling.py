@@ -33,7 +33,7 @@ class Throttling(Looking):
 
     def test_a_secret_that_stays_throttled(self):
         self.cluster.on("GET", f"/secrets/{NAME}", RETRY, for_ever=True)
-        answer = self.look(self.cluster, "--timeout", "2s", command="ping", code=1)
+        answer = self.look(self.cluster, "--timeout", "2s", command="ping", code=4)
         self.assertIn("429", answer.out + answer.err)
         self.assertNotIn("frozen", answer.out + answer.err)
 

@@ -79,6 +79,7 @@ TEST_CASE("Kinds of Services that people add") {
         {pinned("lb-redis-2", "redis-2"), "lb-redis-2 other → replica: redis-2"},
         {pinned("write", "redis-0"), "write master → master: redis-0"},
         {service("redis-metrics", all, 9121), "redis-metrics other → all: redis-0 redis-1 redis-2"},
+        {service("kv-master", all, 9121), "kv-master other → unknown: redis-0 redis-1 redis-2"},
         {service("read-ro", all), "read-ro all → all: redis-0 redis-1 redis-2"},
         {service("everything", all), "everything all → all: redis-0 redis-1 redis-2"},
         {target, "x all → all: redis-0 redis-1 redis-2"},
