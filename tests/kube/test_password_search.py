@@ -42,6 +42,7 @@ class PasswordSearch(Looking):
     def test_a_server_behind_a_start_script_with_a_port_of_any_name(self):
         pod = self.redis_pod(name="db", image="redis:8.0", command=["sh", "/conf/start.sh"], args=[], env=[variable("X", "store", "x")],
                              ports=[{"name": "wire", "containerPort": self.server.port}])
+        pod["status"]["containerStatuses"][0]["name"] = "db"
         self.assertEqual(self.source(self.fake(pod).on(f"{SECRETS}/store", secret("store", x=PASSWORD))), "Secret store:x (env X of container db)")
 
     def test_a_variable_of_any_name(self):
