@@ -33,6 +33,7 @@ struct Error {
     std::string hint;     // a command or one thing to do; may be empty
     // A finer word for JSON and tests where several situations share a code ("WRONGPASS", "LOADING", "CLUSTER_MODE"); may be empty.
     std::string reason;
+    bool during_handshake = false;  // of TLS; `reason` is the same for a failure after it
 
     // The word that JSON shows: reason when there is one, else code_name(code).
     std::string_view name() const;

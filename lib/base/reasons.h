@@ -36,10 +36,12 @@ inline constexpr const char* port_refused = "PORT_REFUSED";
 inline constexpr const char* rdb_checksum = "RDB_CHECKSUM";
 inline constexpr const char* readonly = "READONLY";
 inline constexpr const char* refused_keys = "REFUSED_KEYS";
+inline constexpr const char* tls = "TLS";
 inline constexpr const char* two_masters = "TWO_MASTERS";
 inline constexpr const char* unknown_command = "UNKNOWN_COMMAND";
 inline constexpr const char* unknown_outcome = "UNKNOWN_OUTCOME";
 inline constexpr const char* unrelated = "UNRELATED";
 inline constexpr const char* wrong_passphrase = "WRONG_PASSPHRASE";
+inline constexpr const char* wrongpass = "WRONGPASS";
 
 }  // namespace redisctl::reasons

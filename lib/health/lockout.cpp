@@ -80,7 +80,7 @@ std::optional<LinkFault> tls_lockout(const Refusal& at) {
                         "unlike the other nodes, it has no TLS protocol or cipher in common with this client",
                         at.set_usual({"tls-protocols", "tls-ciphers", "tls-ciphersuites"}));
     // With TLS 1.3 the alert follows the handshake, and a reset can overtake it.
-    if (at.error.message.starts_with("no TLS session") && !at.says("alert unknown ca")) return std::nullopt;
+    if (at.error.during_handshake && !at.says("alert unknown ca")) return std::nullopt;
     return at.fault(
         Layer::tls, "the other nodes accept this client's certificate",
         (at.says("alert unknown ca") ? "install their CA, then " : R"(if its log has "certificate verify failed": )") +
@@ -92,7 +92,7 @@ std::optional<LinkFault> user_lockout(const Refusal& at) {
     if (user == nullptr || user->no_password) return std::nullopt;
     const std::string& name = at.peer->own_user;
     // `password sync` can log in with the node's other password.
-    if (name == "default" && !at.is_sentinel() && at.error.reason == "WRONGPASS") return std::nullopt;
+    if (name == "default" && !at.is_sentinel() && at.error.reason == reasons::wrongpass) return std::nullopt;
     // A rewritten file has a line for the default user too, which overrides requirepass.
     std::vector<std::string> lines{fmt::format("user {} {} >PASSWORD", name, user->rules)};
     if (name == "default") lines.emplace_back("requirepass PASSWORD");
@@ -124,7 +124,7 @@ std::optional<LinkFault> lockout_of(const Refusal& at) {
 
 bool may_be_lockout(const Error& error) {
     for (const char* reason :
-         {"TLS", reasons::certificate, reasons::max_clients, reasons::noperm, reasons::unknown_command})
+         {reasons::tls, reasons::certificate, reasons::max_clients, reasons::noperm, reasons::unknown_command})
         if (error.reason == reason) return true;
     // Through a port-forward, or for a pod that is not running, a refusal has a reason.
     return error.code == ErrorCode::unauthenticated || (error.reason.empty() && fleet::is_refused(error));

@@ -284,11 +284,15 @@ Error Transfer::explain_way(int code) const {
         case CURLE_SSL_CACERT_BADFILE:
         case CURLE_SSL_ISSUER_ERROR:
             return {ErrorCode::unreachable, fmt::format("the certificate of {} is not trusted", peer_), said,
-                    "check the CA, the server's name and the expiry date", "CERTIFICATE"};
+                    "check the CA, the server's name and the expiry date", reasons::certificate};
         case CURLE_SSL_CONNECT_ERROR:
         case CURLE_SSL_CIPHER:
-            return {ErrorCode::unreachable, fmt::format("no TLS session with {}", peer_), said,
-                    "check that it is a TLS port; the server may also need a client certificate", "TLS"};
+            return {ErrorCode::unreachable,
+                    fmt::format("the TLS handshake with {} failed", peer_),
+                    said,
+                    "check that it is a TLS port; the server may also need a client certificate",
+                    reasons::tls,
+                    true};
         case CURLE_SSL_CERTPROBLEM:
             return {
                 ErrorCode::usage, "the client certificate or its key cannot be used", said, {}, "CLIENT_CERTIFICATE"};
@@ -325,7 +329,7 @@ Error Transfer::broken(std::string message, int code) const {
                                                 : curl_easy_strerror(static_cast<CURLcode>(code));
     return {ErrorCode::unreachable, std::move(message), said,
             tls_ ? "the server may need a client certificate (--cert, --key)" : "",
-            tls_ && code != CURLE_OK ? "TLS" : reasons::closed};
+            tls_ && code != CURLE_OK ? reasons::tls : reasons::closed};
 }
 
 Result<size_t> Transfer::send(std::string_view bytes) {

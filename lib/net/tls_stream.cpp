@@ -140,13 +140,13 @@ Result<void> TlsStream::handshake() {
     if (reason == SSL_ERROR_WANT_READ || reason == SSL_ERROR_WANT_WRITE) return {};
     if (const long verdict = SSL_get_verify_result(s.ssl.get()); verdict != X509_V_OK) {
         ERR_clear_error();
-        return fail(Error{ErrorCode::unreachable, "the node's certificate is not trusted",
-                          X509_verify_cert_error_string(verdict),
-                          "set the CA with --cacert, and the name in the certificate with --sni", "CERTIFICATE"});
+        return fail(Error{
+            ErrorCode::unreachable, "the node's certificate is not trusted", X509_verify_cert_error_string(verdict),
+            "set the CA with --cacert, and the name in the certificate with --sni", reasons::certificate});
     }
-    return fail(Error{ErrorCode::unreachable, "no TLS session with the node", last_error(),
+    return fail(Error{ErrorCode::unreachable, "the TLS handshake with the node failed", last_error(),
                       "check that it is a TLS port; the server may also need a client certificate (--cert, --key)",
-                      "TLS"});
+                      reasons::tls, true});
 }
 
 Result<void> TlsStream::read_plain(std::string& in) {
@@ -163,7 +163,7 @@ Result<void> TlsStream::read_plain(std::string& in) {
             return fail(Error{ErrorCode::unreachable, "the node closed the connection", {}, {}, reasons::closed});
         // With TLS 1.3 the server's verdict on a client certificate comes after the handshake.
         return fail(Error{ErrorCode::unreachable, "the node ended the TLS session", last_error(),
-                          "the server may need a client certificate (--cert, --key)", "TLS"});
+                          "the server may need a client certificate (--cert, --key)", reasons::tls});
     }
 }
 

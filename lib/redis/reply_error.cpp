@@ -1,6 +1,7 @@
 #include "redis/reply_error.h"
 
 #include "base/hint.h"
+#include "base/reasons.h"
 #include "base/text.h"
 
 #include <fmt/format.h>
@@ -32,20 +33,22 @@ constexpr auto show_replication = [] { return Hint("replication-info"); };
 constexpr std::array situations{
     Situation{"NOAUTH", ErrorCode::unauthenticated, "NOAUTH", "the node needs a password, but none was given or found",
               give_password},
-    Situation{"WRONGPASS", ErrorCode::unauthenticated, "WRONGPASS", "the node rejected the password", give_password},
-    Situation{"ERR invalid password", ErrorCode::unauthenticated, "WRONGPASS", "the node rejected the password",
+    Situation{"WRONGPASS", ErrorCode::unauthenticated, reasons::wrongpass, "the node rejected the password",
+              give_password},
+    Situation{"ERR invalid password", ErrorCode::unauthenticated, reasons::wrongpass, "the node rejected the password",
               give_password},
     Situation{"ERR Client sent AUTH, but no password is set", ErrorCode::unauthenticated, "NO_PASSWORD_SET",
               "a password was given, but the node has no password set", "leave out the password"},
     Situation{"ERR AUTH <password> called without any password", ErrorCode::unauthenticated, "NO_PASSWORD_SET",
               "a password was given, but the node has no password set", "leave out the password"},
     // "No permissions to access a key", "User app has no permissions to access the 'x' key".
-    Situation{"NOPERM", ErrorCode::forbidden, "NOPERM", "the node does not allow this user to access the keys of {0}",
+    Situation{"NOPERM", ErrorCode::forbidden, reasons::noperm,
+              "the node does not allow this user to access the keys of {0}",
               "ask an administrator to run: ACL SETUSER NAME ~KEY", nullptr, "key"},
-    Situation{"NOPERM", ErrorCode::forbidden, "NOPERM",
+    Situation{"NOPERM", ErrorCode::forbidden, reasons::noperm,
               "the node does not allow this user to access the channels of {0}",
               "ask an administrator to run: ACL SETUSER NAME &CHANNEL", nullptr, "channel"},
-    Situation{"NOPERM", ErrorCode::forbidden, "NOPERM", "the node does not allow this user to run {0}",
+    Situation{"NOPERM", ErrorCode::forbidden, reasons::noperm, "the node does not allow this user to run {0}",
               "ask an administrator to run: ACL SETUSER NAME +{0}"},
     Situation{"DENIED", ErrorCode::forbidden, "DENIED",
               "the node is in protected mode and accepts only local connections",
@@ -53,7 +56,7 @@ constexpr std::array situations{
     Situation{"ERR unknown command", ErrorCode::server, "UNKNOWN_COMMAND",
               "the node does not know {0}: it is renamed or disabled",
               "check rename-command in the node's configuration"},
-    Situation{"LOADING", ErrorCode::server, "LOADING", "the node is loading its dataset into memory",
+    Situation{"LOADING", ErrorCode::server, reasons::loading, "the node is loading its dataset into memory",
               "wait until it is done, then try again"},
     Situation{"MASTERDOWN", ErrorCode::server, "MASTERDOWN",
               "the replica has lost its master and does not serve stale data", "find the cause: {1}", show_replication},
@@ -64,7 +67,7 @@ constexpr std::array situations{
     Situation{"NOREPLICAS", ErrorCode::server, "NOREPLICAS",
               "the master refuses writes: too few replicas are connected",
               "check the replicas: {1}; the limit is min-replicas-to-write", show_replication},
-    Situation{"BUSY", ErrorCode::server, "BUSY", "the node is busy with a script",
+    Situation{"BUSY", ErrorCode::server, reasons::busy, "the node is busy with a script",
               "wait for the script; if it does not finish and has not written anything, run: SCRIPT KILL"},
     Situation{"MISCONF", ErrorCode::server, "MISCONF", "the node refuses writes: it cannot save its dataset",
               "check the disk and the log of the node"},
@@ -75,7 +78,7 @@ constexpr std::array situations{
     Situation{"ASK", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
     Situation{"TRYAGAIN", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
     Situation{"CROSSSLOT", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
-    Situation{"ERR max number of clients", ErrorCode::server, "MAX_CLIENTS",
+    Situation{"ERR max number of clients", ErrorCode::server, reasons::max_clients,
               "the node has reached its limit of clients (maxclients)",
               "close some connections, for example by restarting an application, then: {1}",
               [] { return Hint("config set", "maxclients", "N"); }},
@@ -154,7 +157,7 @@ Error reply_error(const Value& reply, std::string_view command) {
 Error as_sentinel_error(Error error) {
     if (error.hint == give_password)
         error.hint = "use --sentinel-password-file FILE, or a Secret with --sentinel-password-secret NAME:KEY";
-    if (error.reason == "MAX_CLIENTS")
+    if (error.reason == reasons::max_clients)
         error.hint = "close some clients, or raise maxclients in this Sentinel's configuration file and restart it";
     return error;
 }

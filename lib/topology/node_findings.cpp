@@ -22,15 +22,15 @@ std::string master_text(const NodePicture& node) {
 }
 
 bool is_tls_error(const Error& error) {
-    return error.reason == reasons::certificate || error.reason == "TLS";
+    return error.reason == reasons::certificate || error.reason == reasons::tls;
 }
 
 void about_error(Findings& out, const std::string& name, const Error& error, const fleet::Node& node,
                  const Picture& picture) {
     const char* code = "NODE_ERROR";
-    if (error.reason == "NOT_RUNNING" || error.reason == "DIAGNOSTIC_MODE")
+    if (error.reason == reasons::not_running || error.reason == reasons::diagnostic_mode)
         code = "NODE_NOT_RUNNING";
-    else if (error.reason == "LOADING")
+    else if (error.reason == reasons::loading)
         code = "LOADING";
     else if (is_gone(error) || error.code == ErrorCode::interrupted)
         code = "NODE_UNREACHABLE";
@@ -55,7 +55,7 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
             hint += "\nto give it the same password as the other nodes: " +
                     out.command("password sync", "--to-password-file", "FILE");
     }
-    if (error.reason == "BUSY")
+    if (error.reason == reasons::busy)
         hint = "wait for the script; if it does not finish and has not written anything: " +
                out.command("exec", "--node", name, "--", "SCRIPT", "KILL");
     // As long as the replicas still have their links, nobody else says that the master may be dead.
@@ -215,8 +215,9 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         const auto& node = picture.nodes[i];
         const auto& asked = instance.nodes[i];
         // A frozen one takes connections.
-        const bool no_way = node.error && !is_tls_error(*node.error) &&
-                            (node.error->code == ErrorCode::unreachable || node.error->reason == "CONNECT_TIMEOUT");
+        const bool no_way =
+            node.error && !is_tls_error(*node.error) &&
+            (node.error->code == ErrorCode::unreachable || node.error->reason == reasons::connect_timeout);
         if (no_way && asked.pod.empty() && heard_by_master(asked, picture))
             out.add(Severity::warning, "NODE_UNREACHABLE", node.name,
                     fmt::format("{} replicates from its master, but it cannot be reached from here: check its bind and "
