@@ -1,5 +1,6 @@
 #include "kube/client.h"
 
+#include "base/text.h"
 #include "kube/reads.h"
 #include "kube/request.h"
 #include "kube/resource.h"

@@ -1,5 +1,6 @@
 #include "kube/pod_exec.h"
 
+#include "base/text.h"
 #include "kube/exec_status.h"
 #include "kube/resource.h"
 

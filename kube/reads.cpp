@@ -1,5 +1,7 @@
 #include "kube/reads.h"
 
+#include "base/text.h"
+
 namespace redisctl::kube {
 
 Reading<Pod> read_pod(Client& client, const std::string& ns, const std::string& name, Deadline deadline) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/text.h"
 #include "kube/client.h"
 #include "kube/objects.h"
 #include "kube/pod_condition.h"

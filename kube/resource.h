@@ -43,7 +43,4 @@ std::string path_of(const Resource& resource, std::string_view ns, std::string_v
 // The same in the words of RBAC.
 Access access_to(std::string_view verb, const Resource& resource, std::string ns, std::string name);
 
-// A text as it may stand in a path or a query.
-std::string url_escaped(std::string_view text);
-
 }  // namespace redisctl::kube

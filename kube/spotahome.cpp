@@ -1,5 +1,6 @@
 #include "kube/spotahome.h"
 
+#include "base/text.h"
 #include "kube/json_fields.h"
 #include "kube/list_reader.h"
 #include "kube/resource.h"

@@ -1,5 +1,6 @@
 #include "kube/watch_stream.h"
 
+#include "base/text.h"
 #include "kube/resource.h"
 
 #include <fmt/format.h>

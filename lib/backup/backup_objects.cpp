@@ -153,11 +153,11 @@ class Adding {
         const std::string_view api = names_.emplace_back(owner.api_version);
         Resource resource{api.substr(0, api.find('/')), api.substr(api.find('/') + 1),
                           names_.emplace_back(lower(owner.kind))};
-        const Result<std::string> found = kube::ask(
-            client_,
-            {kube::access_to("get", resource, instance_.ns, owner.name),
-             fmt::format("/apis/{}/{}", kube::url_escaped(resource.group), kube::url_escaped(resource.version))},
-            deadline_);
+        const Result<std::string> found =
+            kube::ask(client_,
+                      {kube::access_to("get", resource, instance_.ns, owner.name),
+                       fmt::format("/apis/{}/{}", url_escaped(resource.group), url_escaped(resource.version))},
+                      deadline_);
         if (!found) return miss(resource, owner.name, found.error());
         const json document = json::parse(*found, nullptr, false);
         for (const json& entry : kube::list_at(document, "resources")) {

@@ -31,7 +31,7 @@ bool is_word_character(std::string_view text, size_t at) {
     return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
 }
 
-// The password as it is, and as JSON, HAProxy, a shell, a URL or base64 would write it.
+// The password as it is, and as JSON, HAProxy, a shell or base64 would write it.
 std::set<std::string> spellings_of(std::string_view password) {
     const auto escaped = [&](std::string_view special, const auto& escape) {
         std::string text;
@@ -42,14 +42,29 @@ std::set<std::string> spellings_of(std::string_view password) {
     const auto json_of_go = [&](char c) {
         return c == '"' || c == '\\' ? backslash(c) : fmt::format("\\u{:04x}", int{c});
     };
-    constexpr std::string_view punctuation = R"( !"#$%&'()*+,/:;<=>?@[\]^`{|})";
     return {std::string(password),
             escaped(R"("\)", backslash),
             escaped(R"("\&<>)", json_of_go),
             escaped(R"( #\)", backslash),
             escaped(R"( "#$&'()*;<>?\`|)", backslash),
-            escaped(punctuation, [](char c) { return fmt::format("%{:02X}", int{c}); }),
             base64_encode(password)};
+}
+
+// The length of `password` at the start of `text`, 0 if it is not there. Encoders of URLs differ in which bytes they
+// escape and in the case of the digits, so each byte may be either literal or percent-encoded.
+size_t matched_length(std::string_view text, std::string_view password) {
+    if (text.starts_with(password)) return password.size();
+    size_t at = 0;
+    for (const char c : password) {
+        if (at == text.size()) return 0;
+        if (text[at] == '%' && lower(text.substr(at, 3)) == fmt::format("%{:02x}", static_cast<unsigned char>(c)))
+            at += 3;
+        else if (text[at] == c || (c == ' ' && text[at] == '+'))
+            at++;
+        else
+            return 0;
+    }
+    return at;
 }
 
 class Redactor {
@@ -173,10 +188,10 @@ class Redactor {
     static int64_t hide(Text& text, const std::set<std::string>& spellings) {
         std::string& value = *text.value;
         for (const std::string& password : spellings)
-            for (size_t at = 0; (at = value.find(password, at)) != value.npos; at++) {
-                const bool is_whole =
-                    !is_word_character(value, at - 1) && !is_word_character(value, at + password.size());
-                if (is_whole || password.size() >= 12) text.places.push_back({at, password.size()});
+            for (size_t at = 0; at < value.size(); at++) {
+                const size_t size = matched_length(std::string_view(value).substr(at), password);
+                const bool is_whole = !is_word_character(value, at - 1) && !is_word_character(value, at + size);
+                if (size > 0 && (is_whole || password.size() >= 12)) text.places.push_back({at, size});
             }
         std::ranges::sort(text.places, {}, &PasswordPlace::begin);
         std::string redacted;

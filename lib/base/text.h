@@ -59,6 +59,9 @@ std::string upper(std::string_view text);
 // The nearest of the candidates, when it is near enough to be what was meant; for "did you mean".
 std::optional<std::string> nearest(std::string_view word, const std::vector<std::string>& candidates);
 
+// A text as it may stand in any part of a URL (RFC 3986).
+std::string url_escaped(std::string_view text);
+
 // Standard base64 with whitespace ignored; nullopt when it is none.
 std::optional<std::string> base64_decode(std::string_view text);
 std::string base64_encode(std::string_view bytes);

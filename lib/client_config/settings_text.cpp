@@ -1,24 +1,12 @@
 #include "client_config/settings_text.h"
 
-#include <fmt/format.h>
+#include "base/text.h"
 
-#include <cctype>
+#include <fmt/format.h>
 
 namespace redisctl::clients {
 
 namespace {
-
-std::string percent_encoded(std::string_view text) {
-    std::string out;
-    for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (std::isalnum(byte) || c == '-' || c == '.' || c == '_' || c == '~')
-            out += c;
-        else
-            out += fmt::format("%{:02X}", byte);
-    }
-    return out;
-}
 
 std::string shell_quoted(std::string_view text) {
     std::string out = "'";
@@ -29,7 +17,7 @@ std::string shell_quoted(std::string_view text) {
 // "user:password@", or nothing.
 std::string login_of(const Access& access) {
     if (!access.password.used) return {};
-    return fmt::format("{}:{}@", percent_encoded(access.user), in_uri(access.password));
+    return fmt::format("{}:{}@", url_escaped(access.user), in_uri(access.password));
 }
 
 std::string uri_of(const Access& access, const net::HostPort& address) {
@@ -95,7 +83,7 @@ std::string go_options(const Access& access) {
 }  // namespace
 
 std::string in_uri(const Password& password) {
-    return password.shown ? percent_encoded(password.shown->reveal()) : "$" + password.variable;
+    return password.shown ? url_escaped(password.shown->reveal()) : "$" + password.variable;
 }
 
 std::string value_of(const Password& password, std::string_view variable) {
@@ -130,7 +118,7 @@ std::string escape_for_quotes(std::string_view text, std::string_view control) {
 std::vector<std::string> uris_of(const Access& access) {
     if (access.way == Way::sentinel)
         return {fmt::format("{}://{}{}/{}#{}", access.tls ? "rediss-sentinel" : "redis-sentinel", login_of(access),
-                            listed(access.sentinels), access.database, percent_encoded(access.master_name))};
+                            listed(access.sentinels), access.database, url_escaped(access.master_name))};
     return {uri_of(access, access.writes)};
 }
 

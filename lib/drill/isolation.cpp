@@ -1,6 +1,7 @@
 #include "drill/isolation.h"
 
 #include "base/interrupt.h"
+#include "base/text.h"
 #include "kube/changes.h"
 #include "kube/helper_job.h"
 #include "kube/network_policy.h"
@@ -146,7 +147,7 @@ Result<void> Isolation::make_policy() {
 Result<void> Isolation::await_reach(bool reaches, Millis in) {
     const kube::Resource& pods = kube::resource::pods;
     const std::string path = fmt::format("{}?labelSelector={}", kube::path_of(pods, instance_.ns, ""),
-                                         kube::url_escaped(fmt::format("{}={}", kube::helper_label, operation_)));
+                                         url_escaped(fmt::format("{}={}", kube::helper_label, operation_)));
     for (const Deadline deadline = Deadline::after(in);;) {
         TRY_ASSIGN(const std::string body,
                    kube::ask(*context_.client(), {kube::access_to("list", pods, instance_.ns, ""), path},

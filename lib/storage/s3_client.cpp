@@ -28,7 +28,7 @@ constexpr std::chrono::minutes credentials_used_for{10};
 std::string query_string(const std::map<std::string, std::string>& query) {
     std::vector<std::string> pairs;
     pairs.reserve(query.size());
-    for (const auto& [name, value] : query) pairs.push_back(name + "=" + kube::url_escaped(value));
+    for (const auto& [name, value] : query) pairs.push_back(name + "=" + url_escaped(value));
     return fmt::format("{}", fmt::join(pairs, "&"));
 }
 
@@ -129,7 +129,7 @@ Result<void> S3Client::start(S3Request& request) {
     if (renew_at_.passed()) TRY(renew_credentials());
     std::string url = config_.bucket_url(bucket_);
     if (!request.key.empty())
-        for (const std::string_view segment : split(request.key, '/')) url += "/" + kube::url_escaped(segment);
+        for (const std::string_view segment : split(request.key, '/')) url += "/" + url_escaped(segment);
     if (!request.query.empty()) url += "?" + query_string(request.query);
     TRY_ASSIGN(net::TransferOptions options, options_for(url));
     options.method = request.method;

@@ -85,8 +85,9 @@ TEST_CASE("a secret is replaced, and no byte around it") {
 
 TEST_CASE("a password is hidden also where it is escaped or encoded") {
     for (const std::string form : {R"(p@ss\ w/rd$&+1)", R"(p@ss w/rd$\u0026+1)", R"(p@ss\ w/rd\$\&+1)",
-                                   "p%40ss%20w%2Frd%24%26%2B1", "cEBzcyB3L3JkJCYrMQ=="})
+                                   "p%40ss%20w%2Frd%24%26%2B1", "p%40ss+w%2frd$&%2b1", "cEBzcyB3L3JkJCYrMQ=="})
         CHECK(redacted_text("x \"" + form + "\" y", using_password("p@ss w/rd$&+1")) == "x \"(hidden)\" y");
+    CHECK(redacted_text("x s%C3%a9same1 y", using_password("s\xC3\xA9same1")) == "x (hidden) y");
 }
 
 TEST_CASE("a setting about passwords is no password") {
