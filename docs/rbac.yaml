@@ -35,6 +35,10 @@ rules:
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get]
+# The start scripts of an unknown chart without Sentinels, to see whether a restart makes pod 0 the master again.
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [get]
 # Where each Service leads, as one more witness of who is master: replication-info, master-info, status.
 - apiGroups: [""]
   resources: [services]

@@ -91,6 +91,7 @@ struct Instance {
     size_t leaving_sentinels = 0;           // in pods of its workloads that are being deleted
     std::vector<const kube::Pod*> helpers;  // its pods without Redis or Sentinel (helpers.h); they live as `pods` do
     std::vector<Proxy> proxies;
+    std::vector<std::string> mounted_files;  // the texts of its pods' ConfigMaps, where they were read
     std::vector<Stranger> strangers;  // plain hosts; nobody changes them
     std::string other_system;         // the name of the one whose nodes joined these; empty: none (other_system.h)
     // Of joined systems in one namespace: the old one's Services that lead to the master, or that a switch has moved.

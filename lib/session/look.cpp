@@ -2,6 +2,7 @@
 
 #include "redis/sentinel_view.h"
 #include "session/choice.h"
+#include "session/mounted_files.h"
 #include "session/operators.h"
 #include "session/refused_writes.h"
 #include "session/reported_nodes.h"
@@ -32,7 +33,15 @@ Result<Look> look(Context& context, LookFor what) {
     if (what != LookFor::state) ask_proxies(context, instances, views);
     for (size_t i = 0; i < instances.size(); i++)
         result.pictures.push_back(picture_of(context, instances[i], views[i]));
-    if (context.globals().system.empty()) TRY(specs.add_to(result.pictures, instances));
+    if (!context.globals().system.empty()) return result;
+    std::vector<fleet::Instance*> unrecognized;
+    for (size_t i = 0; i < instances.size(); i++)
+        if (result.pictures[i].system == "generic" && !instances[i].pods.empty() && context.in_kubernetes())
+            unrecognized.push_back(&instances[i]);
+    read_mounted_files(context, unrecognized);
+    for (size_t i = 0; i < instances.size(); i++)
+        if (!instances[i].mounted_files.empty()) result.pictures[i] = picture_of(context, instances[i], views[i]);
+    TRY(specs.add_to(result.pictures, instances));
     return result;
 }
 

@@ -1,5 +1,6 @@
 #include "topology/system.h"
 
+#include "base/text.h"
 #include "fleet/grouping.h"
 #include "fleet/process.h"
 #include "topology/services.h"
@@ -109,16 +110,27 @@ std::optional<System> valkey_chart(const fleet::Instance& instance) {
     return System{"valkey-replica", {fmt::format("pod {} runs valkey-server {}", pod->meta.name, written)}};
 }
 
-// Whether a script or an argument of the pod makes servers follow the first pod of its StatefulSet.
-bool starts_as_replica_of_first(const kube::Pod& pod) {
-    const std::string first = fleet::workload(pod) + "-0";
+// Whether the pod's commands, variables or mounted files make servers follow the first pod of its StatefulSet. A script
+// that also names the second pod searches for the master.
+bool starts_as_replica_of_first(const kube::Pod& pod, std::vector<std::string> texts) {
     for (const auto* containers : {&pod.init_containers, &pod.containers})
         for (const kube::Container& one : *containers) {
-            const std::string text = fmt::format("{} {} ", fmt::join(one.command, " "), fmt::join(one.args, " "));
-            const auto has = [&](const std::string& part) { return text.find(part) != std::string::npos; };
-            if ((has("replicaof") || has("slaveof")) && (has(first + ".") || has(first + " "))) return true;
+            texts.push_back(fmt::format("{} {}", fmt::join(one.command, " "), fmt::join(one.args, " ")));
+            for (const kube::EnvVar& variable : one.env) texts.push_back(variable.value);
         }
-    return false;
+    std::string script;
+    for (const std::string& text : texts)
+        for (const std::string_view line : split(text, '\n'))
+            if (!trim(line).starts_with('#')) script += lower(line) + " ";
+    const auto has = [&](const std::string& part) { return script.find(part) != std::string::npos; };
+    const auto names_pod = [&](const char* ordinal) {
+        // The StatefulSet's name may come from a variable or a command: ${NAME}-0, $(NAME)-0.
+        for (const std::string& name : {fleet::workload(pod), std::string("}"), std::string(")")})
+            for (const char end : std::string_view(". :\"'"))
+                if (has(name + ordinal + end)) return true;
+        return false;
+    };
+    return (has("replicaof") || has("slaveof")) && names_pod("-0") && !names_pod("-1");
 }
 
 // Pod 0 becomes the master at every start. The chart's name is added only on its own mark, because it brings the names
@@ -128,10 +140,10 @@ std::optional<System> fixed_master(const fleet::Instance& instance, const Pictur
     if (const auto* pod = first_pod(
             instance, [](const auto& candidate) { return has_init_container(candidate, "setup-replication"); }))
         system = {"sb-replica", {fmt::format("pod {} has the init container setup-replication", pod->meta.name)}};
-    else if (const auto* scripted = first_pod(instance, starts_as_replica_of_first);
-             scripted && instance.nodes.size() > 1)
+    else if (instance.nodes.size() > 1 && !instance.pods.empty() &&
+             starts_as_replica_of_first(*instance.pods.back(), instance.mounted_files))
         system.evidence.push_back(
-            fmt::format("the start command of pod {} makes pod 0 the master", scripted->meta.name));
+            fmt::format("the start command of pod {} makes pod 0 the master", instance.pods.back()->meta.name));
     for (const kube::Service& service : instance.services) {
         const auto seen = std::ranges::find(picture.services, service.meta.name, &ServicePicture::name);
         // Where an operator owns the Service, it moves the selector with the master.

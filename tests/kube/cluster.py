@@ -28,7 +28,7 @@ PATH = re.compile(r"^/apis?(?:/(?P<group>[a-z0-9.]+\.k8s\.io|apps|policy|autosca
 KINDS = {"pods": "Pod", "services": "Service", "endpointslices": "EndpointSlice", "leases": "Lease", "secrets": "Secret", "nodes": "Node",
          "statefulsets": "StatefulSet", "poddisruptionbudgets": "PodDisruptionBudget", "networkpolicies": "NetworkPolicy",
          "persistentvolumeclaims": "PersistentVolumeClaim", "persistentvolumes": "PersistentVolume", "volumesnapshots": "VolumeSnapshot",
-         "volumesnapshotclasses": "VolumeSnapshotClass", "events": "Event", "deployments": "Deployment",
+         "volumesnapshotclasses": "VolumeSnapshotClass", "events": "Event", "configmaps": "ConfigMap", "deployments": "Deployment",
          "horizontalpodautoscalers": "HorizontalPodAutoscaler"}
 
 

@@ -90,6 +90,18 @@ TEST_CASE("A start script that names pod 0 as the master shows a fixed master") 
     CHECK(world_of(listed).look().system == "fixed-master");
 }
 
+TEST_CASE("A start script is also read from a ConfigMap") {
+    const auto system_with = [](const std::string& script) {
+        World world = world_of(shop(false));
+        world.instance().mounted_files = {"maxmemory 1gb", script};
+        return world.look().system;
+    };
+    CHECK(system_with("MASTER=\"store-0\"\nexec redis-server --replicaof $MASTER 6379") == "fixed-master");
+    CHECK(system_with("echo REPLICAOF ${HOSTNAME%-*}-0.store 6379 >> redis.conf") == "fixed-master");
+    CHECK(system_with("# replicaof store-0.store 6379") == "generic");
+    CHECK(system_with("for p in store-0 store-1; do ask $p; done\nreplicaof $found store-1.store") == "generic");
+}
+
 TEST_CASE("A Service's type comes from its selector and targetPort, whatever its name") {
     auto listed = shop(true);
     for (auto& one : listed.pods) {

@@ -1,0 +1,23 @@
+#include "session/mounted_files.h"
+
+#include "kube/config_map.h"
+
+#include <utility>
+
+namespace redisctl {
+
+void read_mounted_files(Context& context, const std::vector<fleet::Instance*>& instances) {
+    const Deadline deadline = Deadline::after(Millis(2'000));
+    std::vector<std::pair<fleet::Instance*, kube::Reading<kube::ConfigMapTexts>>> reads;
+    for (fleet::Instance* instance : instances)
+        for (const kube::Volume& volume : instance->pods.back()->volumes)
+            // Every pod mounts the cluster's CA.
+            if (!volume.config_map.empty() && volume.config_map != "kube-root-ca.crt")
+                reads.emplace_back(instance,
+                                   kube::read_config_map(*context.client(), instance->ns, volume.config_map, deadline));
+    for (auto& [instance, read] : reads)
+        if (const auto files = kube::await(*context.client(), std::move(read), deadline))
+            for (const auto& [name, text] : *files) instance->mounted_files.push_back(text);
+}
+
+}  // namespace redisctl

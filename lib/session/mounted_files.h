@@ -1,0 +1,14 @@
+// The ConfigMaps that an instance's pods mount. Unknown charts keep their start scripts there.
+#pragma once
+
+#include "fleet/node.h"
+#include "session/context.h"
+
+#include <vector>
+
+namespace redisctl {
+
+// Sets Instance::mounted_files, reading all ConfigMaps at once. One that cannot be read is left out.
+void read_mounted_files(Context& context, const std::vector<fleet::Instance*>& instances);
+
+}  // namespace redisctl
