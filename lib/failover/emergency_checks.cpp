@@ -319,6 +319,7 @@ Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOpti
     check_commands(pair, checks, Mode::emergency);
     check_other_operations(facts, checks);
     check_sentinels_in_emergency(facts, options, target, checks);
+    check_selection(facts.picture, checks);
     check_cluster_mode(facts, checks);
     if (facts.kubernetes) {
         check_old_pod(facts, options, checks);

@@ -83,6 +83,8 @@ void check_address(const Facts& facts, const std::string& node, Checks& out);
 void check_sentinels_agree(const topology::Picture& picture, const std::string& master, Checks& out);
 void check_replicas_agree(const topology::Picture& picture, const std::string& master, Checks& out);
 void check_other_operations(const Facts& facts, Checks& out);
+// Adds a check only if the label selector hides the master, which would then look dead.
+void check_selection(const topology::Picture& picture, Checks& out);
 void check_cluster_mode(const Facts& facts, Checks& out);
 void check_sentinels(const Pair& pair, Checks& out);
 void check_no_sentinels(const Facts& facts, Checks& out, std::string hint);

@@ -143,6 +143,12 @@ void check_other_operations(const Facts& facts, Checks& out) {
     others.block_if_any(names, "none", ", ");
 }
 
+void check_selection(const topology::Picture& picture, Checks& out) {
+    if (picture.unselected_master.empty()) return;
+    Verdicts(out, "selection", {}, "includes the master", fmt::format("replace -l with --instance {}", picture.name))
+        .block(fmt::format("the label selector excludes {}", picture.unselected_master));
+}
+
 void check_cluster_mode(const Facts& facts, Checks& out) {
     std::vector<std::string> members;
     for (size_t i = 0; i < facts.nodes.size(); i++) {

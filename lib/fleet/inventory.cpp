@@ -165,7 +165,9 @@ void narrow_to(Instance& instance, const std::set<std::string>& selected) {
         dropped.push_back(pod);
         return true;
     });
-    std::erase_if(instance.nodes, [&](const Node& node) { return !is_selected(node.pod); });
+    const auto is_excluded = [&](const Node& node) { return !is_selected(node.pod); };
+    std::ranges::copy_if(instance.nodes, std::back_inserter(instance.unselected), is_excluded);
+    std::erase_if(instance.nodes, is_excluded);
     std::erase_if(instance.sentinels, [&](const Node& node) { return kube::pod_named(dropped, node.pod) != nullptr; });
     std::erase_if(instance.services, [&](const kube::Service& service) {
         return selects_any(service.selector, dropped) && !would_select(service.selector, instance.pods);

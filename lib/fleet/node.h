@@ -88,6 +88,7 @@ struct Instance {
     std::vector<const kube::Pod*> pods;  // of the inventory that made this; they live as long as it
     std::vector<Node> leaving;   // Redis in pods of the namespace that are being deleted: no nodes, yet whom others
                                  // follow and who may still serve
+    std::vector<Node> unselected;           // its servers that the label selector excludes; they are never asked
     size_t leaving_sentinels = 0;           // in pods of its workloads that are being deleted
     std::vector<const kube::Pod*> helpers;  // its pods without Redis or Sentinel (helpers.h); they live as `pods` do
     std::vector<Proxy> proxies;

@@ -111,6 +111,7 @@ class Diagnoser {
             block("watchers", "", fmt::format("{}", fmt::join(watchers, ", ")), "nothing else assigns the roles",
                   facts_.picture.traits().roles_by == topology::RolesBy::chance ? topology::way_to_one_master(system)
                                                                                 : Hint("status").text());
+        check_selection(facts_.picture, result_.checks);
         for (const Recorded& recorded : input_.journals)
             if (!recorded.ended && recorded.continue_command.empty()) {
                 std::string where = fmt::format("{} stopped at {}", recorded.operation,

@@ -10,7 +10,7 @@ void read_mounted_files(Context& context, const std::vector<fleet::Instance*>& i
     const Deadline deadline = Deadline::after(Millis(2'000));
     std::vector<std::pair<fleet::Instance*, kube::Reading<kube::ConfigMapTexts>>> reads;
     for (fleet::Instance* instance : instances)
-        for (const kube::Volume& volume : instance->pods.back()->volumes)
+        for (const kube::Volume& volume : instance->pods.front()->volumes)
             // Every pod mounts the cluster's CA.
             if (!volume.config_map.empty() && volume.config_map != "kube-root-ca.crt")
                 reads.emplace_back(instance,

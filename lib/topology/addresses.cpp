@@ -155,6 +155,35 @@ std::optional<size_t> AddressBook::of_pod(std::string_view pod) const {
     return it == by_pod_.end() ? std::nullopt : it->second;
 }
 
+std::string unselected_master(const fleet::Instance& instance, const Answers& answers) {
+    if (instance.unselected.empty()) return {};
+    fleet::Instance whole = instance;
+    whole.nodes.insert(whole.nodes.end(), instance.unselected.begin(), instance.unselected.end());
+    Answers unasked;
+    unasked.nodes.resize(whole.nodes.size());
+    const AddressBook book(whole, unasked);
+    for (size_t i = 0; i < instance.nodes.size(); i++) {
+        const auto& view = answers.nodes[i];
+        if (!view || view->role != redis::Role::replica) continue;
+        const auto master = book.find(view->master_host, view->master_port.value_or(0), instance.nodes[i]);
+        if (master && *master >= instance.nodes.size()) return whole.nodes[*master].name;
+    }
+    return {};
+}
+
+bool are_different_servers(const std::set<std::string>& names, const Picture& picture) {
+    const auto may_be_same = [&](const std::string& first, const std::string& second) {
+        const auto a = net::parse_host_port(first, 0), b = net::parse_host_port(second, 0);
+        if (picture.node(first) || picture.node(second) || !a || !b || a->port != b->port) return false;
+        const std::string one = plain_host(a->host) + ".", other = plain_host(b->host) + ".";
+        return is_host_name(a->host) != is_host_name(b->host) || one.starts_with(other) || other.starts_with(one);
+    };
+    for (const std::string& first : names)
+        for (const std::string& second : names)
+            if (first < second && !may_be_same(first, second)) return true;
+    return false;
+}
+
 const fleet::Instance* monitored_instance(const std::vector<fleet::Instance>& instances, const fleet::Node& sentinel,
                                           const std::vector<redis::SentinelMaster>& masters) {
     std::map<std::string, std::map<const fleet::Instance*, int>> votes;  // by the master's name

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -26,6 +27,13 @@ std::string plain_host(std::string_view host);
 // that is gone, or whose IP another pod has taken, changes nothing. nullptr: none, or more than one.
 const fleet::Instance* monitored_instance(const std::vector<fleet::Instance>& instances, const fleet::Node& sentinel,
                                           const std::vector<redis::SentinelMaster>& masters);
+
+// The name of a server that the label selector excludes and a selected replica follows; empty if there is none.
+std::string unselected_master(const fleet::Instance& instance, const Answers& answers);
+
+// Whether these node names and addresses ("host:port") certainly are more than one server. A DNS name and an IP address
+// outside the instance can be the same: a pod that is gone no longer shows which name had which address.
+bool are_different_servers(const std::set<std::string>& names, const Picture& picture);
 
 class AddressBook {
   public:

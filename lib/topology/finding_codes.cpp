@@ -100,6 +100,11 @@ std::vector<FindingCode> instance_finding_codes() {
          "instances, and no command changes both at once",
          "specify the hosts of only one instance",
          {"redisctl status --host HOST"}},
+        {"MASTER_NOT_SELECTED",
+         warning,
+         "the label selector excludes the server that the selected replicas replicate from, so it was not checked",
+         "select the whole instance with `--instance` instead of `-l`",
+         {"redisctl pods"}},
         {"MASTER_TERMINATING",
          critical,
          "the node replicates from a server whose pod is being deleted (rollout, drain or by hand); that pod may serve "

@@ -45,7 +45,7 @@ bool follows_another_system(const Picture& picture, const Graph& graph) {
     return masters.size() == 1;
 }
 
-// ORPHAN says it, and these only what follows from it.
+// Consequences of a master that was not asked, which ORPHAN or MASTER_NOT_SELECTED reports.
 bool follows_from_that(const Finding& finding) {
     constexpr std::array<std::string_view, 4> codes{"NO_MASTER", "MASTER_DISAGREEMENT", "REPLICA_OF_REPLICA",
                                                     "SERVICE_ROUTES_TO_REPLICA"};
@@ -103,6 +103,7 @@ Picture join(const fleet::Instance& instance, const Answers& answers, const std:
     picture.system = std::move(system.name);
     picture.evidence = std::move(system.evidence);
     picture.loses_config = loses_config(instance, picture);
+    picture.unselected_master = unselected_master(instance, answers);
     picture.witnesses = hear_witnesses(picture, instance, book, graph);
     if (picture.traits().roles_by != RolesBy::a_cluster && picture.traits().roles_by != RolesBy::chance)
         picture.master = agreed_master(picture, graph);
@@ -113,7 +114,8 @@ Picture join(const fleet::Instance& instance, const Answers& answers, const std:
     find_about_nodes(findings, instance, picture, graph);
     find_about_surroundings(findings, instance, picture);
     picture.findings = findings.take();
-    if (follows_another_system(picture, graph)) std::erase_if(picture.findings, follows_from_that);
+    if (!picture.unselected_master.empty() || follows_another_system(picture, graph))
+        std::erase_if(picture.findings, follows_from_that);
     judge(picture);
     return picture;
 }

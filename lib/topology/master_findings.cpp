@@ -1,3 +1,4 @@
+#include "topology/addresses.h"
 #include "topology/findings.h"
 #include "topology/home.h"
 #include "topology/lag.h"
@@ -143,11 +144,16 @@ void find_about_master(Findings& out, const fleet::Instance& instance, const Pic
                 out.command("info", "cluster"));
         return;
     }
+    if (!picture.unselected_master.empty())
+        out.add(Severity::warning, "MASTER_NOT_SELECTED", "",
+                fmt::format("the master {} was not checked, because the label selector excludes it",
+                            picture.unselected_master),
+                fmt::format("replace -l with --instance {}", picture.name));
     auto masters = masters_of(picture, graph);
     about_count(out, instance, picture, graph, masters);
-    bool agree = std::ranges::all_of(
-        picture.witnesses, [&](const auto& witness) { return witness.says == picture.witnesses.front().says; });
-    if (!agree && picture.traits().roles_by != RolesBy::chance) {
+    std::set<std::string> reported;
+    for (const Witness& witness : picture.witnesses) reported.insert(witness.says);
+    if (are_different_servers(reported, picture) && picture.traits().roles_by != RolesBy::chance) {
         const bool a_sentinel_errs =
             masters.size() == 1 && std::ranges::any_of(picture.witnesses, [&](const Witness& witness) {
                 return witness.source == "sentinel" && witness.says != picture.nodes[masters.front()].name;

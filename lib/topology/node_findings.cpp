@@ -282,7 +282,7 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                     fmt::format("{} replicates from {}, which belongs to another instance: {}", node.name,
                                 stranger->node.name, stranger->why),
                     out.command("heal"));
-        } else if (!followed && !view.master_host.empty()) {
+        } else if (!followed && !view.master_host.empty() && picture.unselected_master.empty()) {
             const bool meant = view.link_up == true && !has_master;
             out.add(meant ? Severity::warning : Severity::critical, "ORPHAN", node.name,
                     fmt::format("{} replicates from {}, which is not a node of this instance{}", node.name,

@@ -74,6 +74,7 @@ struct Picture {
     std::string system = "generic";     // as system_traits.h names them
     std::vector<std::string> evidence;  // why this system
     Health health = Health::unknown;
+    std::string unselected_master;     // a replica follows this server, which the label selector excludes
     std::vector<std::string> ignored;  // codes of findings that it is meant to have
     // A node's name, or the address as it was told when all follow one outside; empty (null) unless all witnesses agree
     // and one of them has it at first hand.

@@ -1,3 +1,4 @@
+#include "topology/addresses.h"
 #include "topology/candidacy.h"
 #include "topology/findings.h"
 #include "topology/role_labels.h"
@@ -38,7 +39,7 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
         quorum = std::min(quorum.value_or(INT64_MAX), master.quorum.value_or(0));
         master_down = master_down || redis::has_flag(master.flags, "o_down");
     }
-    if (named.size() > 1)
+    if (are_different_servers(named, picture))
         out.add(Severity::critical, "SENTINEL_DISAGREEMENT", "",
                 fmt::format("the Sentinels report different masters: {}", fmt::join(named, ", ")),
                 out.command("sentinel sync"));

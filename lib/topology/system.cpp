@@ -110,9 +110,15 @@ std::optional<System> valkey_chart(const fleet::Instance& instance) {
     return System{"valkey-replica", {fmt::format("pod {} runs valkey-server {}", pod->meta.name, written)}};
 }
 
-// Whether the pod's commands, variables or mounted files make servers follow the first pod of its StatefulSet. A script
+// Whether commands, variables or mounted files make the servers follow the first pod of their StatefulSet. A script
 // that also names the second pod searches for the master.
-bool starts_as_replica_of_first(const kube::Pod& pod, std::vector<std::string> texts) {
+bool starts_as_replica_of_first(const fleet::Instance& instance) {
+    if (instance.nodes.size() < 2 || instance.pods.empty()) return false;
+    const kube::Pod& pod = *instance.pods.front();
+    // With several workloads it is unknown whose pod 0 a script means.
+    if (first_pod(instance, [&](const kube::Pod& other) { return fleet::workload(other) != fleet::workload(pod); }))
+        return false;
+    std::vector<std::string> texts = instance.mounted_files;
     for (const auto* containers : {&pod.init_containers, &pod.containers})
         for (const kube::Container& one : *containers) {
             texts.push_back(fmt::format("{} {}", fmt::join(one.command, " "), fmt::join(one.args, " ")));
@@ -140,10 +146,9 @@ std::optional<System> fixed_master(const fleet::Instance& instance, const Pictur
     if (const auto* pod = first_pod(
             instance, [](const auto& candidate) { return has_init_container(candidate, "setup-replication"); }))
         system = {"sb-replica", {fmt::format("pod {} has the init container setup-replication", pod->meta.name)}};
-    else if (instance.nodes.size() > 1 && !instance.pods.empty() &&
-             starts_as_replica_of_first(*instance.pods.back(), instance.mounted_files))
+    else if (starts_as_replica_of_first(instance))
         system.evidence.push_back(
-            fmt::format("the start command of pod {} makes pod 0 the master", instance.pods.back()->meta.name));
+            fmt::format("the start command of pod {} makes pod 0 the master", instance.pods.front()->meta.name));
     for (const kube::Service& service : instance.services) {
         const auto seen = std::ranges::find(picture.services, service.meta.name, &ServicePicture::name);
         // Where an operator owns the Service, it moves the selector with the master.

@@ -3,7 +3,7 @@ import json
 import tempfile
 
 from asking import PASSWORD, schema_of
-from cluster import LABELS, NAME, Cluster
+from cluster import LABELS, NAME, POD_NAME, SERVICES, Cluster
 from council import Council
 from haproxy import Haproxy, require_haproxy
 from looking import Looking
@@ -47,6 +47,48 @@ class LoneSentinels(Looking):
         del self.cluster.objects["pods", self.cluster.names[0]]
         self.cluster.reconcile()
         self.assertEqual(self.instances(code=1), [(NAME, "sentinel", 2, 3)])
+
+
+class UnknownChart(Looking):
+    """One StatefulSet without Sentinels, and with no mark of a known chart."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.master = cls.enterClassContext(Server(password=PASSWORD))
+        cls.replica = cls.enterClassContext(Server(f"masterauth {PASSWORD}", password=PASSWORD, replica_of=cls.master)).wait_linked()
+
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster([self.master, self.replica]))
+        for name in self.cluster.names:
+            self.cluster.change("pods", name, lambda pod: pod["spec"].update(initContainers=[], volumes=[{"name": "start", "configMap": {"name": "start"}}]))
+        owner = {"apiVersion": "db.example.com/v1", "kind": "KeyStore", "name": "cache", "controller": True}
+        for name in SERVICES:
+            self.cluster.change("services", name, lambda service: service["metadata"].update(ownerReferences=[owner]))
+
+    def system(self) -> str:
+        return self.look(self.cluster, *DIRECT, "--json", command="status").document["items"][0]["system"]
+
+    def test_a_start_script_in_a_config_map_pins_the_master(self):
+        self.assertEqual(self.system(), "generic")
+        script = f'[ "$HOSTNAME" = {NAME}-0 ] || set -- --replicaof {NAME}-0.{NAME}-headless 6379\nexec redis-server "$@"\n'
+        self.cluster.store("configmaps", {"metadata": {"name": "start"}, "data": {"start.sh": script}})
+        self.assertEqual(self.system(), "fixed-master")
+
+    def test_a_failover_names_the_controller_of_the_master_service(self):
+        answer = self.look(self.cluster, *DIRECT, "--dry-run", "--override", "latency", command="failover")
+        text = " ".join((answer.out + answer.err).split())
+        self.assertIn(f"Service {NAME}-master is not changed, because KeyStore cache controls it", text)
+        self.assertIn("edit KeyStore cache", text)
+
+    def test_a_selector_that_excludes_the_master(self):
+        replica = (*DIRECT, "-l", f"{POD_NAME}={NAME}-1")
+        findings = self.look(self.cluster, *replica, "--json", command="status", code=7).document["findings"]
+        self.assertEqual([one["code"] for one in findings], ["MASTER_NOT_SELECTED"])
+        self.assertIn(f"{NAME}-0", findings[0]["message"])
+        for command, *flags in (("heal",), ("failover", "--accept-data-loss", "--confirm", NAME)):
+            answer = self.look(self.cluster, *replica, "--yes", *flags, command=command, code=6)
+            self.assertIn("label selector excludes", " ".join((answer.out + answer.err).split()))
+        self.assertEqual(self.replica.info()["role"], "slave")
 
 
 class Proxy(Looking):

@@ -102,6 +102,23 @@ TEST_CASE("A start script is also read from a ConfigMap") {
     CHECK(system_with("for p in store-0 store-1; do ask $p; done\nreplicaof $found store-1.store") == "generic");
 }
 
+TEST_CASE("The DNS name and the IP address of a deleted master are no disagreement") {
+    const auto disagree = [](const std::string& one, const std::string& other) {
+        World world = world_of(shop(false));
+        for (const char* name : {"store-0", "store-1", "store-2"}) {
+            world.view(name) = replica_view(name, name == std::string("store-0") ? one : other, 6379);
+            world.view(name).link_up = false;
+        }
+        const auto picture = world.look();
+        CHECK(finding(picture, "NO_MASTER"));
+        return finding(picture, "MASTER_DISAGREEMENT").has_value();
+    };
+    CHECK(!disagree("store-3.store", "10.0.1.3"));
+    CHECK(!disagree("store-3.store", "store-3.store.default.svc.cluster.local"));
+    CHECK(disagree("10.0.1.3", "10.0.1.33"));
+    CHECK(disagree("store-3.store", "store-4.store"));
+}
+
 TEST_CASE("A Service's type comes from its selector and targetPort, whatever its name") {
     auto listed = shop(true);
     for (auto& one : listed.pods) {
