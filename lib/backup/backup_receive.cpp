@@ -27,12 +27,16 @@ void note_of_source(Context& context, const fleet::Instance& instance, const Bac
                                         instance.full_name(), source.node->name, source.why));
 }
 
-void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {
-    const redis::NodeView& view = *source.picture->view;
+static void describe_source(const BackupSource& source, const redis::NodeView& view, backup::Manifest& manifest) {
     manifest.node = source.node->name;
     manifest.role = redis::role_name(view.role);
+    manifest.server = view.server;
     manifest.server_version = view.version;
     manifest.run_id = view.run_id;
+}
+
+void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {
+    describe_source(source, *source.picture->view, manifest);
     const fleet::Call call{source.node, {{"INFO"}}};
     const auto replies = context.ask({&call, 1}).front().replies;
     const auto info = replies ? redis::read_info(replies->front(), "server") : fail(replies.error());
@@ -56,11 +60,7 @@ Result<redis::RdbFacts> receive_rdb(Context& context, const BackupSource& source
             ErrorCode::conflict, fmt::format("{} is now a {}", source.node->name, redis::role_name(start.view.role)),
             fmt::format("it was a {} when it was chosen for the backup", redis::role_name(picture.view->role)),
             "run the command again", "ROLE_CHANGED"});
-    manifest.node = source.node->name;
-    manifest.role = redis::role_name(start.view.role);
-    manifest.server = start.view.server;
-    manifest.server_version = start.view.version;
-    manifest.run_id = start.view.run_id;
+    describe_source(source, start.view, manifest);
     manifest.replid = start.replid;
     manifest.offset = start.offset;
     if (start.view.role == Role::replica) manifest.lag_bytes = picture.lag_bytes;

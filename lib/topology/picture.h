@@ -67,6 +67,7 @@ struct ServicePicture {
     std::vector<std::string> ready, not_ready;  // nodes' names (or addresses) behind it
     std::string routes_to;                      // master | replica | all | nothing | unknown
     std::vector<std::string> closing = {};      // of `ready`: proxies that close every connection
+    bool reaches_redis = true;                  // false if its ports lead only to exporters and the like
 };
 
 struct Picture {

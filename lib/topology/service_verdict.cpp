@@ -51,7 +51,8 @@ std::optional<ServiceFault> fault_of(const ServicePicture& service, const Pictur
                 master ? ", so every write through it fails" : "")};
     }
     // The name decides nothing, but it makes people write there.
-    const bool only_called_so = (service.type == "other" || service.type == "all") && service.name.ends_with("-master");
+    const bool only_called_so = (service.type == "other" || service.type == "all") && service.reaches_redis &&
+                                service.name.ends_with("-master");
     if (!master && !only_called_so) return std::nullopt;
     if (service.routes_to != "replica" && service.routes_to != "all") return std::nullopt;
     std::vector<std::string> replicas;

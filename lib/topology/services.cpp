@@ -96,10 +96,7 @@ class Viewer {
             if (!is_in(out.ready, name)) out.not_ready.push_back(name);
         out.routes_to = out.type == "sentinel" ? (out.ready.empty() ? "nothing" : "all") : target_of(behind);
         if (out.type == "proxy") follow_proxies(out);
-        // A Service with such a name is judged by where writes arrive, and this one's ports lead to no Redis.
-        if (out.type == "other" && out.name.ends_with("-master") && !out.ready.empty() && !service.ports.empty() &&
-            !redis_port(service, instance_))
-            out.routes_to = "unknown";
+        out.reaches_redis = service.ports.empty() || redis_port(service, instance_);
         return out;
     }
 

@@ -79,7 +79,7 @@ TEST_CASE("Kinds of Services that people add") {
         {pinned("lb-redis-2", "redis-2"), "lb-redis-2 other → replica: redis-2"},
         {pinned("write", "redis-0"), "write master → master: redis-0"},
         {service("redis-metrics", all, 9121), "redis-metrics other → all: redis-0 redis-1 redis-2"},
-        {service("kv-master", all, 9121), "kv-master other → unknown: redis-0 redis-1 redis-2"},
+        {service("kv-master", all, 9121), "kv-master other → all: redis-0 redis-1 redis-2"},
         {service("read-ro", all), "read-ro all → all: redis-0 redis-1 redis-2"},
         {service("everything", all), "everything all → all: redis-0 redis-1 redis-2"},
         {target, "x all → all: redis-0 redis-1 redis-2"},
@@ -136,6 +136,11 @@ TEST_CASE("A Service is judged by what it is for") {
     CHECK(judged(World(sb_replica()).look()) == Texts{"redis ok", "redis-headless -", "redis-master ok"});
     CHECK(judged(World(bitnami_sentinel(2, true)).look()) == Texts{"redis ok", "redis-headless -", "redis-master ok"});
     CHECK(judged(World(spotahome("cache", 1)).look()) == Texts{"rfrm-cache ok", "rfs-cache ok"});
+    auto exporters = sb_replica();
+    exporters.services = {service("kv-master", exporters.services.front().selector, 9121)};
+    exporters.services.front().selector.erase(std::string(kube::pod_name_label));
+    make_slices(exporters);
+    CHECK(judged(World(std::move(exporters)).look()) == Texts{"kv-master -"});
     CHECK(judged(World(sb_replica()).look("cluster-mode")) == Texts{"redis -", "redis-headless -", "redis-master -"});
 }
 
