@@ -4,6 +4,7 @@
 #include "failover/planner.h"
 #include "failover/save_steps.h"
 #include "failover/switch_input.h"
+#include "failover/switch_steps.h"
 #include "heal/loss_estimate.h"
 #include "topology/home.h"
 #include "topology/role_labels.h"
@@ -301,7 +302,11 @@ class HealPlanner {
     }
 
     void probe() {
-        if (!options_.probe) return;
+        // Our own key must not make a replica differ from its master.
+        const auto drops = [&](const auto& node) {
+            return drops_expiring_keys(node.second.version, nodes_.at(plan_.to).version);
+        };
+        if (!options_.probe || std::ranges::any_of(nodes_, drops)) return;
         add_step(plan_, "write", "Check that the master accepts a write.", plan_.to,
                  WriteProbe{plan_.to, fmt::format("redisctl:probe:{}", options_.operation)});
     }
