@@ -5,6 +5,9 @@
 #include "session/node_container.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <set>
 
 namespace redisctl {
 
@@ -14,6 +17,16 @@ int64_t restarts(const kube::Pod& pod) {
     int64_t sum = 0;
     for (const kube::ContainerStatus& status : pod.statuses) sum += status.restarts;
     return sum;
+}
+
+// `pods` logs in nowhere, so it cannot know which of several Secrets has the password.
+std::string password_sources(const Context& context, const fleet::Node& node) {
+    const std::string first = context.password_source(node);
+    std::set<std::string> others;
+    for (const fleet::SecretRef& ref : node.other_secrets)
+        others.insert(ref.key.empty() ? ref.name : ref.name + ":" + ref.key);
+    if (others.empty() || first == "flag") return first;
+    return fmt::format("{}; if the login fails: Secret {}", first, fmt::join(others, ", "));
 }
 
 Json node_json(const Context& context, const fleet::Node& node, const kube::Pod* pod) {
@@ -71,7 +84,7 @@ Result<ExitCode> run_pods(Context& context) {
                                                    : output::Cell(cell("phase")),
                                   ready, json.at("restarts").is_null() ? std::string() : json.at("restarts").dump(),
                                   cell("address"), cell("route"), node.tls.enabled ? "yes" : "no", cell("k8sNode"),
-                                  cell("passwordSource"), owner});
+                                  password_sources(context, node), owner});
             document.add_name(node.name);
             if (as_document) item["nodes"].push_back(std::move(json));
         };

@@ -63,19 +63,18 @@ Json ping_item() {
 }
 
 Json pod_list_item() {
-    return per_instance(
-        {{"nodes", nodes_of({{"pod", text_or_null()},
-                             {"kind", one_of({"redis", "sentinel"})},
-                             {"phase", text_or_null()},
-                             {"ready", boolean_or_null()},
-                             {"restarts", integer_or_null()},
-                             {"k8sNode", text_or_null()},
-                             {"address", text_or_null()},
-                             {"route", one_of({"port-forward", "direct"})},
-                             {"tls", boolean()},
-                             {"passwordSource", text("where the password comes from, not the password itself")},
-                             {"ownerKind", text_or_null()},
-                             {"owner", text_or_null()}})}});
+    return per_instance({{"nodes", nodes_of({{"pod", text_or_null()},
+                                             {"kind", one_of({"redis", "sentinel"})},
+                                             {"phase", text_or_null()},
+                                             {"ready", boolean_or_null()},
+                                             {"restarts", integer_or_null()},
+                                             {"k8sNode", text_or_null()},
+                                             {"address", text_or_null()},
+                                             {"route", one_of({"port-forward", "direct"})},
+                                             {"tls", boolean()},
+                                             {"passwordSource", text("source of the first password that is tried")},
+                                             {"ownerKind", text_or_null()},
+                                             {"owner", text_or_null()}})}});
 }
 
 Json services_item() {
