@@ -151,7 +151,7 @@ Result<std::vector<std::string>> finding_codes_of(const std::vector<std::string>
             return fail(ErrorCode::usage,
                         fmt::format("--ignore: there is no finding code '{}'{}", printable(word),
                                     meant ? fmt::format("; did you mean '{}'?", *meant) : std::string()),
-                        {}, "redisctl explain lists them");
+                        {}, "to list all codes: redisctl explain");
         }
         out.push_back(code);
     }

@@ -37,7 +37,7 @@ ExitCode exit_code(const Error& error, int signal) {
 
 std::span<const ExitMeaning> exit_meanings() {
     static constexpr std::array<ExitMeaning, 15> meanings{{
-        {ExitCode::ok, "success (also: nothing to do)", "as asked"},
+        {ExitCode::ok, "success (also: nothing to do)", "as requested"},
         {ExitCode::bad_answer, "check failed: unhealthy, split brain, or lag over the limit or unknown", "no"},
         {ExitCode::usage, "invalid usage or configuration (also: no kubeconfig, no host)", "no"},
         {ExitCode::not_found, "target not found or ambiguous (also: nothing in the namespace)", "no"},

@@ -29,10 +29,10 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
               {"--instance", "INSTANCE", "Select this instance or named system; with --host, give it this name",
                &typed.instance},
               {"--node", "NODE", "Select this node (repeatable)", &typed.nodes},
-              {"--host", "HOST[:PORT]",
-               "Redis server or Unix socket (repeatable); its master and replicas are discovered", &typed.hosts},
-              {"--sentinel", "HOST[:PORT]",
-               "Sentinel (repeatable); the nodes and Sentinels that it knows are discovered", &typed.sentinels},
+              {"--host", "HOST[:PORT]", "Redis server or Unix socket (repeatable); discovers its master and replicas",
+               &typed.hosts},
+              {"--sentinel", "HOST[:PORT]", "Sentinel address (repeatable); discovers the nodes and other Sentinels",
+               &typed.sentinels},
               {"--master-name", "NAME", "Name of the master in Sentinel, if it monitors several", &typed.master_name},
               {"--ignore", "CODE", "Ignore findings with this code (repeatable)", &typed.ignored},
               {"--system", "SYSTEM", "Skip detection, and assume this chart or operator", &typed.system,
@@ -41,7 +41,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
               {"--read-only", "", "Refuse every change, as $REDISCTL_READ_ONLY does", &typed.read_only}}});
         groups.push_back(
             {"Kubernetes",
-             {{"--context", "CONTEXT", "Context of the kubeconfig to use", &typed.context},
+             {{"--context", "CONTEXT", "Kubeconfig context to use", &typed.context},
               {"--kubeconfig", "FILE", "Kubeconfig to read (default: $KUBECONFIG or ~/.kube/config)",
                &typed.kubeconfig},
               {"--as", "USER", "User to impersonate", &typed.as},
@@ -54,7 +54,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
                &typed.insecure_skip_tls_verify},
               {"--via",
                "ROUTE",
-               "How to connect to pods: auto is direct inside the cluster, else port-forward",
+               "Route to pods; auto: direct inside the cluster, port-forward outside",
                &typed.via,
                {"auto", "port-forward", "direct"}}}});
         groups.push_back(
@@ -68,14 +68,14 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
               {"--timeout", "DURATION", "Timeout of the whole command: 500ms, 5s, 2m (default: 10s)",
                &typed.timeout}}});
         groups.push_back(
-            {"Passwords (default: the Secret that the pod names, else $REDISCLI_AUTH)",
-             {{"--user", "NAME", "ACL user of Redis", &typed.redis.user},
+            {"Passwords (default: the Secret referenced by the pod, or $REDISCLI_AUTH)",
+             {{"--user", "NAME", "Redis ACL user", &typed.redis.user},
               {"--password-file", "FILE", "Read Redis' password from a file", &typed.redis.file},
-              {"--to-password-file", "FILE", "Password to try if a node rejects the main one (a migration's target)",
+              {"--to-password-file", "FILE", "Read a fallback password from a file (for a migration's target)",
                &typed.to_password_file},
               {"--password-stdin", "", "Read Redis' password from stdin", &typed.redis.from_stdin},
               {"--password-secret", "NAME:KEY", "Read Redis' password from this Secret", &typed.redis.secret},
-              {"--sentinel-user", "NAME", "ACL user of Sentinel", &typed.sentinel.user},
+              {"--sentinel-user", "NAME", "Sentinel ACL user", &typed.sentinel.user},
               {"--sentinel-password-file", "FILE", "Read Sentinel's password from a file", &typed.sentinel.file},
               {"--sentinel-password-stdin", "", "Read Sentinel's password from stdin", &typed.sentinel.from_stdin},
               {"--sentinel-password-secret", "NAME:KEY", "Read Sentinel's password from this Secret",

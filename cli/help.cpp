@@ -157,7 +157,7 @@ std::string option_help(const Option& option) {
 std::string first_help(const Commands& commands, size_t width) {
     constexpr size_t label_width = 24;
     std::string out = wrapped(kTagline, 0, width) + "\nUsage: redisctl COMMAND [flags]\n";
-    out += section("Start with",
+    out += section("Getting started",
                    {{"redisctl status", "Show the instances in your current namespace"},
                     {"redisctl status --host H", "Show an instance without Kubernetes"}},
                    width);

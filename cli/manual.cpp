@@ -127,7 +127,7 @@ std::string exit_codes_page() {
         ".SH DESCRIPTION\nScripts can rely on these codes: new codes may be added, but existing ones never change.\n";
     for (const ExitMeaning& meaning : exit_meanings()) {
         std::string text(meaning.meaning);
-        if (!meaning.changed.empty()) text += fmt::format(". Anything changed: {}", meaning.changed);
+        if (!meaning.changed.empty()) text += fmt::format(". Changes made: {}", meaning.changed);
         out += tagged(std::to_string(static_cast<int>(meaning.code)), text + '.');
     }
     return out + ".PP\n" + roff(exit_code_rules) + '\n' + see_also({"redisctl.1"});

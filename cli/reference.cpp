@@ -61,7 +61,7 @@ std::string commands_reference(const Commands& commands) {
         index = "# Commands\n\nEvery command, with its own flags. The [shared flags](#shared-flags) are at the end.\n",
         sections;
     for (const std::string_view topic : command_topics(commands)) {
-        index += fmt::format("\n**{}**\n\n{}", topic, table_head({"command", "what it does"}));
+        index += fmt::format("\n**{}**\n\n{}", topic, table_head({"command", "description"}));
         for (const Command* command : commands) {
             if (command->topic != topic) continue;
             index += table_row(
@@ -104,14 +104,19 @@ std::string findings_reference(const Commands&) {
 
 std::string exit_codes_reference(const Commands& commands) {
     std::string out = "# Exit codes\n\nScripts may rely on them: they stay the same in every version.\n\n" +
-                      table_head({"code", "meaning", "anything changed?"});
+                      table_head({"code", "meaning", "changes made"});
     for (const ExitMeaning& meaning : exit_meanings())
         out += table_row({std::to_string(static_cast<int>(meaning.code)), std::string(meaning.meaning),
                           std::string(meaning.changed)});
     std::vector<std::string> judges;
     for (const Command* command : commands)
         if (command->group == Group::judge) judges.push_back(as_code(command->name));
-    return fmt::format("{}\n{}\n\nThe commands that check: {}.\n", out, exit_code_rules, fmt::join(judges, ", "));
+    return fmt::format(
+        "{}\n"
+        "{}\n"
+        "\n"
+        "Commands that run checks: {}.\n",
+        out, exit_code_rules, fmt::join(judges, ", "));
 }
 
 std::string settings_reference(const Commands&) {
@@ -126,7 +131,7 @@ std::string settings_reference(const Commands&) {
         named_systems_example, table_head({"variable", "meaning"}));
     for (const Setting& setting : environment_settings())
         out += table_row({as_code(setting.name), std::string(setting.text)});
-    out += "\n## Files\n\n" + table_head({"file", "what it holds"});
+    out += "\n## Files\n\n" + table_head({"file", "contents"});
     for (const Setting& file : files()) out += table_row({as_code(file.name), std::string(file.text)});
     return out;
 }

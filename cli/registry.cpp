@@ -67,11 +67,12 @@ bool takes_instance(const Command& command, const Spec& spec, const Commands& co
 void bind_command(const Command& command, Spec& spec, ChangeFlags& change) {
     command.bind(spec);
     if (command.group != Group::change) return;
-    spec.options.insert(spec.options.end(),
-                        {{"--dry-run", "", "Show the plan, and change nothing", &change.dry_run},
-                         {"-y,--yes", "", "Do not ask, unless the change can lose data", &change.yes},
-                         {"--confirm", "INSTANCE", "Confirm a change that can lose data", &change.confirm},
-                         {"--step", "", "Ask before every step", &change.step}});
+    spec.options.insert(
+        spec.options.end(),
+        {{"--dry-run", "", "Show the plan, and change nothing", &change.dry_run},
+         {"-y,--yes", "", "Do not prompt for confirmation, unless the change can lose data", &change.yes},
+         {"--confirm", "INSTANCE", "Confirm a change that can lose data", &change.confirm},
+         {"--step", "", "Prompt for confirmation before each step", &change.step}});
 }
 
 void bind_command(const Command& command, Spec& spec) {

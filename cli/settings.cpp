@@ -22,7 +22,9 @@ std::span<const Setting> environment_settings() {
          "Directory of the journals and locks; ~/.local/state by default. In a container it needs a volume."},
         {"XDG_CACHE_HOME", "Directory of the shell completion cache; ~/.cache by default."},
         {"TMPDIR", "Directory for the private copy of the backup during a restore; /tmp by default."},
-        {"AWS_PROFILE", "With the other variables of the AWS CLI: credentials and server for `--dir s3://BUCKET`."},
+        {"AWS_PROFILE",
+         "AWS profile for `--dir s3://BUCKET`. This and the other AWS CLI variables set the credentials and the "
+         "endpoint."},
     }};
     return settings;
 }

@@ -65,11 +65,13 @@ Option override_option(std::vector<std::string>& checks) {
 }
 
 std::vector<Option> other_system_options(fleet::OtherSystem& system) {
-    return {{"--to-host", "HOST:PORT", "A server of the new instance (repeatable)", &system.hosts},
-            {"--to-namespace", "NAMESPACE", "Namespace of the new instance (default: the same)", &system.ns},
-            {"--to-instance", "INSTANCE", "The new instance, if its namespace has several", &system.instance},
-            {"--to-context", "CONTEXT", "Context of the new instance (default: the same)", &system.context},
-            {"--to-kubeconfig", "FILE", "Kubeconfig of the new instance", &system.kubeconfig}};
+    return {
+        {"--to-host", "HOST:PORT", "A server of the new instance (repeatable)", &system.hosts},
+        {"--to-namespace", "NAMESPACE", "Namespace of the new instance (default: same as the old instance)",
+         &system.ns},
+        {"--to-instance", "INSTANCE", "Name of the new instance, if its namespace has several", &system.instance},
+        {"--to-context", "CONTEXT", "Context of the new instance (default: same as the old instance)", &system.context},
+        {"--to-kubeconfig", "FILE", "Kubeconfig of the new instance", &system.kubeconfig}};
 }
 
 }  // namespace redisctl

@@ -62,11 +62,11 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
                      std::move(reason)};
     };
     if (http_status == 401)
-        return {ErrorCode::unauthenticated, "the API server does not accept the credentials", said,
+        return {ErrorCode::unauthenticated, "the API server rejected the credentials", said,
                 "check whether the token or certificate has expired: " + Hint::kubectl("auth whoami"), "UNAUTHORIZED"};
     if (http_status == 403 && !status)
         return {ErrorCode::forbidden,
-                fmt::format("a proxy or gateway in front of the API server refuses to {} {}{}", access.verb,
+                fmt::format("a proxy or gateway in front of the API server denied the request to {} {}{}", access.verb,
                             access.resource, where(access)),
                 body.empty() ? "status 403 with an empty body; the API server itself always sends a body"
                              : printable(body.substr(0, 200)),
@@ -74,7 +74,8 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
     // RBAC's words are `User "jane" cannot …`; quotas, admission and a namespace on its way say 403 too.
     if (http_status == 403 && said.find(" cannot") == said.npos)
         return error(ErrorCode::forbidden,
-                     fmt::format("the cluster refuses to {} {}{}", access.verb, what, where(access)), "REFUSED");
+                     fmt::format("the cluster denied the request to {} {}{}", access.verb, what, where(access)),
+                     "REFUSED");
     if (http_status == 403) {
         Access missing = access;
         missing.verb = missing_verb(said, access.verb);
@@ -100,7 +101,7 @@ Error api_error(int http_status, std::string_view body, const Access& access) {
                 "use --via direct if the pods are reachable from here, or run redisctl inside the cluster", "GATEWAY"};
     if (!status && http_status < 500)
         return {ErrorCode::protocol,
-                fmt::format("the server returned status {} and is not a Kubernetes API server", http_status),
+                fmt::format("the server is not a Kubernetes API server: it returned status {}", http_status),
                 printable(body.substr(0, 80)), "check the cluster's server URL in the kubeconfig",
                 reasons::not_kubernetes};
     return error(ErrorCode::server, fmt::format("the API server returned {} for {} {}", http_status, access.verb, what),

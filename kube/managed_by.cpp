@@ -20,7 +20,8 @@ std::string managed_by(const Meta& meta) {
 
 std::string put_back_note(const std::string& object, const std::string& manager, const std::string& what) {
     return fmt::format(
-        "{} is managed by {}, which will soon revert {}; either {} first, or make the same change in its source",
+        "{} is managed by {}, which will soon revert {}; either {} first, or make the same change in the source "
+        "manifest",
         object, manager, what,
         manager.starts_with("Argo") ? "disable its automatic sync" : "suspend it (flux suspend)");
 }

@@ -84,7 +84,8 @@ bool is_brought(const std::vector<Manifest>& manifests, const Manifest& wanted) 
 
 Error unknown_kind(const Manifest& manifest) {
     return {ErrorCode::not_found,
-            fmt::format("the cluster has no {} in {}", printable(manifest.kind), printable(manifest.api_version)),
+            fmt::format("the cluster has no kind {} in API version {}", printable(manifest.kind),
+                        printable(manifest.api_version)),
             "its CustomResourceDefinition is not installed, or this version of Kubernetes no longer serves it",
             Hint::kubectl("api-resources"),
             {}};

@@ -43,7 +43,7 @@ Result<void> PortForward::take_messages(std::string& in) {
             port_seen_[channel] = true;
             if (payload != std::string{static_cast<char>(port_ & 0xff), static_cast<char>(port_ >> 8)})
                 return fail(ErrorCode::protocol,
-                            fmt::format("the port-forward responded for a port other than {}", port_));
+                            fmt::format("the port-forward responded with a port number other than {}", port_));
             continue;
         }
         if (channel == data_channel)

@@ -136,7 +136,7 @@ Error Request::too_late(std::string_view flag) const {
     return {
         ErrorCode::timeout,
         fmt::format("no response from the API server to {} {} within {:.0f} s", access.verb, access.resource, waited),
-        transfer_ && !transfer_->sent() ? fmt::format("there is no connection to {}", server)
+        transfer_ && !transfer_->sent() ? fmt::format("could not connect to {}", server)
                                         : fmt::format("{} did not respond", server),
         fmt::format("to wait longer: {} 1m; also check the cluster's server URL in the kubeconfig", flag),
         {}};

@@ -66,7 +66,7 @@ void bind_backup_aof(Spec& spec) {
     auto options = std::make_shared<BackupAofOptions>();
     spec.options = save_options(options->save);
     spec.options.push_back({"--duration,--for", "DURATION",
-                            "Record timestamped writes for this long (default: until caught up)", &options->lasting});
+                            "Record timestamped writes for this long (default: stop once in sync)", &options->lasting});
     spec.options.push_back(backup_source_option(options->save.from));
     spec.options.push_back(idle_timeout_option(options->save));
     spec.examples = {"redisctl backup aof --dir /var/backups/redis --retain 7",

@@ -45,12 +45,12 @@ Result<FoundPart> find_part(const std::vector<Named>& named, const BackupShowOpt
     }
     if (found.size() == 1) return std::move(found.front());
     if (!found.empty())
-        return fail(ErrorCode::not_found, fmt::format("{} backups have a part '{}'", found.size(), printable(wanted)),
-                    "they belong to different instances",
-                    "select one by its manifest file: " + Hint("backup list", "--json"));
+        return fail(
+            ErrorCode::not_found, fmt::format("{} backups contain the part '{}'", found.size(), printable(wanted)),
+            "they belong to different instances", "select one by its manifest file: " + Hint("backup list", "--json"));
     return fail(ErrorCode::not_found,
                 fmt::format("backup {} has no part '{}'", printable(options.backup.front()), printable(wanted)),
-                "its parts: " + names);
+                "available parts: " + names);
 }
 
 // Data of any size is streamed, so only the exit code tells whether it was undamaged.
@@ -110,7 +110,7 @@ void bind_backup_show(Spec& spec) {
         {"--into", "NAMESPACE", "Rewrite the objects and their host names for this namespace", &options->into}};
     spec.positionals = {
         {"BACKUP", "ID or manifest of a backup, latest, an RDB file, or - for stdin", &options->backup, true},
-        {"PART", "A node, a kind of object, or the data: redis-0, secrets, rdb, incr", &options->part, true}};
+        {"PART", "Node, object kind or data file to print: redis-0, secrets, rdb, incr", &options->part, true}};
     spec.examples = {"redisctl backup show 20261122T033000Z-1a2b3c4d redis-0 --dir /var/backups/redis",
                      "redisctl backup show 20261122T033000Z-1a2b3c4d secrets --passphrase-file passphrase",
                      "redisctl backup show latest rdb --dir s3://backups/redis --passphrase-file passphrase"};

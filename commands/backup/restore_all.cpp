@@ -133,8 +133,8 @@ class RestoreAll {
     }
 
     std::string plan_text() const {
-        std::string text = fmt::format("restore all of {} from backup {} of {}\n", printable(full_name_), manifest().id,
-                                       manifest().time);
+        std::string text = fmt::format("full restore of {} from backup {} taken at {}\n", printable(full_name_),
+                                       manifest().id, manifest().time);
         const std::vector<std::string> lines = lines_to_apply(chosen_);
         if (!lines.empty()) text += "  objects   apply these yourself if they are missing or differ:\n";
         for (const std::string& line : lines) text += "            " + line + '\n';

@@ -187,11 +187,11 @@ void bind_restore_aof(Spec& spec) {
     options->restore.command = "restore aof";
     spec.options = restore_options(options->restore);
     const std::vector<Option> own = {
-        {"--until", "TIME", "Stop after this second (RFC 3339 or Unix time)", &options->until},
-        {"--work-dir", "DIR", "Needs 2x the AOF size (default: $TMPDIR)", &options->work_dir},
+        {"--until", "TIME", "Restore writes up to and including this second (RFC 3339 or Unix time)", &options->until},
+        {"--work-dir", "DIR", "Temporary directory; needs twice the AOF size (default: $TMPDIR)", &options->work_dir},
         {"--load-wait", "DURATION", "Timeout for loading the AOF (default: 30m)", &options->load_wait},
-        {"--truncated", "", "Accept an AOF whose last command is cut off", &options->truncated},
-        {"--replay", "", "Replay the writes that heal has saved", &options->replay}};
+        {"--truncated", "", "Accept an AOF whose last command is truncated", &options->truncated},
+        {"--replay", "", "Replay the divergent writes saved by `heal`", &options->replay}};
     spec.options.insert(spec.options.end(), own.begin(), own.end());
     spec.positionals = {
         {"BACKUP", "Backup ID, latest, an AOF file or directory, or - for stdin", &options->what, true}};

@@ -70,7 +70,7 @@ class RestoreConfig {
     Result<SettingsRestored> run() {
         for (const std::string& name : options_.parameters) wanted_.insert(lower(name));
         DocumentConsole console(
-            context_, [this] { return plan_text(); }, "Set them?");
+            context_, [this] { return plan_text(); }, "Apply these settings?");
         console.flags = options_.flags;
         console.shows_plan = !options_.shown;
         changes::Change change(context_, "restore config", console);
@@ -185,7 +185,7 @@ class RestoreConfig {
     }
 
     std::string plan_text() const {
-        std::string text = fmt::format("{}: restore settings from backup {} of {}\n",
+        std::string text = fmt::format("{}: restore settings from backup {} taken at {}\n",
                                        place_text(picture().full_name(), context_.kube_context()),
                                        printable(options_.backup.front()), printable(time_));
         for (const SettingChange& change : changes_)
@@ -268,7 +268,7 @@ void bind_restore_config(Spec& spec) {
     spec.options = {
         backup_folder_option(options->dir),
         decrypt_option(options->passphrase_file),
-        {"--rewrite", "", "Also write them to the servers' configuration files (CONFIG REWRITE)", &options->rewrite}};
+        {"--rewrite", "", "Also write the settings to the configuration files (CONFIG REWRITE)", &options->rewrite}};
     spec.positionals = {
         {"BACKUP", "ID or manifest of a backup, or latest", &options->backup, true},
         {"PARAMETER", "Parameters to restore (default: all that differ)", &options->parameters, false, true}};

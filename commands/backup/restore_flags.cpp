@@ -5,18 +5,18 @@
 namespace redisctl {
 
 std::vector<Option> restore_options(RestoreOptions& options) {
-    return {{"--merge", "", "Overwrite the backup's keys, and keep the others", &options.merge},
+    return {{"--merge", "", "Overwrite keys that are in the backup, and keep all other keys", &options.merge},
             {"--replace-all", "", "Delete all current keys and functions first", &options.replace_all},
-            {"--dir", "DIR", "Directory or s3:// URL with the backup, also for the safety backup", &options.dir},
+            {"--dir", "DIR", "Directory or s3:// URL of the backup; the safety backup goes there too", &options.dir},
             {"--no-safety-backup", "", "Do not back up the current data first", &options.no_safety_backup},
-            {"--override", "CHECK", "Ignore this failed check (only memory)", &options.overrides},
+            {"--override", "CHECK", "Ignore this failed check (allowed: memory)", &options.overrides},
             decrypt_option(options.passphrase_file),
             server_option(options.server),
             {"--wait", "DURATION", "Timeout for replicas to catch up (default: 60s)", &options.wait}};
 }
 
 Option server_option(std::string& server) {
-    constexpr const char* help = "Local redis-server that loads an AOF or an unknown RDB format";
+    constexpr const char* help = "Local redis-server used to load an AOF or an unknown RDB format";
     return {"--server", "PATH", help, &server};
 }
 

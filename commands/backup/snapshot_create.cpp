@@ -81,7 +81,7 @@ Result<void> print(Context& context, const SnapshotPlan& plan, const SnapshotMad
     if (made.error) document.add_error({plan.picture().full_name(), plan.source.node->name, *made.error});
     if (!planned && !made.on_disk.synced)
         document.add_finding({"SNAPSHOT_AS_AFTER_A_CRASH", Severity::warning, plan.picture().full_name(),
-                              plan.source.node->name, "it contains " + made.on_disk.says,
+                              plan.source.node->name, "the snapshot contains " + made.on_disk.says,
                               Hint("config set", "appendfsync", "everysec") + ", or " + Hint("backup rdb")});
     if (!planned) {
         output::Table table{"", {{"SNAPSHOT"}, {"NODE"}, {"READY"}, {"SIZE"}, {"KEYS"}, {"TOOK"}}, {}};
@@ -95,7 +95,7 @@ Result<void> print(Context& context, const SnapshotPlan& plan, const SnapshotMad
     }
     TRY(context.output().print(document));
     if (made.snapshot.ready && !output::is_document(context.output().settings().format))
-        context.output().note("it contains " + made.on_disk.says);
+        context.output().note("the snapshot contains " + made.on_disk.says);
     return {};
 }
 
@@ -135,7 +135,7 @@ void bind_snapshot_create(Spec& spec) {
     spec.options = {
         {"--class", "NAME", "VolumeSnapshotClass (default: the default class of the volume's driver, or its only one)",
          &options->snapshot_class},
-        {"--wait", "DURATION", "Timeout for the server to save, and again for the snapshot to be ready (default: 5m)",
+        {"--wait", "DURATION", "Timeout for the save, and separately for the snapshot to be ready (default: 5m)",
          &options->wait}};
     spec.positionals = {
         {"NODE", "Node whose volume is copied (default: the freshest replica, or the master if no replica is usable)",

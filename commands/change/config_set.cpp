@@ -32,7 +32,7 @@ class ConfigSet {
     Result<ExitCode> run() {
         TRY(read_arguments());
         DocumentConsole console(
-            context_, [this] { return plan_text(); }, "Set it?");
+            context_, [this] { return plan_text(); }, "Apply this setting?");
         changes::Change change(context_, "config set", console);
         TRY_ASSIGN(seen_, look_at_one(context_));
         TRY(find_nodes());
@@ -60,7 +60,8 @@ class ConfigSet {
         parameter_ = lower(options_.parameter.front());
         if (parameter_.find_first_of("*?[") != std::string::npos)
             return fail(ErrorCode::usage, fmt::format("'{}' is a pattern, not a parameter", printable(parameter_)),
-                        "only one parameter can be set at a time", "to list them: " + Hint("config get", parameter_));
+                        "only one parameter can be set at a time",
+                        "to list the matching parameters: " + Hint("config get", parameter_));
         const int ways = !options_.value.empty() + options_.value_stdin + !options_.value_file.empty();
         if (ways != 1)
             return fail(
@@ -158,10 +159,10 @@ class ConfigSet {
 
 void bind_config_set(Spec& spec) {
     auto options = std::make_shared<ConfigSetOptions>();
-    spec.options = {
-        {"--value-stdin", "", "Read the value, such as a password, from stdin", &options->value_stdin},
-        {"--value-file", "FILE", "Read the value from a file", &options->value_file},
-        {"--rewrite", "", "Also write it to the server's configuration file (CONFIG REWRITE)", &options->rewrite}};
+    spec.options = {{"--value-stdin", "", "Read the value, such as a password, from stdin", &options->value_stdin},
+                    {"--value-file", "FILE", "Read the value from a file", &options->value_file},
+                    {"--rewrite", "", "Also write the value to the server's configuration file (CONFIG REWRITE)",
+                     &options->rewrite}};
     spec.positionals = {{"PARAMETER", "Name of the parameter, as in CONFIG GET", &options->parameter, true},
                         {"VALUE", "New value", &options->value}};
     spec.examples = {"redisctl config set maxmemory-policy allkeys-lru --dry-run",

@@ -74,9 +74,8 @@ std::vector<Finding> findings_of(const drill::Report& report) {
     std::string lost, hint = remedies.pause.empty() ? remedies.fence : remedies.pause;
     for (const drill::Felt& felt : report.clients) {
         if (felt.lost.value_or(0) == 0) continue;
-        lost += lost.empty()
-                    ? fmt::format("{} acknowledged writes of the client '{}' were lost", *felt.lost, felt.client)
-                    : fmt::format(", {} of '{}'", *felt.lost, felt.client);
+        lost += lost.empty() ? fmt::format("{} acknowledged writes from client '{}' were lost", *felt.lost, felt.client)
+                             : fmt::format(", {} of '{}'", *felt.lost, felt.client);
         if (!felt.follows && !remedies.follow.empty()) hint += '\n' + remedies.follow;
     }
     if (!lost.empty() && !report.emptied) add("DRILL_LOST_WRITES", Severity::critical, lost, hint);
@@ -96,7 +95,7 @@ std::string verdict_text(const drill::Report& report) {
     std::string judged;
     for (const drill::Felt* felt : drill::judged_clients(report)) judged += (judged.empty() ? "" : ", ") + felt->client;
     for (const drill::Expected& one : report.expected)
-        say(fmt::format("expected {} of {}: {}", one.text, judged, one.holds ? "yes" : "NO"));
+        say(fmt::format("expected {} for {}: {}", one.text, judged, one.holds ? "yes" : "NO"));
     for (const std::string& one : report.worse)
         say(fmt::format("worse than in drill {}: {}", report.compared_with, one));
     for (const std::string& one : report.better)
@@ -182,19 +181,20 @@ void bind_fault(Spec& spec) {
          &flags->expected},
         {"--add-client,--client", "NAME=HOST:PORT", "Add a client at this address, such as HAProxy's (repeatable)",
          &flags->clients},
-        {"--baseline", "DURATION", "Time before the fault (default: 10s)", &flags->baseline},
+        {"--baseline", "DURATION", "Time to observe before the fault (default: 10s)", &flags->baseline},
         {"--observe,--settle", "DURATION", "Time to observe after the fault (default: 15s)", &flags->settle},
         override_option(flags->options.overrides)};
     if (fault != drill::Fault::switchover)
         spec.options.push_back({"--duration,--hold", "DURATION",
-                                "Length of the fault (default: the failover time plus 15s)", &flags->hold});
+                                "Duration of the fault (default: the failover time plus 15s)", &flags->hold});
     if (fault != drill::Fault::switchover && fault != drill::Fault::hang) {
         spec.options.push_back({"--fault-command", "COMMAND", "Command that injects the fault on plain hosts",
                                 &flags->options.fault_command});
         spec.options.push_back({"--undo-command", "COMMAND", "Command that ends the fault; runs even if redisctl dies",
                                 &flags->options.undo_command});
         spec.options.push_back({"--wait,--give-up", "DURATION",
-                                "Timeout for a new master (default: the failover time plus 60s)", &flags->give_up});
+                                "Time to wait for a new master (default: the failover time plus 60s)",
+                                &flags->give_up});
     }
     if (fault == drill::Fault::kill || fault == drill::Fault::stop)
         spec.options.push_back({"--dir,--backups", "DIR", "Directory with a recent backup (default: current directory)",
@@ -211,7 +211,7 @@ void bind_fault(Spec& spec) {
 void bind_drill_allow(Spec& spec) {
     auto duration = std::make_shared<std::string>("8h");
     spec.options = {{"--duration,--for", "DURATION",
-                     "Allow drills for this long, up to 7d; 0s revokes it (default: 8h)", duration.get()}};
+                     "Allow drills for this long, up to 7d; 0s disallows them (default: 8h)", duration.get()}};
     spec.examples = {"redisctl drill allow --sentinel db1:26379 --duration 8h"};
     spec.run = [duration](Context& context) -> Result<ExitCode> {
         TRY_ASSIGN(const Millis time, parse_duration(*duration));

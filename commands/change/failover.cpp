@@ -23,20 +23,21 @@ struct SwitchFlags {
 
 // The flags of a switch but --promote, which is a positional of some.
 std::vector<Option> switch_options(SwitchFlags& flags) {
-    return {{"--avoid", "NODE", "Do not promote NODE, or pods on k8s-node/NAME", &flags.options.avoid},
+    return {{"--avoid", "NODE", "Do not promote NODE; k8s-node/NAME excludes all pods on a Kubernetes node",
+             &flags.options.avoid},
             {"--from", "NODE", "Refuse unless this node is the master", &flags.options.from},
             {"--engine",
              "ENGINE",
-             "Mechanism (default: automatic)",
+             "Failover mechanism (default: automatic)",
              &flags.options.engine,
              {changes::engines::failover_command, changes::engines::fenced, changes::engines::sentinel,
               changes::engines::sentinel_coordinated, changes::engines::sentinel_ahead}},
-            {"--hold", "", "Pause writes instead of refusing them (engine sentinel)", &flags.options.hold},
+            {"--hold", "", "Pause writes instead of rejecting them (with --engine sentinel)", &flags.options.hold},
             override_option(flags.options.overrides),
-            {"--handover-timeout", "DURATION", "Longest pause of writes (default: 3s)", &flags.handover_timeout},
+            {"--handover-timeout", "DURATION", "Maximum time to pause writes (default: 3s)", &flags.handover_timeout},
             {"--settle", "DURATION", "Wait for kube-proxy this long (default: 1200ms)", &flags.settle},
             {"--keep-services", "", "Do not change Services and labels", &flags.keep_services},
-            {"--no-probe", "", "Write no probe keys, and measure no downtime", &flags.no_probe}};
+            {"--no-probe", "", "Do not write probe keys or measure downtime", &flags.no_probe}};
 }
 
 Option promote_option(SwitchFlags& flags) {
@@ -46,7 +47,8 @@ Option promote_option(SwitchFlags& flags) {
 // Those of a command that may promote when the master is dead.
 std::vector<Option> emergency_options(SwitchFlags& flags) {
     return {{"--accept-data-loss", "", "Promote even if the master is down", &flags.options.accept_data_loss},
-            {"--delete-old-pod", "", "Delete the old pod (with --accept-data-loss)", &flags.options.delete_old_pod}};
+            {"--delete-old-pod", "", "Delete the old master's pod (with --accept-data-loss)",
+             &flags.options.delete_old_pod}};
 }
 
 Result<ExitCode> run(Context& context, const SwitchFlags& flags, const std::string& command) {
@@ -54,7 +56,8 @@ Result<ExitCode> run(Context& context, const SwitchFlags& flags, const std::stri
     for (const std::string& node : context.globals().nodes) {
         if (!options.promote.empty() && options.promote != node)
             return fail(ErrorCode::usage, "only one node can be promoted",
-                        fmt::format("{} and {} are named", options.promote, node), Hint::again("--promote", "NODE"));
+                        fmt::format("both {} and {} were given", options.promote, node),
+                        Hint::again("--promote", "NODE"));
         options.promote = node;
     }
     options.probe = !flags.no_probe;

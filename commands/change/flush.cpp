@@ -116,7 +116,7 @@ Result<ExitCode> print(Context& context, const FlushPlan& plan, const Flushed& f
 Result<ExitCode> run(Context& context, const FlushOptions& options) {
     if (options.all == !options.database.empty())
         return fail(ErrorCode::usage,
-                    options.all ? "--all and --db cannot be used together" : "--db or --all is missing",
+                    options.all ? "--all and --db cannot be used together" : "either --db or --all is required",
                     "flush deletes one database or all of them", Hint("flush", "--db", "0"));
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     FlushPlan plan;

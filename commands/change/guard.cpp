@@ -30,7 +30,7 @@ class GuardConsole final : public Console {
                             "any writes that have not reached a replica are lost",
                             instance, failover_after_));
         return ask(instance, consent, "",
-                   fmt::format("Watch {}{} and re-attach pods that come back as a second master?", instance,
+                   fmt::format("Watch {}{} and reattach pods that restart as a second master?", instance,
                                failover_after_.empty() ? "" : ", replace a dead master,"));
     }
 
@@ -66,7 +66,7 @@ Result<ExitCode> run(Context& context, const GuardFlags& flags) {
 
 void bind_guard(Spec& spec) {
     auto flags = std::make_shared<GuardFlags>();
-    spec.options = {{"--interval", "DURATION", "Time between two checks (default: 1s)", &flags->interval},
+    spec.options = {{"--interval", "DURATION", "Interval between checks (default: 1s)", &flags->interval},
                     {"--failover-after", "DURATION",
                      "Promote a replica when the master has been down this long; only in Kubernetes without Sentinels "
                      "(default: never)",

@@ -96,13 +96,13 @@ void bind_move(Spec& spec) {
     spec.options = other_system_options(flags->options.target);
     spec.options.push_back({"--engine",
                             "ENGINE",
-                            "How to switch (default: automatic)",
+                            "Switchover mechanism (default: automatic)",
                             &flags->options.of_switch.engine,
                             {changes::engines::failover_command, changes::engines::fenced}});
     spec.options.push_back(override_option(flags->options.of_switch.overrides));
     spec.options.push_back(
-        {"--handover-timeout", "DURATION", "Longest pause of writes (default: 3s)", &flags->handover_timeout});
-    spec.options.push_back({"--no-probe", "", "Write no probe keys, and measure no downtime", &flags->no_probe});
+        {"--handover-timeout", "DURATION", "Maximum time to pause writes (default: 3s)", &flags->handover_timeout});
+    spec.options.push_back({"--no-probe", "", "Do not write probe keys or measure downtime", &flags->no_probe});
     spec.options.push_back({"--keep-services", "", "Do not change the old instance's Services", &flags->keep_services});
     const std::string name = verb == Verb::back ? "back" : "switch";
     spec.examples = {"redisctl migrate " + name + " --host old:6379 --to-host new:6379"};
@@ -124,7 +124,8 @@ void bind_parting(Spec& spec) {
 void bind_migrate_start(Spec& spec) {
     auto flags = std::make_shared<MigrateFlags>();
     spec.options = other_system_options(flags->options.target);
-    spec.options.push_back({"--to-sentinel", "HOST:PORT", "A new Sentinel that is not discovered (repeatable)",
+    spec.options.push_back({"--to-sentinel", "HOST:PORT",
+                            "Sentinel of the new instance, if it is not discovered (repeatable)",
                             &flags->options.target.sentinels});
     spec.options.push_back({"--copy-users", "", "Copy the missing ACL users", &flags->options.copy_users});
     spec.options.push_back({"--copy-settings", "", "Copy client-visible settings, such as maxmemory-policy",

@@ -33,9 +33,9 @@ void bind_password_rotate(Spec& spec) {
          &flags->options.user},
         {"--sentinels", "", "Also change the Sentinels' own password", &flags->options.sentinels},
         {"--finish", "", "Remove the old password once all clients use the new one", &flags->finish},
-        {"--trial", "DURATION", "With --finish: how long to test one replica for failed logins (default: 5s)",
+        {"--trial", "DURATION", "With --finish: time to watch one replica for failed logins (default: 5s)",
          &flags->trial},
-        {"--override", "CHECK", "Ignore this failed check (only pods-restarted, with --finish)",
+        {"--override", "CHECK", "Ignore this failed check (allowed: pods-restarted, with --finish)",
          &flags->options.overrides}};
     spec.examples = {"redisctl password rotate --dry-run", "redisctl password rotate --instance redis --yes",
                      "redisctl password rotate --host db1:6379 --password-file FILE --new-password-file NEW-FILE",

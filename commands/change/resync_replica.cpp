@@ -32,7 +32,7 @@ Result<ExitCode> run(Context& context, const ResyncReplicaFlags& flags) {
 void bind_resync_replica(Spec& spec) {
     auto flags = std::make_shared<ResyncReplicaFlags>();
     spec.options = {{"--full", "", "Force a full resync", &flags->full},
-                    {"--wait", "DURATION", "Max wait for the link (default: 10m)", &flags->wait}};
+                    {"--wait", "DURATION", "Timeout for the replication link to come up (default: 10m)", &flags->wait}};
     spec.positionals = {{"NODE", "Replica to attach", &flags->node, true}};
     spec.examples = {"redisctl resync-replica redis-2", "redisctl resync-replica redis-2 --full --yes",
                      "redisctl resync-replica db2:6379 --host db1:6379 --dry-run"};

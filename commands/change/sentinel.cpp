@@ -27,7 +27,7 @@ using topology::Standing;
 std::string council_heading(const Picture& picture, const Council& council) {
     std::string text = fmt::format("{}  {}  {}\n", picture.full_name(), picture.system,
                                    council.master.empty() ? "master unknown" : "master " + council.master);
-    if (!council.can_fail_over) return text + "cannot tell whether Sentinel can fail over: no Sentinel responds";
+    if (!council.can_fail_over) return text + "cannot determine whether Sentinel can fail over: no Sentinel responded";
     if (*council.can_fail_over) return text + "Sentinel can fail over";
     return text + fmt::format("Sentinel cannot fail over right now: {}", fmt::join(council.obstacles, "; "));
 }
@@ -115,7 +115,7 @@ Cell standing_cell(const Recalled& one) {
         case Standing::ghost:
             return {"gone" + silent, Tone::bad};
         case Standing::crossed:
-            return {"of another instance", Tone::bad};
+            return {"belongs to another instance", Tone::bad};
         default:
             return one.heard ? Cell{"ok", Tone::good} : Cell{"no answer" + silent, Tone::warn};
     }
@@ -302,7 +302,7 @@ Result<ExitCode> run_check(Context& context) {
 
 void bind_sentinel(Spec& spec) {
     auto arguments = std::make_shared<std::vector<std::string>>();
-    Positional what{"WHAT", "What to compare: masters (default), replicas or sentinels", arguments.get()};
+    Positional what{"WHAT", "Entries to compare: masters (default), replicas or sentinels", arguments.get()};
     what.choices = {"masters", "replicas", "sentinels"};
     spec.positionals = {std::move(what)};
     spec.examples = {"redisctl sentinel", "redisctl sentinel sentinels --instance redis",

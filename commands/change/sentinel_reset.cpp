@@ -36,8 +36,8 @@ Result<ExitCode> run(Context& context, const SentinelChangeFlags& flags, const C
 void bind_sentinel_set(Spec& spec) {
     auto name = std::make_shared<std::vector<std::string>>(), value = std::make_shared<std::vector<std::string>>();
     spec.positionals = {
-        {"NAME", "The setting", name.get(), true, false, sentinels::sentinel_setting_names()},
-        {"VALUE", "The new value; a time is in milliseconds, or a duration such as 5s", value.get(), true}};
+        {"NAME", "Name of the setting", name.get(), true, false, sentinels::sentinel_setting_names()},
+        {"VALUE", "New value; give times in milliseconds or as a duration such as 5s", value.get(), true}};
     spec.examples = {"redisctl sentinel set down-after-milliseconds 5s --dry-run",
                      "redisctl sentinel set quorum 2 --instance redis --yes"};
     spec.run = [name, value](Context& context) {

@@ -113,7 +113,7 @@ Result<ExitCode> verify(Context& context, const UpgradeOptions& options, const s
 }
 
 Option lag_option(UpgradeOptions& options) {
-    return {"--max-bytes", "SIZE", "Allowed lag of a replica (default: 1MiB)", &options.max_bytes};
+    return {"--max-bytes", "SIZE", "Maximum replica lag (default: 1MiB)", &options.max_bytes};
 }
 
 }  // namespace
@@ -122,7 +122,7 @@ void bind_upgrade_check(Spec& spec) {
     auto options = std::make_shared<UpgradeOptions>();
     spec.options = {lag_option(*options),
                     {"--dir", "DIR", "Directory with the backups to check (default: none)", &options->dir},
-                    {"--max-age", "DURATION", "Allowed age of the newest backup (default: 24h)", &options->max_age}};
+                    {"--max-age", "DURATION", "Maximum age of the newest backup (default: 24h)", &options->max_age}};
     spec.examples = {"redisctl upgrade check --instance redis --dir /var/backups/redis",
                      "redisctl upgrade check --instance redis --json"};
     spec.run = [options](Context& context) { return check(context, *options); };
@@ -131,7 +131,7 @@ void bind_upgrade_check(Spec& spec) {
 void bind_upgrade_verify(Spec& spec) {
     auto options = std::make_shared<UpgradeOptions>();
     spec.options = {lag_option(*options),
-                    {"--fewer-keys", "PERCENT", "Allowed loss of keys, in percent (default: 5)", &options->fewer_keys}};
+                    {"--fewer-keys", "PERCENT", "Maximum percentage of keys lost (default: 5)", &options->fewer_keys}};
     auto before = std::make_shared<std::vector<std::string>>();
     spec.positionals = {{"FILE", "Output of `upgrade check --json` from before the upgrade", before.get(), true}};
     spec.examples = {"redisctl upgrade verify before.json --instance redis"};

@@ -20,9 +20,9 @@ struct UpgradeFlags {
 
 // All but --image.
 std::vector<Option> upgrade_options(UpgradeFlags& flags) {
-    return {{"-c,--container", "NAME", "Container of the pods (default: the one with Redis)", &flags.options.container},
+    return {{"-c,--container", "NAME", "Container name (default: the Redis container)", &flags.options.container},
             {"--wait", "DURATION", "Timeout for each pod to restart and catch up (default: 5m)", &flags.wait},
-            {"--max-bytes", "SIZE", "Allowed lag of a replica (default: 1MiB)", &flags.max_bytes},
+            {"--max-bytes", "SIZE", "Maximum replica lag (default: 1MiB)", &flags.max_bytes},
             {"--override", "CHECK", "Ignore this failed check (repeatable)", &flags.options.overrides}};
 }
 

@@ -143,7 +143,7 @@ void bind_clients(Spec& spec) {
     spec.options = {
         {"--by",
          "WHAT",
-         "Group the connections by this (default: host)",
+         "Field to group the connections by (default: host)",
          &options->by,
          {"host", "name", "user", "library", "type", "command", "database"}},
         {"--limit,--top", "N", "Show the N largest groups of each node (default: 10, 0 for all)", &options->top}};

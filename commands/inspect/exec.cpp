@@ -281,11 +281,11 @@ Result<ExitCode> run(Context& context, ExecOptions options) {
 
 void add_exec_options(Spec& spec, const std::shared_ptr<ExecOptions>& options) {
     spec.options = {
-        {"--master", "", "Send it to the master (default)", &options->master},
-        {"--replicas", "", "Send it to all replicas", &options->replicas},
-        {"--all-nodes,--all", "", "Send it to all nodes", &options->all},
+        {"--master", "", "Send the command to the master (default)", &options->master},
+        {"--replicas", "", "Send the command to all replicas", &options->replicas},
+        {"--all-nodes,--all", "", "Send the command to all nodes", &options->all},
         database_option(options->database),
-        {"--value-file", "FILE", "Read the last argument from a file, such as a password", &options->value_file},
+        {"--value-file", "FILE", "Read the last argument, such as a password, from a file", &options->value_file},
         {"--confirm", "INSTANCE", "Confirm a command that can lose data", &options->confirm}};
     spec.rest_is_argv = true;
     spec.rest = &options->command;

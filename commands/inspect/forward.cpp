@@ -108,7 +108,7 @@ class Forwarding {
 void bind_forward(Spec& spec) {
     auto options = std::make_shared<ForwardOptions>();
     spec.options = {
-        {"--interval", "DURATION", "Time between two checks for the master (default: 1s)", &options->interval},
+        {"--interval", "DURATION", "Interval between checks for a new master (default: 1s)", &options->interval},
         {"--duration", "DURATION", "Stop after this long (default: until Ctrl-C)", &options->duration}};
     spec.positionals = {{"PORT",
                          "Local port on 127.0.0.1; 0 picks a free one (default: 6379, or 26379 for a Sentinel; a free "

@@ -69,7 +69,7 @@ Result<clients::HaproxyWish> wish_of(const HaproxyGenerateOptions& options) {
     if (!options.interval.empty()) {
         auto interval = parse_duration(options.interval);
         if (!interval || *interval < Millis(10) || *interval > Millis(60'000))
-            return fail(ErrorCode::usage, fmt::format("--interval: invalid time '{}'", printable(options.interval)),
+            return fail(ErrorCode::usage, fmt::format("--interval: invalid duration '{}'", printable(options.interval)),
                         "it must be between 10ms and 60s", Hint::again("--interval", "100ms"));
         wish.interval = *interval;
     }
@@ -121,13 +121,14 @@ void bind_haproxy_generate(Spec& spec) {
         {"--write-port", "PORT", "Port for the master (default: 6379)", &options->write_port},
         {"--read-port", "PORT", "Port for the connected replicas (default: 6380)", &options->read_port},
         {"--bind", "ADDRESS", "Address to listen on (default: all)", &options->bind},
-        {"--interval", "DURATION", "Time between two health checks of a server (default: 100ms)", &options->interval},
-        {"--password-variable", "NAME", "HAProxy's environment variable with the password (default: REDIS_PASSWORD)",
+        {"--interval", "DURATION", "Interval between health checks of each server (default: 100ms)",
+         &options->interval},
+        {"--password-variable", "NAME", "HAProxy environment variable for the password (default: REDIS_PASSWORD)",
          &options->password_variable},
-        {"--with-secrets", "", "Write the password into the file instead", &options->with_secrets},
+        {"--with-secrets", "", "Write the password into the file instead of using a variable", &options->with_secrets},
         {"--certificates", "DIR", "Directory with ca.crt, client.pem and server.pem (default: /etc/haproxy/redis)",
          &options->certificates},
-        {"--bind-tls", "", "Accept TLS from clients, with server.pem from that directory", &options->bind_tls},
+        {"--bind-tls", "", "Accept TLS from clients, using server.pem from --certificates", &options->bind_tls},
         {"--cluster-domain", "NAME", "DNS domain of the cluster (default: cluster.local)", &options->cluster_domain}};
     spec.examples = {"redisctl haproxy generate --instance cache",
                      "redisctl haproxy generate --host db1:6379 --write-port 7000 --read-port 7001"};

@@ -213,7 +213,7 @@ Result<ExitCode> run(Context& context, const LatencyOptions& options) {
 void bind_latency(Spec& spec) {
     auto options = std::make_shared<LatencyOptions>();
     spec.options = {{"--duration", "DURATION", "Measure for this long (default: 5s)", &options->duration},
-                    {"--interval", "DURATION", "Time between two PINGs (default: 10ms)", &options->interval}};
+                    {"--interval", "DURATION", "Interval between PINGs (default: 10ms)", &options->interval}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl latency", "redisctl latency redis-0 --duration 30s", "redisctl latency --json"};
     spec.run = [options](Context& context) { return run(context, *options); };

@@ -176,7 +176,7 @@ Result<net::HostPort> address_of(const std::string& text) {
     const auto number = parse_int(port);
     if (!number || *number < 0 || *number > 65535)
         return fail(ErrorCode::usage, fmt::format("--serve: invalid address '{}'", printable(text)), {},
-                    "--serve 127.0.0.1:9121, or --serve 9121; port 0 picks a free one");
+                    "use --serve 127.0.0.1:9121 or --serve 9121; port 0 picks a free port");
     return net::HostPort{std::string(host), static_cast<uint16_t>(*number)};
 }
 

@@ -38,7 +38,7 @@ constexpr std::array alerts{
     Alert{"RedisNodeDown", "critical", "2m", "NODE_UNREACHABLE|NODE_NOT_RUNNING|NODE_DENIED|NODE_ERROR",
           "has a node that does not answer: {{ $labels.pod }}", "critical|warning"},
     Alert{"RedisReplicaLinkDown", "critical", "2m", "REPLICA_LINK_DOWN",
-          "has a replica without a link to its master: {{ $labels.pod }}"},
+          "has a replica that is disconnected from its master: {{ $labels.pod }}"},
 };
 
 // The causes that were told already, by their codes: "unless" one of these is there.
@@ -112,8 +112,8 @@ Result<ExitCode> run(Context& context, const RulesOptions& options) {
     if (!options.max_age.empty()) {
         auto age = parse_duration(options.max_age);
         if (!age || *age < Millis(1000))
-            return fail(ErrorCode::usage, fmt::format("--max-age: invalid time '{}'", printable(options.max_age)), {},
-                        Hint::again("--max-age", "26h"));
+            return fail(ErrorCode::usage, fmt::format("--max-age: invalid duration '{}'", printable(options.max_age)),
+                        {}, Hint::again("--max-age", "26h"));
         max_age = *age;
     }
     const Json groups = Json::array({{{"name", "redisctl"}, {"rules", rules_of(max_bytes, max_age)}}});
@@ -139,10 +139,10 @@ Result<ExitCode> run(Context& context, const RulesOptions& options) {
 // https://prometheus-operator.dev/docs/api-reference/api/#monitoring.coreos.com/v1.PrometheusRule
 void bind_metrics_rules(Spec& spec) {
     auto options = std::make_shared<RulesOptions>();
-    spec.options = {{"--kubernetes", "", "Write a PrometheusRule for the Prometheus operator, for kubectl apply",
-                     &options->kubernetes},
-                    {"--max-bytes", "SIZE", "Allowed lag of a replica (default: 10MiB)", &options->max_bytes},
-                    {"--max-age", "DURATION", "Allowed age of the newest backup (default: 26h)", &options->max_age}};
+    spec.options = {
+        {"--kubernetes", "", "Print a PrometheusRule manifest for the Prometheus operator", &options->kubernetes},
+        {"--max-bytes", "SIZE", "Maximum replica lag (default: 10MiB)", &options->max_bytes},
+        {"--max-age", "DURATION", "Maximum age of the newest backup (default: 26h)", &options->max_age}};
     spec.examples = {"redisctl metrics rules", "redisctl metrics rules --kubernetes --max-age 50h"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }

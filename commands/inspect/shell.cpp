@@ -131,7 +131,7 @@ class Shell {
         if (std::ranges::find(names, question.container) == names.end())
             return fail(ErrorCode::not_found,
                         fmt::format("pod {} has no container {}", question.pod, question.container),
-                        fmt::format("there are: {}", fmt::join(names, ", ")));
+                        fmt::format("available containers: {}", fmt::join(names, ", ")));
         if (question.command.empty()) question.command = kUsualShell;
         question.input = !is_nothing(STDIN_FILENO);
         // A terminal would make two bytes of each newline and one stream of two: not for what goes into a file.
@@ -176,9 +176,8 @@ class Shell {
 
 void bind_shell(Spec& spec) {
     auto options = std::make_shared<ShellOptions>();
-    spec.options = {
-        {"-c,--container", "NAME", "Container of the pod (default: the one with Redis)", &options->container}};
-    spec.positionals = {{"NODE", "Node whose pod to use (default: the master)", &options->node}};
+    spec.options = {{"-c,--container", "NAME", "Container name (default: the Redis container)", &options->container}};
+    spec.positionals = {{"NODE", "Node whose pod runs the shell or command (default: the master)", &options->node}};
     spec.rest_is_argv = spec.rest_is_optional = true;
     spec.rest = &options->command;
     spec.examples = {"redisctl shell", "redisctl shell redis-1 -c metrics", "redisctl shell redis-1 -- df -h /data",

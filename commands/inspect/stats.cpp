@@ -264,9 +264,10 @@ class Stats {
 
 void bind_stats(Spec& spec) {
     auto options = std::make_shared<StatsOptions>();
-    spec.options = {{"--interval,--over", "DURATION", "Measure the rates over this long (default: 1s)", &options->over},
-                    {"--watch", "", "Repeat until Ctrl-C, with a graph of each node's commands", &options->watch},
-                    {"--duration", "DURATION", "With --watch: stop after this long", &options->duration}};
+    spec.options = {
+        {"--interval,--over", "DURATION", "Interval over which rates are measured (default: 1s)", &options->over},
+        {"--watch", "", "Repeat until Ctrl-C, with a graph of each node's command rate", &options->watch},
+        {"--duration", "DURATION", "With --watch: stop after this long", &options->duration}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl stats", "redisctl stats --interval 10s redis-0", "redisctl stats -o wide",
                      "redisctl stats --watch --interval 2s"};

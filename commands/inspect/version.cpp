@@ -80,7 +80,8 @@ Result<ExitCode> run_version(Context& context, bool client_only) {
 
 void bind_version(Spec& spec) {
     auto client_only = std::make_shared<bool>(false);
-    spec.options = {{"--client", "", "Show only redisctl and its libraries; connect to nothing", client_only.get()}};
+    spec.options = {
+        {"--client", "", "Show only the versions of redisctl and its libraries; do not connect", client_only.get()}};
     spec.examples = {"redisctl version --client", "redisctl version", "redisctl version -A --json"};
     spec.run = [client_only](Context& context) { return run_version(context, *client_only); };
 }

@@ -46,7 +46,7 @@ void add_findings(output::Document& document, const Deletion& deletion, const st
         if (one.data() == "lost") lost.push_back(one.claim.empty() ? one.pod : one.claim);
     if (what != "instance" && deletion.systems.size() > 1)
         document.add_finding({"DELETE_TAKES_OTHERS", Severity::critical, "", "",
-                              fmt::format("{} instances would be deleted with it: {}", deletion.systems.size(),
+                              fmt::format("{} instances would be deleted: {}", deletion.systems.size(),
                                           fmt::join(deletion.systems, ", ")),
                               ""});
     for (size_t i = 0; i < backups.size(); i++)
@@ -155,7 +155,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
 void bind_delete_check(Spec& spec) {
     auto options = std::make_shared<DeleteOptions>();
     spec.options = {{"--dir", "DIR", "Directory with the backups (default: current directory)", &options->dir}};
-    spec.positionals = {{"WHAT", "What would be deleted: instance (default), crd or namespace", &options->what}};
+    spec.positionals = {{"WHAT", "Scope of the deletion: instance (default), crd or namespace", &options->what}};
     spec.positionals.front().choices = {"instance", "crd", "namespace"};
     spec.examples = {"redisctl delete-check --instance redis --dir /var/backups/redis", "redisctl delete-check crd",
                      "redisctl delete-check namespace -n staging"};

@@ -57,7 +57,7 @@ Result<void> LogSources::add(const fleet::Instance& instance, const fleet::Node&
         const std::vector<std::string> containers = container_names(*pod);
         if (std::ranges::find(containers, options_.container) == containers.end())
             return fail(ErrorCode::not_found, fmt::format("pod {} has no container {}", node.pod, options_.container),
-                        fmt::format("there are: {}", fmt::join(containers, ", ")));
+                        fmt::format("available containers: {}", fmt::join(containers, ", ")));
         name = fmt::format("{}/{}", node.pod, options_.container);
         container = options_.container;
     }

@@ -144,7 +144,7 @@ void bind_logs(Spec& spec) {
         {"--since", "DURATION", "Show only lines newer than this (5m, 1h)", &options->since},
         {"--tail", "N", "Show only the last N lines of each container", &options->tail},
         {"--previous", "", "Show the logs from before the last restart", &options->log.previous},
-        {"-c,--container", "NAME", "Container of the pods (default: the one with Redis)", &options->log.container},
+        {"-c,--container", "NAME", "Container name (default: the Redis container)", &options->log.container},
         {"--sentinels", "", "Include the Sentinels", &options->log.sentinels},
         {"--operator", "", "Include the Spotahome operator", &options->operators}};
     spec.positionals = {{"NODE", "Nodes to show (default: all but the Sentinels)", &options->nodes, false, true}};

@@ -83,7 +83,7 @@ output::Cell endpoint_role(const ServiceEndpoint& endpoint) {
 
 output::Table services_table(const topology::Picture& picture) {
     using output::Show;
-    return {heading(picture) + (picture.services.empty() ? "\nno Service selects its pods" : ""),
+    return {heading(picture) + (picture.services.empty() ? "\nno Service selects this instance's pods" : ""),
             {{"SERVICE"},
              {"TYPE"},
              {"ENDPOINT"},

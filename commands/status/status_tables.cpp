@@ -30,7 +30,7 @@ std::string sentence(const topology::Picture& picture) {
     const auto weight = [](const Finding& finding) { return std::pair(finding.severity, finding.node.empty()); };
     const auto worst = std::ranges::max_element(picture.findings, {}, weight);
     std::string followers =
-        fmt::format("{} is the master, {} of {} replicas follow it", picture.master, linked, replicas);
+        fmt::format("{} is the master, with {} of {} replicas connected", picture.master, linked, replicas);
     if (worst != picture.findings.end() && worst->severity != Severity::info) {
         const auto others = std::count_if(picture.findings.begin(), picture.findings.end(),
                                           [](const Finding& finding) { return finding.severity != Severity::info; }) -

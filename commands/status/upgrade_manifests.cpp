@@ -30,7 +30,7 @@ Finding refused(Context& context, const kube::Manifest& manifest, const std::str
     if (is_immutable(error) && manifest.kind == "StatefulSet") {
         const std::string changed =
             kube::changed_for_ever(*context.client(), manifest, ns, Deadline::after(compared_in));
-        if (!changed.empty()) why = fmt::format("it cannot change {}", changed);
+        if (!changed.empty()) why = fmt::format("{} cannot be changed", changed);
         // Its pods go on running, and the new object adopts them.
         hint =
             "before the upgrade: " + Hint::kubectl("delete statefulset", manifest.name, "-n", ns, "--cascade=orphan");
@@ -41,7 +41,7 @@ Finding refused(Context& context, const kube::Manifest& manifest, const std::str
             Severity::critical,
             "",
             "",
-            fmt::format("Kubernetes would refuse {}: {}", manifest.title(), why),
+            fmt::format("Kubernetes would reject {}: {}", manifest.title(), why),
             std::move(hint)};
 }
 

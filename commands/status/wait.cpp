@@ -41,8 +41,8 @@ bool is_linked_replica(const topology::NodePicture& node) {
 std::string why_not_healthy(const topology::Picture& picture) {
     if (picture.health == topology::Health::healthy) return {};
     // Critical first.
-    if (picture.findings.empty()) return fmt::format("it is {}", topology::health_name(picture.health));
-    return fmt::format("it is {}: {}", topology::health_name(picture.health), picture.findings.front().message);
+    if (picture.findings.empty()) return fmt::format("health is {}", topology::health_name(picture.health));
+    return fmt::format("health is {}: {}", topology::health_name(picture.health), picture.findings.front().message);
 }
 
 std::string why_lagging(const topology::Picture& picture, int64_t limit) {
@@ -241,7 +241,7 @@ void bind_wait(Spec& spec) {
                      "One of healthy, master=NODE, replicas=N (at least N connected) or lag<=SIZE (of every replica); "
                      "repeat it to require several at once",
                      &options->conditions},
-                    {"--interval", "DURATION", "Time between two checks (default: 1s)", &options->interval}};
+                    {"--interval", "DURATION", "Interval between checks (default: 1s)", &options->interval}};
     spec.examples = {"redisctl wait --for healthy --timeout 2m",
                      "redisctl wait --instance redis --for master=redis-0 --for replicas=2",
                      "redisctl wait --host db1:6379 --for 'lag<=1MiB'"};

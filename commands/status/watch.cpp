@@ -202,7 +202,7 @@ class LiveView {
 void bind_watch(Spec& spec) {
     auto options = std::make_shared<WatchOptions>();
     spec.options = {
-        {"--interval", "DURATION", "Time between two checks if no event arrives (default: 1s)", &options->interval},
+        {"--interval", "DURATION", "Polling interval when no event arrives (default: 1s)", &options->interval},
         {"--duration", "DURATION", "Stop after this long (default: until Ctrl-C)", &options->duration}};
     spec.examples = {"redisctl watch", "redisctl watch --instance redis --interval 200ms",
                      "redisctl watch --duration 5m --json"};

@@ -29,7 +29,7 @@ tl::unexpected<Error> plugin_failure(const Error& error, const ExecPlugin& plugi
     if (error.reason == reasons::missing)
         return fail(code, fmt::format("credential plugin {} was not found", name), error.cause, install);
     if (error.code == ErrorCode::timeout)
-        return fail(code, fmt::format("credential plugin {} timed out", name), "it was stopped",
+        return fail(code, fmt::format("credential plugin {} timed out", name), "the plugin process was terminated",
                     "to see its messages, run: " + Hint::kubectl("get pods"));
     if (error.code == ErrorCode::protocol)
         return fail(code, fmt::format("credential plugin {} did not return an ExecCredential", name), error.message);

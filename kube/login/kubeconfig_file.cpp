@@ -121,7 +121,8 @@ class Reader {
                 if (key == body) (this->*read)(value, entry);
             });
             if (!error_ && !into.emplace(entry_name, std::move(entry)).second)
-                refuse(fmt::format("has the {} '{}' twice", body, printable(entry_name)), {}, "remove one of the two");
+                refuse(fmt::format("defines the {} '{}' twice", body, printable(entry_name)), {},
+                       "remove one of the two");
         });
     }
 

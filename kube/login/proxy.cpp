@@ -94,7 +94,7 @@ bool goes_past_proxy(const std::string& host, uint16_t port, const std::string& 
 }
 
 Proxy proxy_for(const std::string& server, const std::string& proxy_url, const Variables& env) {
-    if (!proxy_url.empty()) return {as_curl_takes_it(proxy_url), "proxy-url of the kubeconfig"};
+    if (!proxy_url.empty()) return {as_curl_takes_it(proxy_url), "the kubeconfig's proxy-url"};
     const bool tls = server.starts_with("https:");
     const std::string variable = tls ? "HTTPS_PROXY" : "HTTP_PROXY";
     const std::string url = first_of(env, variable.c_str(), tls ? "https_proxy" : "http_proxy");

@@ -149,8 +149,8 @@ class AofSaving {
         if (error.code == ErrorCode::unreachable && hung_up_before_ &&
             hung_up_on(context_, *source_.node) > hung_up_before_)
             error.cause +=
-                "; the server closed the connection because redisctl read too slowly (client-output-buffer-limit for "
-                "replicas is too small)";
+                "; the server closed the connection because redisctl was reading too slowly "
+                "(client-output-buffer-limit for replicas is too small)";
         return error;
     }
 

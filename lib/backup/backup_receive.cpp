@@ -16,6 +16,18 @@ namespace redisctl {
 
 using redis::Role;
 
+namespace {
+
+void describe_source(const BackupSource& source, const redis::NodeView& view, backup::Manifest& manifest) {
+    manifest.node = source.node->name;
+    manifest.role = redis::role_name(view.role);
+    manifest.server = view.server;
+    manifest.server_version = view.version;
+    manifest.run_id = view.run_id;
+}
+
+}  // namespace
+
 Result<redis::NodeView> ask_node_view(Context& context, const fleet::Node& node) {
     const fleet::Call call{&node, redis::node_view_requests()};
     return context.ask({&call, 1}).front().replies.and_then(redis::parse_node_view);
@@ -25,14 +37,6 @@ void note_of_source(Context& context, const fleet::Instance& instance, const Bac
     if (source.picture->view->role != Role::master) return;
     context.messages().note(fmt::format("{}: backing up from the master {} ({}), which needs extra memory for the fork",
                                         instance.full_name(), source.node->name, source.why));
-}
-
-static void describe_source(const BackupSource& source, const redis::NodeView& view, backup::Manifest& manifest) {
-    manifest.node = source.node->name;
-    manifest.role = redis::role_name(view.role);
-    manifest.server = view.server;
-    manifest.server_version = view.version;
-    manifest.run_id = view.run_id;
 }
 
 void measure_data(Context& context, const BackupSource& source, backup::Manifest& manifest) {

@@ -120,7 +120,7 @@ Result<OnDisk> bring_to_disk(Context& context, const fleet::Node& node, const No
     on_disk.says =
         !disk.aof ? rdb + ", without later writes"
         : on_disk.synced
-            ? "the AOF, with all writes until now, and " + rdb
+            ? "the AOF, with all writes so far, and " + rdb
             : fmt::format(
                   "{}, and a crash-consistent AOF: appendfsync is {}, so the last seconds of writes may be missing",
                   rdb, disk.appendfsync.empty() ? "unknown" : disk.appendfsync);

@@ -48,7 +48,7 @@ Finding shrunk_finding(const Manifest& newest, const CatalogEntry& full) {
             newest.full_name(),
             "",
             fmt::format(
-                "the newer backups have less than half as much data as {} ({} now, {} then), so that backup is kept",
+                "the newer backups have less than half as much data as {} ({}, down from {}), so that backup is kept",
                 printable(full.path), counted(static_cast<int64_t>(newest.total_keys()), "key"),
                 full.manifest.total_keys()),
             "if the data was removed on purpose, delete the files of that backup"};

@@ -113,14 +113,14 @@ class Judge {
                        knows_login);
         if (failure && std::ranges::any_of(backend_.servers, &HaproxyServer::check))
             add("HAPROXY_CHECK_FAILS", Severity::critical, failure->line,
-                fmt::format("the check of {} can never succeed, so no client gets through", title()), failure->cause,
-                "for a check that works: " + Hint("haproxy generate"));
+                fmt::format("the health check of {} can never succeed, so no client can connect", title()),
+                failure->cause, "to generate a working health check: " + Hint("haproxy generate"));
     }
 
     void role() {
         if (judged_.lets == Lets::unknown)
             add("HAPROXY_EXTERNAL_CHECK", Severity::info, backend_.external_check,
-                fmt::format("it is unknown which servers the check of {} accepts", title()),
+                fmt::format("cannot determine which servers pass the health check of {}", title()),
                 "the check runs an external program, which redisctl does not inspect",
                 "tcp-check can check the role itself: " + Hint("haproxy generate"));
         if (judged_.lets != Lets::all || alone() || judged_.for_reads) return;
@@ -128,7 +128,7 @@ class Judge {
         const size_t option = std::max({backend_.redis_check, backend_.tcp_check, backend_.http_check});
         const char* cause = backend_.redis_check ? "option redis-check sends PING, which every replica answers"
                             : backend_.tcp_check && backend_.steps.empty()
-                                ? "option tcp-check without send and expect only checks that the port is open"
+                                ? "option tcp-check without send and expect rules only checks that the port is open"
                             : backend_.tcp_check  ? "its check does not look for role:master"
                             : backend_.http_check ? "its check uses another protocol"
                                                   : "without option tcp-check the role is not checked";
@@ -145,14 +145,14 @@ class Judge {
         for (const HaproxyServer& server : backend_.servers)
             if (!server.check && !server.disabled)
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
-                    fmt::format("server {} of {} is never checked, so it counts as up regardless of its role",
+                    fmt::format("server {} of {} is never checked, so it is considered up regardless of its role",
                                 server.name, title()),
                     "the check keyword is missing, both here and in default-server",
                     fmt::format("server {} … check", server.name), server.name);
             else if (asks() && server.port && server.check_port.value_or(*server.port) != *server.port)
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
-                    fmt::format("the check of server {} of {} reads the role of a different process", server.name,
-                                title()),
+                    fmt::format("the health check of server {} in {} reads the role of a different process",
+                                server.name, title()),
                     fmt::format("its check goes to port {}", *server.check_port), "remove `port` from the server line",
                     server.name);
     }
@@ -162,23 +162,23 @@ class Judge {
             if (step.kind != Kind::send) continue;
             if (step.bare_variable)
                 add("HAPROXY_BARE_VARIABLE", Severity::critical, step.line,
-                    fmt::format("the check of {} sends the name of a variable instead of its value", title()),
-                    "HAProxy replaces ${NAME} only between double quotes, so every server counts as down",
+                    fmt::format("the health check of {} sends the name of a variable instead of its value", title()),
+                    "HAProxy expands ${NAME} only inside double quotes, so every server is marked down",
                     "tcp-check send \"AUTH \\\"${REDIS_PASSWORD}\\\"\\r\\n…\"");
             const size_t at = lower(step.text).find("auth");
             if (at != std::string::npos && !contains(step.text, "${") &&
                 !contains(std::string_view(step.text).substr(at), "%["))
                 add("HAPROXY_PASSWORD_IN_FILE", Severity::warning, step.line,
-                    fmt::format("the check of {} has the password in plain text", title()),
+                    fmt::format("the health check of {} contains the password in plain text", title()),
                     "anyone who can read the file can see the password",
                     "tcp-check send \"AUTH \\\"${REDIS_PASSWORD}\\\"\\r\\n…\"");
         }
         if (!upstream_ || !asks()) return;
         if (upstream_->redis.login && !logs_in(backend_))
             add("HAPROXY_NO_AUTH", Severity::critical, rejection().line,
-                fmt::format("the check of {} sends no AUTH, but a Redis password is configured", title()),
-                fmt::format("redisctl takes it from: {}; a server that requires it answers INFO with NOAUTH, and "
-                            "counts as down",
+                fmt::format("the health check of {} sends no AUTH, but a Redis password is configured", title()),
+                fmt::format("password source: {}; a server that requires the password answers INFO with NOAUTH and is "
+                            "marked down",
                             upstream_->redis.source),
                 "tcp-check send \"AUTH \\\"${REDIS_PASSWORD}\\\"\\r\\nINFO replication\\r\\nQUIT\\r\\n\"");
     }
@@ -197,7 +197,7 @@ class Judge {
             const Millis patience = server.until_down() + (server.fall - 1) * server.inter;
             if (!server.check || !checked_by_tls(server) || patience >= kSlow) continue;
             add("HAPROXY_TLS_TIMEOUT", Severity::warning, server.line,
-                fmt::format("{} marks a server as down when it is busy for {}", title(), seconds(patience)),
+                fmt::format("{} marks a server as down if the server is busy for {}", title(), seconds(patience)),
                 "the TLS handshake of a check must finish within the check interval (`inter`), regardless of `timeout "
                 "check`",
                 good_timing(server));
@@ -210,12 +210,12 @@ class Judge {
         for (const HaproxyServer& server : backend_.servers)
             if (server.check && !upstream_->tls && checked_by_tls(server))
                 add("HAPROXY_CHECK_FAILS", Severity::critical, server.line,
-                    fmt::format("the check of server {} of {} can never succeed", server.name, title()),
-                    "it uses TLS, but Redis does not", "remove ssl and check-ssl", server.name);
+                    fmt::format("the health check of server {} in {} can never succeed", server.name, title()),
+                    "the check uses TLS, but Redis does not", "remove ssl and check-ssl", server.name);
             else if (server.check && upstream_->tls && !checked_by_tls(server))
                 add("HAPROXY_NO_TLS", Severity::critical, server.line,
                     fmt::format("server {} of {} is checked without TLS, but Redis uses TLS", server.name, title()),
-                    "neither ssl nor check-ssl is set, so the check fails and the server counts as down",
+                    "neither ssl nor check-ssl is set, so the check fails and the server is marked down",
                     "default-server ssl verify required ca-file /etc/haproxy/redis/ca.crt", server.name);
     }
 
@@ -245,11 +245,11 @@ class Judge {
         const bool waits = rejection().times_out;
         if (waits)
             add("HAPROXY_SLOW_CHECK", Severity::warning, rejection().line,
-                fmt::format("the check of {} has to time out to detect that a server is no longer the {} ({})", title(),
-                            judged_.lets == Lets::master ? "master" : "replica",
-                            backend_.check_timeout
-                                ? "timeout check " + seconds(backend_.check_timeout->time)
-                                : std::string("the check interval, because `timeout check` is not set")),
+                fmt::format(
+                    "the health check of {} must wait for a timeout to detect that a server is no longer the {} ({})",
+                    title(), judged_.lets == Lets::master ? "master" : "replica",
+                    backend_.check_timeout ? "timeout check " + seconds(backend_.check_timeout->time)
+                                           : std::string("the check interval, because `timeout check` is not set")),
                 "the expected text never arrives, and the server keeps the connection open",
                 "send QUIT together with INFO: tcp-check send \"INFO replication\\r\\nQUIT\\r\\n\"");
         for (const HaproxyServer& server : backend_.servers) {
@@ -279,7 +279,7 @@ class Judge {
                     fmt::format("{} resolves {} only once, when it starts", title(), server.host),
                     pod ? "a pod gets a new IP when it is recreated, and HAProxy does not start if it cannot resolve a "
                           "name"
-                        : "it notices a changed address only after a reload",
+                        : "HAProxy picks up an address change only after a reload",
                     pod ? "resolvers kubernetes\n    parse-resolv-conf\ndefault-server resolvers kubernetes init-addr "
                           "none"
                         : "add a resolvers section, and default-server resolvers NAME init-addr none");
@@ -321,16 +321,16 @@ class Judge {
             if (!there.contains(node.name))
                 add("HAPROXY_MISSING_NODE", writes() ? Severity::critical : Severity::warning, backend_.line,
                     fmt::format("{} has no server for {}", title(), node.name),
-                    writes() ? "if it becomes the master, every write fails" : "it gets no reads",
+                    writes() ? "if that node becomes the master, every write fails" : "that node receives no reads",
                     fmt::format("server {} {}:{} check", node.name, node.address.host, node.address.port));
     }
 
     void two_masters() {
         if (judged_.lets == Lets::master && !backend_.counts_servers && !alone())
             add("HAPROXY_TWO_MASTERS", Severity::info, backend_.line,
-                fmt::format("if two nodes report the role master, {} writes to both", title()),
-                "an old master that comes back still reports the role master until it is demoted, and its writes are "
-                "lost",
+                fmt::format("if two nodes report role:master, {} sends writes to both", title()),
+                "an old master that comes back still reports role:master until it is demoted, and writes sent to it "
+                "are lost",
                 fmt::format("in the frontend: tcp-request connection reject if {{ nbsrv({}) gt 1 }}", backend_.name));
     }
 

@@ -125,7 +125,8 @@ class ModelServer {
     std::string failure_cause(const HaproxyStep& step) const {
         if (!input_.empty())
             return R"(a command has no line ending, so Redis never answers it; \r\n must be unquoted or in double quotes)";
-        if (replies_.text.empty()) return closed_ ? "the connection was closed by QUIT" : "nothing was sent before it";
+        if (replies_.text.empty())
+            return closed_ ? "the connection was closed by QUIT" : "no command was sent before this expect rule";
         const size_t error = replies_.text.starts_with('-') ? 0 : replies_.text.find("\n-");
         if (error != std::string::npos)
             return "Redis answers " +

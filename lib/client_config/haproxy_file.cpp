@@ -103,8 +103,7 @@ Result<std::vector<HaproxySection>> parse_haproxy(std::string_view text) {
         if (next + 1 < words.size() && words[next] == "from") section.from = words[next + 1];
     }
     if (sections.empty())
-        return fail(ErrorCode::usage, "the file is not a haproxy.cfg",
-                    "it has no section: no frontend, backend or listen");
+        return fail(ErrorCode::usage, "the file is not a haproxy.cfg", "it has no frontend, backend or listen section");
     return sections;
 }
 

@@ -264,9 +264,9 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
     for (const UpstreamNode& node : upstream.nodes)
         if (!is_word(node.address.host))
             add("HAPROXY_STRANGE_ADDRESS", node.name,
-                fmt::format("{} is left out: '{}' is not a valid address in this file", node.name,
+                fmt::format("{} is omitted: '{}' is not a valid address in an HAProxy configuration", node.name,
                             printable(node.address.host)),
-                "to see which node reports it: " + Hint("replication-info"));
+                "to see which node reports this address: " + Hint("replication-info"));
         else if (!node.stays)
             add("HAPROXY_POD_IP", node.name,
                 fmt::format("{} has no DNS name: its address {} changes when the pod is recreated", node.name,
@@ -284,7 +284,7 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
         add("HAPROXY_PASSWORD_QUOTES", "",
             fmt::format("the password contains a quote or a backslash: escape each with a backslash in {}",
                         wish.password_variable),
-            "a password of letters and digits needs no backslashes");
+            "a password with only letters and digits needs no escaping");
     if (upstream.tls && !wish.bind_tls)
         add("HAPROXY_PLAIN_CLIENTS", "", "HAProxy uses TLS to Redis, but its clients connect to it without TLS",
             Hint("haproxy generate", "--bind-tls"));

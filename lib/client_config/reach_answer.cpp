@@ -22,10 +22,10 @@ Reached judge_role(std::string_view use, std::string_view said) {
     // The first whose words are there.
     const std::array steps{
         Step{"client", "cli: not found", "the image has neither redis-cli nor valkey-cli",
-             "specify one that does: --image redis:7"},
-        Step{"name", "Name or service not known", "its name is not in DNS", services},
-        Step{"name", "Name does not resolve", "its name is not in DNS", services},
-        Step{"name", "No address associated", "its DNS name has no address, because no pod is ready", services},
+             "specify an image that has one of them: --image redis:7"},
+        Step{"name", "Name or service not known", "the host name is not in DNS", services},
+        Step{"name", "Name does not resolve", "the host name is not in DNS", services},
+        Step{"name", "No address associated", "the host name has no DNS address, because no pod is ready", services},
         Step{"name", "emporary failure in name resolution", "DNS does not respond", dns},
         Step{"name", "Try again", "DNS does not respond", dns},
         Step{"connection", "timed out",
@@ -33,14 +33,14 @@ Reached judge_role(std::string_view use, std::string_view said) {
              Hint::kubectl("get networkpolicies", "-A")},
         Step{"connection", "Connection refused",
              "the connection is refused: there is no ready pod behind the address, or the port is wrong", services},
-        Step{"connection", "No route to host", "there is no route to it", services},
+        Step{"connection", "No route to host", "there is no route to the host", services},
         Step{"tls", "SSL_connect", "the TLS handshake fails", pods},
         Step{"tls", "Connection reset", "the server closes the connection, which suggests a TLS mismatch", pods},
         Step{"tls", "Server closed the connection",
              "the server closes the connection: it may require TLS, or has reached maxclients", pods},
         Step{"login", "WRONGPASS", "the password is wrong", uri},
         Step{"login", "invalid password", "the password is wrong", uri},
-        Step{"login", "NOAUTH", "it needs a password", uri},
+        Step{"login", "NOAUTH", "a password is required", uri},
         Step{"login", "NOPERM", "the user lacks permission", uri},
     };
     for (const Step& step : steps)
@@ -50,7 +50,7 @@ Reached judge_role(std::string_view use, std::string_view said) {
         if (use == "reads") return {"", "a replica", ""};
         return {"role", "it routes to a replica, which refuses writes", services};
     }
-    return {"role", fmt::format("unexpected answer: {}", said.empty() ? "nothing" : printable(said)), Hint("ping")};
+    return {"role", fmt::format("unexpected reply: {}", said.empty() ? "nothing" : printable(said)), Hint("ping")};
 }
 
 }  // namespace

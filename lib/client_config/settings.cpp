@@ -124,7 +124,7 @@ class Findings {
             add(Severity::warning, "CLIENTS_SENTINELS_TELL_INSIDE",
                 fmt::format("the Sentinels send clients to {}, which does not work outside the cluster",
                             upstream_.told_inside),
-                "for HAProxy behind one load balancer: " + Hint("haproxy generate"));
+                "to put HAProxy behind a single load balancer: " + Hint("haproxy generate"));
         reads ? reading(access, library) : reaching(access);
         if (access.way == Way::sentinel && (!reads || library.sentinels_reads)) sentinels(access);
         if (access.tls) certificate(access, reads);
@@ -138,7 +138,7 @@ class Findings {
         if (upstream_.in_kubernetes() && !upstream_.outside &&
             (reads ? !access.replicas.empty() : access.way != Way::none))
             add(Severity::info, "CLIENTS_INSIDE_ONLY", "these addresses work only inside the cluster",
-                "for external addresses: " + Hint("uri", "--outside"));
+                "to get external addresses: " + Hint("uri", "--outside"));
         return std::move(findings_);
     }
 
@@ -150,7 +150,7 @@ class Findings {
 
     void shut_in(std::string_view whom) {
         add(Severity::warning, "CLIENTS_NO_WAY_IN", fmt::format("no Service exposes {} outside the cluster", whom),
-            "for HAProxy, whose Service needs the type LoadBalancer: " + Hint("haproxy generate"));
+            "to use HAProxy with a Service of type LoadBalancer: " + Hint("haproxy generate"));
     }
 
     void reading(const Access& access, const Library& library) {
@@ -158,14 +158,14 @@ class Findings {
             shut_in("the replicas");
         else if (access.replicas.empty())
             add(Severity::warning, "CLIENTS_NO_REPLICA",
-                "no replica is connected to the master, so there is none to read from", Hint("replication-info"));
+                "no replica is available for reads, because none is connected to the master", Hint("replication-info"));
         const bool follows = access.way == Way::sentinel && library.sentinels_reads;
         const bool by_service = upstream_.replica_service && upstream_.replica_service->leads_there;
         if (!access.replicas.empty() && !by_service && !follows)
             add(Severity::warning, "CLIENTS_FOLLOW_NO_SWITCH",
                 "these are the current replicas: after a failover one of them becomes the master, and the old master "
                 "is missing from this list",
-                "for a port that always routes to the replicas: " + Hint("haproxy generate"));
+                "to get a port that always routes to the replicas: " + Hint("haproxy generate"));
     }
 
     void reaching(const Access& access) {
@@ -180,8 +180,9 @@ class Findings {
         else if (access.way == Way::none)
             add(Severity::warning, "CLIENTS_NO_MASTER",
                 upstream_.master.empty()
-                    ? "clients have no address for the master, because the nodes do not agree on it"
-                    : fmt::format("the master {} is not a node of this instance, so it is unknown how clients reach it",
+                    ? "clients have no address for the master, because the nodes disagree about which node is the "
+                      "master"
+                    : fmt::format("the master {} is not a node of this instance, so its address for clients is unknown",
                                   upstream_.master),
                 Hint("master-info"));
         if (access.way == Way::service && !service->leads_there)
@@ -219,9 +220,9 @@ class Findings {
     void certificate(const Access& access, bool reads) {
         if (const std::string host = uncertified(access, reads); !host.empty())
             add(Severity::warning, "CLIENTS_CERTIFICATE_NAME",
-                fmt::format(
-                    "the servers' certificate does not include the name {}: clients that verify it will reject it",
-                    host),
+                fmt::format("the servers' certificate does not include the name {}, so clients that verify "
+                            "certificates will reject it",
+                            host),
                 "issue a certificate that includes this name");
     }
 
@@ -232,13 +233,14 @@ class Findings {
                 "set requirepass in every sentinel.conf; until then clients must not send a password to the Sentinels");
         if (upstream_.sentinels_miss_master)
             add(Severity::warning, "CLIENTS_SENTINEL_BLIND",
-                "a Sentinel marks the master as down, although it responds: it may lack the password",
+                "a Sentinel marks the master as down although the master responds: the Sentinel may not have the "
+                "password",
                 fmt::format("run SENTINEL SET {} auth-pass PASSWORD on every Sentinel", access.master_name));
         if (!upstream_.sentinel_service && upstream_.known_sentinels > static_cast<int64_t>(access.sentinels.size()))
             add(Severity::warning, "CLIENTS_FEW_SENTINELS",
                 fmt::format("only {1} of {0} Sentinels are listed: clients cannot find the master if those are down",
                             upstream_.known_sentinels, access.sentinels.size()),
-                "specify the others with --sentinel HOST:PORT");
+                "specify the remaining Sentinels with --sentinel HOST:PORT");
         if (!upstream_.sentinel_service && !std::ranges::all_of(upstream_.sentinels, &UpstreamNode::stays))
             add(Severity::warning, "CLIENTS_POD_IP",
                 "the Sentinels have no Service, and the IPs of their pods change when the pods are recreated",
@@ -287,7 +289,7 @@ Settings client_settings(const Upstream& instance, const SettingsWish& options) 
     if (instance.tls && !upstream.tls)
         settings.findings.push_back({"HAPROXY_PLAIN_CLIENTS", Severity::warning, instance.full_name(), "",
                                      "Redis uses TLS, but these settings connect to HAProxy without TLS",
-                                     "add --haproxy-tls if its configuration was generated with --bind-tls"});
+                                     "add --haproxy-tls if the HAProxy configuration was generated with --bind-tls"});
     return settings;
 }
 

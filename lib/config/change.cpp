@@ -39,7 +39,7 @@ Result<std::string> setting_of(const redis::Value& reply, const std::string& par
     const auto found = pairs.find(parameter);
     if (found != pairs.end()) return found->second;
     return fail({ErrorCode::refused, fmt::format("unknown parameter {}", printable(parameter)), "",
-                 "list them all: " + Hint("config get"), "NO_PARAMETER"});
+                 "to list all parameters: " + Hint("config get"), "NO_PARAMETER"});
 }
 
 bool same_setting(std::string_view written, std::string_view said) {
@@ -85,7 +85,7 @@ bool apply(Context& context, SettingChange& change) {
     if (!change.error && ignored)
         change.error =
             Error{ErrorCode::server, fmt::format("{} did not accept the value", change.node->name),
-                  fmt::format("it still has {}", shown_value(change.parameter, change.before)), "", "NOT_TAKEN"};
+                  fmt::format("the value is still {}", shown_value(change.parameter, change.before)), "", "NOT_TAKEN"};
     return !change.error;
 }
 
@@ -177,7 +177,7 @@ Result<std::optional<SettingsSet>> set_everywhere(Context& context, changes::Cha
     proposal.describe = [&](changes::OperationResult& result) {
         for (const SettingChange& one : changes)
             if (one.set && !one.undone)
-                result.achieved.push_back(fmt::format("{} has {} {} (previously {})", one.node->name, one.parameter,
+                result.achieved.push_back(fmt::format("{}: {} is now {} (previously {})", one.node->name, one.parameter,
                                                       shown_value(one.parameter, one.value),
                                                       shown_value(one.parameter, one.before)));
     };

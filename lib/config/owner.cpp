@@ -44,24 +44,22 @@ Result<std::vector<std::string>> operator_notes(Context& context, const fleet::I
     const Result<kube::FailoverWishes> wishes = wishes_of(*context.client(), instance.ns, name);
     if (!wishes && wishes.error().code == ErrorCode::interrupted) return fail(wishes.error());
     if (!wishes)
-        return std::vector{
-            fmt::format("cannot check whether the operator will reset it within 30 s: {}", wishes.error().message)};
-    const bool one = settings.size() == 1;
+        return std::vector{fmt::format("cannot check whether the operator will revert the change within 30 s: {}",
+                                       wishes.error().message)};
     size_t reset = 0;
     for (const std::string& line : wishes->redis_config) {
         if (!settings.contains(name_in(line))) continue;
-        notes.push_back(fmt::format("the operator resets {} within 30 s", one ? "it" : name_in(line)));
+        notes.push_back(fmt::format("the operator resets {} within 30 s", name_in(line)));
         reset++;
     }
     if (reset < settings.size())
-        notes.push_back(fmt::format("{} lost when a pod restarts", one         ? "it is"
-                                                                   : reset > 0 ? "the others are"
-                                                                               : "they are"));
+        notes.emplace_back(reset > 0 ? "the other settings are lost when a pod restarts"
+                                     : "the change is lost when a pod restarts");
     // Passwords have a Secret, and nothing to do in a command line.
     std::erase_if(settings, [](const auto& setting) { return redis::is_secret_parameter(setting.first); });
     if (!settings.empty())
-        notes.push_back(fmt::format("to keep {}: {}", one ? "it" : "them",
-                                    patch_of(instance, name, wishes->redis_config, settings)));
+        notes.push_back(
+            fmt::format("to keep the change: {}", patch_of(instance, name, wishes->redis_config, settings)));
     return notes;
 }
 
@@ -78,7 +76,6 @@ Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, 
                                             bool rewrite) {
     const fleet::Instance& instance = look.found.inventory.instances.front();
     TRY_ASSIGN(std::vector<std::string> notes, operator_notes(context, instance, settings));
-    const char* what = settings.size() == 1 ? "it" : "them";
     if (!notes.empty()) return notes;
     if (context.client() != nullptr)
         notes = kube::read_ownership(*context.client(), pods_running(instance, instance.nodes))
@@ -87,11 +84,11 @@ Result<std::vector<std::string>> lasting_of(Context& context, const Look& look, 
         notes.emplace_back(
             "most charts regenerate the configuration file when a pod starts, so the change can be lost");
     else if (context.in_kubernetes())
-        notes.push_back(
-            fmt::format("lost when a pod restarts; to keep {0}, set {0} in the chart's values or the ConfigMap", what));
+        notes.emplace_back(
+            "the change is lost when a pod restarts; to keep it, edit the chart's values or the ConfigMap");
     else if (!rewrite)
-        notes.push_back(
-            fmt::format("lost when the server restarts; add --rewrite to write {0} to its configuration file", what));
+        notes.emplace_back(
+            "the change is lost when the server restarts; add --rewrite to write it to its configuration file");
     return notes;
 }
 

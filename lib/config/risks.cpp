@@ -61,7 +61,7 @@ std::optional<std::string> assess_risk(std::string_view name, const RiskInput& i
     if (name == "bind" || name == "port" || name == "tls-port")
         return "clients that use the previous address can no longer connect";
     if (name == "protected-mode" || name == "tls-auth-clients")
-        return in.value == "yes" ? "clients that can connect now may be rejected" : "";
+        return in.value == "yes" ? "clients that can currently connect may be rejected" : "";
     return std::nullopt;
 }
 

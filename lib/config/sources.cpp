@@ -41,8 +41,7 @@ std::vector<ConfigSource> sources_in_pod(const kube::Pod& pod, const FilesByConf
             sources.insert(sources.end(), mounted->second.begin(), mounted->second.end());
     for (const fleet::Process& process : fleet::processes(pod))
         if (process.kind == fleet::NodeKind::redis)
-            sources.push_back({Kind::command_line,
-                               fmt::format("container {}: its command line", process.container->name),
+            sources.push_back({Kind::command_line, fmt::format("command line of container {}", process.container->name),
                                redis::directives_of_command(words_of(*process.container))});
     return sources;
 }

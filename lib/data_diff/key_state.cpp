@@ -39,7 +39,7 @@ std::string describe(const KeyState& state) {
     std::string text = state.type;
     if (!state.opaque && !state.torn) text += ", " + counted(state.length, state.type == "string" ? "byte" : "element");
     if (state.expires_at) text += ", expires " + rfc3339(*state.expires_at / 1000);
-    if (state.first_field_expiry) text += ", a field expires " + rfc3339(*state.first_field_expiry / 1000);
+    if (state.first_field_expiry) text += ", first field expires " + rfc3339(*state.first_field_expiry / 1000);
     return text;
 }
 

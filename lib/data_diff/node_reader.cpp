@@ -139,7 +139,7 @@ std::vector<redis::Value> NodeReader::receive(size_t count) {
     if (!error_) {
         Result<std::vector<redis::Value>> replies = pipeline_->take(count);
         if (replies && replies->size() == count) return std::move(*replies);
-        set_error(replies ? Error{ErrorCode::protocol, "the node sent more replies than requests", {}, {}, {}}
+        set_error(replies ? Error{ErrorCode::protocol, "the node sent more replies than expected", {}, {}, {}}
                           : replies.error());
     }
     return std::vector<redis::Value>(count);

@@ -179,7 +179,7 @@ class Drill {
         TRY(fault_.emplace(context_, options_, times_, instance(), master(), run).prepare());
         if (context_.dialer().forwards(master()))
             context_.messages().note(
-                "a port-forward reports a closed connection up to 0.5 s late: for exact times, run the drill inside "
+                "a port-forward reports a closed connection up to 0.5 s late: for exact timings, run the drill inside "
                 "the cluster");
         context_.messages().progress("measuring the baseline");
         TRY(context_.loop().pause(Deadline::after(times_.baseline)));
@@ -263,9 +263,10 @@ class Drill {
         if (silent == clients_.end()) return {};
         std::string why;
         for (const auto& [word, times] : (*silent)->answers().refusals) why += (why.empty() ? "" : ", ") + word;
-        return fail(ErrorCode::refused,
-                    fmt::format("the drill did not start: client '{}' gets no successful reply", (*silent)->way().name),
-                    why, Hint("status"));
+        return fail(
+            ErrorCode::refused,
+            fmt::format("the drill did not start: client '{}' received no successful reply", (*silent)->way().name),
+            why, Hint("status"));
     }
 
     Context& context_;

@@ -49,7 +49,7 @@ std::vector<std::string> names_of(const GuardFacts& facts) {
 std::string allowance_text(const Allowance& allowance) {
     if (allowance.is == Allowance::Is::none) return "no";
     if (allowance.is == Allowance::Is::of_another) return "drills were allowed for a different instance";
-    if (allowance.is == Allowance::Is::too_long) return "the permission for drills does not expire within 7 days";
+    if (allowance.is == Allowance::Is::too_long) return "the permission for drills lasts longer than 7 days";
     return "for " + counted(std::chrono::ceil<std::chrono::minutes>(allowance.left).count(), "more minute");
 }
 
@@ -58,10 +58,10 @@ void guard_target(const GuardFacts& facts, Checks& out) {
     Verdicts(out, "allowed", {}, "drills are allowed on this instance", Hint("drill allow", "--duration", "8h"))
         .good_if(facts.allowance.is == Allowance::Is::given, allowance_text(facts.allowance));
     Verdicts(out, "target", {}, "--context, --host or --sentinel is given",
-             "the current context may not be the one you expect: --context NAME")
+             "the current context may not be the intended one; specify it with --context NAME")
         .good_if(facts.named, facts.named ? "given" : "the current context");
     for (const GuardFacts::Client& client : facts.own_clients)
-        Verdicts(out, "client", client.name, "its address reaches this instance", Hint("uri"))
+        Verdicts(out, "client", client.name, "the client's address reaches this instance", Hint("uri"))
             .good_if(client.astray.empty(), client.astray.empty() ? "yes" : client.astray);
 }
 
@@ -69,10 +69,10 @@ void guard_target(const GuardFacts& facts, Checks& out) {
 void guard_users(const GuardFacts& facts, Checks& out) {
     const std::vector<std::string> names = names_of(facts);
     const auto real = std::ranges::find_if(names, sounds_real);
-    Verdicts(out, "name", {}, "no name contains prod or live")
+    Verdicts(out, "name", {}, "no name contains 'prod' or 'live'")
         .good_if(real == names.end(), real == names.end() ? "none" : *real);
     const Verdicts clients(out, "clients", facts.system->picture.master,
-                           fmt::format("at most {}, and {} writes/s", most_clients, most_writes));
+                           fmt::format("at most {} clients and {} writes/s", most_clients, most_writes));
     if (facts.clients && facts.writes)
         clients.good_if(*facts.clients <= most_clients && *facts.writes <= most_writes,
                         fmt::format("{} connected, {} writes/s", *facts.clients, *facts.writes));
@@ -92,9 +92,10 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
     });
     Verdicts(out, "replicas", {}, "at least 1 in sync").good_if(replicas > 0, counted(replicas, "replica"));
     if (const int64_t needed = facts.lasts.count() * bytes_a_millisecond; facts.free_memory)
-        Verdicts(out, "memory", picture.master,
-                 fmt::format("{} below maxmemory: evicted keys would count as lost", failover::bytes(needed)),
-                 Hint("memory"))
+        Verdicts(
+            out, "memory", picture.master,
+            fmt::format("at least {} free below maxmemory: evicted keys would count as lost", failover::bytes(needed)),
+            Hint("memory"))
             .good_if(*facts.free_memory >= needed, failover::bytes(*facts.free_memory));
     if (!facts.system->kubernetes) return;
     failover::check_rollout(*facts.system, out);
@@ -108,7 +109,7 @@ void guard_data(const GuardFacts& facts, Checks& out) {
         .good_if(facts.backup_age && *facts.backup_age <= oldest_backup,
                  facts.backup_age ? fmt::format("{} h old", *facts.backup_age / 3600) : "none in --dir");
     Verdicts(out, "persistence", facts.system->picture.master, "the master persists its data",
-             "if it restarts before a failover, its replicas are emptied too: " + Hint("doctor"))
+             "if the master restarts before a failover, its replicas lose their data too: " + Hint("doctor"))
         .good_if(facts.unsaved.empty(), facts.unsaved.empty() ? "yes" : facts.unsaved);
 }
 

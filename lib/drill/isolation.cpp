@@ -42,7 +42,8 @@ json not_in(const char* label, const std::set<std::string>& values) {
 
 Error by_commands(std::string message, std::string cause) {
     return {ErrorCode::refused, std::move(message), std::move(cause),
-            "isolate it with your own commands: --fault-command COMMAND --undo-command COMMAND", "NOT_ISOLATED"};
+            "isolate the master with your own commands: --fault-command COMMAND --undo-command COMMAND",
+            "NOT_ISOLATED"};
 }
 
 }  // namespace
@@ -157,7 +158,7 @@ Result<void> Isolation::await_reach(bool reaches, Millis in) {
         if (!found.items.empty() && found.items.front().ready == reaches) return {};
         if (deadline.passed())
             return fail(ErrorCode::timeout, fmt::format("the helper pod {} cannot reach {}", name_, master_.name),
-                        found.items.empty() ? "it was not created" : "it is " + found.items.front().phase,
+                        found.items.empty() ? "it was not created" : "its phase is " + found.items.front().phase,
                         Hint::kubectl("describe job", name_, "-n", instance_.ns));
         TRY(context_.loop().pause(Deadline::after(asked_again_in).earlier(deadline)));
     }

@@ -52,7 +52,7 @@ Result<changes::Ended> allow(Context& context, Millis time, changes::ChangeObser
         .run = [&](changes::TaskRun& run) {
             return ask_node(context, subject.master, request).map([&](const auto&) { run.mark_changed(); });
         }};
-    const changes::Proposal proposal{.consent = {revokes ? "" : "Drills will take its master down. ", revokes},
+    const changes::Proposal proposal{.consent = {revokes ? "" : "Drills will take the master down. ", revokes},
                                      .lock_is_optional = true};
     return change.run(change.empty_plan(), proposal, {task});
 }

@@ -116,7 +116,8 @@ void judge(Context& context, const Suffered& suffered, Report& report) {
     report.errors = troubles(suffered.before, now);
     const fleet::Node* master = now ? master_of(*now) : nullptr;
     if (master != nullptr) report.master = master->name;
-    const std::string left = master != nullptr ? count_lost(context, *master, suffered, report) : "no master is known";
+    const std::string left =
+        master != nullptr ? count_lost(context, *master, suffered, report) : "the master is unknown";
     if (!left.empty())
         context.messages().note("the drill's keys were not deleted and will expire within an hour: " + left);
 }

@@ -21,7 +21,7 @@ constexpr Millis between_questions{50}, silent_after{500};
 constexpr std::array<std::pair<std::string_view, const char*>, 5> event_texts{
     {{"+sdown", "a Sentinel marks {} as down"},
      {"+odown", "the Sentinels agree that {} is down"},
-     {"+elected-leader", "a Sentinel is elected to replace {}"},
+     {"+elected-leader", "a Sentinel is elected leader for the failover of {}"},
      {"+switch-master", "the Sentinels announce {} as the master"},
      {"+convert-to-slave", "a Sentinel makes {} a replica"}}};
 

@@ -41,7 +41,8 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
                       std::min(options.give_up.value_or(down_after + given_longer), longest_drill)};
     if (times.baseline < shortest_baseline)
         return fail(ErrorCode::usage, "--baseline must be at least 1s",
-                    "it measures normal client behavior, with no fault injected", Hint::again("--baseline", "10s"));
+                    "the baseline measures normal client behavior, with no fault injected",
+                    Hint::again("--baseline", "10s"));
     // Each by itself first: their sum may not fit.
     if (std::max({times.baseline, times.hold, times.settle}) > longest_drill || times.whole() > longest_drill)
         return fail(ErrorCode::usage, "--baseline, --duration and --observe must add up to at most 30 minutes",
@@ -51,7 +52,7 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
 
 Result<void> check_commands(const Options& options, bool in_kubernetes) {
     if (!options.fault_command.empty() && options.undo_command.empty())
-        return fail(ErrorCode::usage, "--undo-command is missing", "it reverts --fault-command");
+        return fail(ErrorCode::usage, "--undo-command is missing", "it is needed to revert --fault-command");
     if (options.fault == Fault::kill && !in_kubernetes && options.fault_command.empty())
         return fail(ErrorCode::usage, "killing a process on a plain host requires --fault-command", {},
                     "--fault-command 'ssh db1 systemctl kill -s KILL redis' --undo-command 'ssh db1 systemctl "
@@ -71,7 +72,7 @@ std::vector<changes::Task> steps_of(const Options& options, const fleet::Node& m
     std::vector<changes::Task> steps{
         {"baseline",
          fmt::format("Measure the baseline: test clients write and read for {} s.", times.baseline.count() / 1000),
-         {"SET redisctl:drill:…, GET: each client sends 100 of each per second"}}};
+         {"SET redisctl:drill:…, GET: each client sends 100 SETs and 100 GETs per second"}}};
     steps.push_back({"fault", describe_fault(options.fault, master.name),
                      std::vector{command_of(options, master, hold)}, master.name, changes::Task::Kind::changes, true});
     if (hold > Millis(0)) {

@@ -86,8 +86,8 @@ Result<bool> Settling::look_again(Context& context, const std::vector<changes::C
     if (!refused) return false;
     if (!until_) {
         until_ = Deadline::after(settled_in);
-        context.messages().note(fmt::format("the Sentinels have not settled yet; checking again for up to {} s",
-                                            settled_in.count() / 1000));
+        context.messages().note(
+            fmt::format("the Sentinels have not converged yet; retrying for up to {} s", settled_in.count() / 1000));
     }
     if (until_->passed()) return false;
     TRY(context.loop().pause(Deadline::after(look_every)));

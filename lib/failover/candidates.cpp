@@ -135,7 +135,7 @@ class Scores {
             list.push_back(fmt::format("it replicates from {}, not from the master", followed));
         if (const fleet::Stranger* stranger = facts_.instance.stranger_over(place.name))
             list.push_back(
-                fmt::format("it has the data of {}, which belongs to another instance", stranger->node.name));
+                fmt::format("it holds data from {}, which belongs to another instance", stranger->node.name));
         // First, as it is the cause where a replica has not copied its master's data yet.
         if (mode_ == Mode::planned && view.link_up != true) list.emplace_back("its link to the master is down");
         if (!on_history(view))

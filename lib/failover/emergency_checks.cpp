@@ -107,17 +107,19 @@ Evidence of_sentinel(const Facts& facts, const topology::SentinelPicture& sentin
     if (!sentinel.master_node.empty() && sentinel.master_node != facts.master)
         return say(SaysDead::unknown, fmt::format("it reports {} as the master", sentinel.master_node));
     const std::string& flags = sentinel.master->flags;
-    if (flags.find("_down") != flags.npos) return say(SaysDead::yes, fmt::format("it reports {}", flags));
+    if (flags.find("_down") != flags.npos) return say(SaysDead::yes, fmt::format("it reports the flags {}", flags));
     if (facts.lost_role)
         return say(SaysDead::unknown, fmt::format("it can reach the node, but the node is not a master: {}", flags));
     if (const NodeView* master = facts.view_of(facts.master); master != nullptr && master->loading == true)
         return say(SaysDead::unknown, "it treats LOADING as a valid reply");
-    if (redis::has_flag(flags, "disconnected")) return say(SaysDead::unknown, fmt::format("it reports {}", flags));
+    if (redis::has_flag(flags, "disconnected"))
+        return say(SaysDead::unknown, fmt::format("it reports the flags {}", flags));
     // In tilt it calls nobody down, whatever it hears.
     const std::optional<int64_t> silent = sentinel.master->ping_age_ms;
     if (silent && *silent >= 1'000 * (just_now + 1))
-        return say(SaysDead::unknown, fmt::format("it reports {}, but has had no response from the master for {} s",
-                                                  flags, *silent / 1'000));
+        return say(SaysDead::unknown,
+                   fmt::format("it reports the flags {}, but has had no response from the master for {} s", flags,
+                               *silent / 1'000));
     return say(SaysDead::no, fmt::format("it reports no problem: {}", flags));
 }
 
@@ -181,7 +183,7 @@ void judge_evidence(const Facts& facts, Checks& out) {
 }
 
 void check_history(const Facts& facts, const SwitchOptions& options, const std::string& target, Checks& out) {
-    Verdicts history(out, "history", target, "the master's history",
+    Verdicts history(out, "history", target, "same replication history as the master",
                      "choose the node whose data to keep: --promote NODE");
     const NodeView* view = facts.view_of(target);
     if (view == nullptr) return history.unknown("it does not respond");
@@ -214,9 +216,9 @@ void check_other_replicas(const Facts& facts, const SwitchOptions& options, cons
     const bool others =
         std::ranges::any_of(names, [&](const std::string& name) { return name != target && name != facts.master; });
     Verdicts(out, "other-nodes", {}, "all replicas of the old master are known",
-             "specify the others too, or a Sentinel: --host HOST:PORT, --sentinel HOST:PORT")
-        .good_if(others,
-                 others ? "others are known" : fmt::format("only {} is known, and others may have more data", target));
+             "also specify the other replicas, or a Sentinel: --host HOST:PORT, --sentinel HOST:PORT")
+        .good_if(others, others ? "other nodes are known"
+                                : fmt::format("only {} is known, and other replicas may have more data", target));
 }
 
 // From the minority side of a partition, the master and its other replicas look dead.
@@ -241,7 +243,7 @@ void check_min_replicas(const Facts& facts, const std::string& target, const Nod
     for (size_t i = 0; i < facts.nodes.size(); i++)
         others += facts.nodes[i].view.has_value() && facts.instance.nodes[i].name != target &&
                   facts.instance.nodes[i].name != facts.master;
-    replicas.warn_unless(*wanted <= others, fmt::format("{} required, {} left", *wanted, others));
+    replicas.warn_unless(*wanted <= others, fmt::format("{} required, {} remaining", *wanted, others));
 }
 
 // The pod is deleted first: where its kubelet is silent nobody would ever say that it is gone.

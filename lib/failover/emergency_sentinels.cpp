@@ -35,7 +35,7 @@ void check_each_replica(const Facts& facts, const Outlook& outlook, Checks& out)
         if (node.name == facts.master) continue;
         const bool could =
             std::ranges::any_of(outlook.elections, [&](const Election& one) { return one.could_promote(node.name); });
-        Verdicts(out, check_names::sentinel_candidate, node.name, "a Sentinel could promote it")
+        Verdicts(out, check_names::sentinel_candidate, node.name, "eligible for promotion by a Sentinel")
             .warn_unless(could, words_about(outlook, node.name));
     }
 }
@@ -49,7 +49,7 @@ void check_calm(const Outlook& outlook, const SwitchOptions& options, Checks& ou
     const std::string value =
         fmt::format("{}: up to {} s", outlook.awaited->what, outlook.awaited->at_most.count() / 1000);
     if (!options.only_plan) return calm.block(value);
-    calm.hint("redisctl waits for it to end before making any change").warn(value);
+    calm.hint("redisctl waits for the Sentinels before making any change").warn(value);
 }
 
 }  // namespace
@@ -72,9 +72,10 @@ void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& optio
     check_calm(seen, options, out);
     check_each_replica(facts, seen, out);
     const std::string promoter = promoter_of(seen, target);
-    Verdicts sentinels(out, check_names::sentinels, target, "a Sentinel promotes it",
+    Verdicts sentinels(out, check_names::sentinels, target, "promotion by a Sentinel",
                        "the replica is promoted without the Sentinels, and every Sentinel that responds is notified");
-    sentinels.warn_unless(!promoter.empty(), promoter.empty() ? "no Sentinel can" : fmt::format("{} can", promoter));
+    sentinels.warn_unless(!promoter.empty(),
+                          promoter.empty() ? "no Sentinel can promote it" : fmt::format("{} can", promoter));
 }
 
 }  // namespace redisctl::failover

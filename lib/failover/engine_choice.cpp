@@ -70,7 +70,7 @@ std::string why_no_coordination(const Facts& facts, std::string_view target,
             return fmt::format("{} is {} {}, but COORDINATED needs Valkey 9.0", sentinel.name, sentinel.word->server,
                                version);
         if (version == "9.1.0")
-            return fmt::format("{} is Valkey 9.1.0, which crashes when its connection to the old master ends",
+            return fmt::format("{} runs Valkey 9.1.0, which crashes when its connection to the old master is closed",
                                sentinel.name);
     }
     if (std::string why = why_no_failover_command(facts, target, overrides); !why.empty()) return why;

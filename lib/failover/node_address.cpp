@@ -37,7 +37,8 @@ void check_address(const Facts& facts, const std::string& node, Checks& out) {
         return;
     Verdicts(out, "address", node, "an address that the other servers can reach",
              "pass that address with --host, or run on the node: CONFIG SET replica-announce-ip ADDRESS")
-        .block(fmt::format("only {} is known, which refers to a different server on each machine", followed.host));
+        .block(fmt::format("the only known address is {}, which refers to a different server on each machine",
+                           followed.host));
 }
 
 }  // namespace redisctl::failover

@@ -24,7 +24,7 @@ class Planner : SwitchSteps {
         const bool watched = cast_.watch.has_value();
         plan_.engine = watched ? engines::sentinel_ahead : engines::failover_command;
         const int64_t nearby_ms = (watched ? 100 : 0) + 2 * cast_.proxy_interval_ms;
-        expect_outage("writes wait",
+        expect_outage("writes are paused",
                       nearby_ms == 0 ? "a few milliseconds" : fmt::format("up to about {} ms", nearby_ms),
                       watched ? 5 : 3,
                       watched ? ", then all clients reconnect to the new master, including those that use Sentinels"
@@ -32,7 +32,7 @@ class Planner : SwitchSteps {
         if (watched)
             plan_.notes.push_back(
                 fmt::format("if redisctl is killed after the hand-over step, its watchdog process finishes the "
-                            "failover; otherwise the Sentinels would promote another node {} s later",
+                            "failover; without the watchdog, the Sentinels would promote another node {} s later",
                             (cast_.watch->down_after_ms + two_info_periods_ms) / 1'000));
         ready_to_follow();
         probe_before();

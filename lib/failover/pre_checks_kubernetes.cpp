@@ -76,12 +76,11 @@ void check_drift(const Pair& pair, Checks& out) {
         const auto i = pair.facts.index_of(node);
         return i && pair.facts.instance.nodes[*i].pod == home;
     };
-    Verdicts drift(out, "drift", {},
-                   "the pod that the chart starts as master is the current master or the failover target",
+    Verdicts drift(out, "drift", {}, "the chart's initial master pod is the current master or the failover target",
                    Hint("return-home"));
     // An annotation can be older than the truth.
     if (away.empty() || is_home(pair.master_name()))
-        drift.good_if(true, "on the pod that the chart starts as master");
+        drift.good_if(true, "on the chart's initial master pod");
     else
         drift.good_if(is_home(pair.target_name), fmt::format("{}", fmt::join(away, "; ")));
 }
@@ -118,8 +117,9 @@ void check_credentials(const Facts& facts, Checks& out) {
 }
 
 void check_rollout(const Facts& facts, Checks& out) {
-    Verdicts rollout(out, "rollout", {}, "none running",
-                     "wait until it ends: " + Hint::kubectl("rollout status", "statefulset", "-n", facts.instance.ns));
+    Verdicts rollout(
+        out, "rollout", {}, "none running",
+        "wait until the rollout finishes: " + Hint::kubectl("rollout status", "statefulset", "-n", facts.instance.ns));
     const auto& workloads = facts.kubernetes->workloads;
     if (!workloads) return rollout.unknown(workloads.error());
     std::vector<std::string> moving;
@@ -136,7 +136,7 @@ void check_rollout(const Facts& facts, Checks& out) {
 void check_terminating(const Facts& facts, Checks& out) {
     const auto& pods = facts.kubernetes->terminating;
     Verdicts(out, "terminating", {}, "no pod is being deleted",
-             "wait until they are gone: " + Hint::kubectl("get pods", "-n", facts.instance.ns))
+             "wait until the pods are gone: " + Hint::kubectl("get pods", "-n", facts.instance.ns))
         .block_if_any(pods, "none", ", ");
 }
 

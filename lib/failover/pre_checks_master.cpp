@@ -29,7 +29,7 @@ void check_roles(const Pair& pair, Checks& out) {
 
     if (pair.options.from.empty()) return;
     Verdicts(out, "from", pair.master_name(), pair.options.from,
-             "the roles have changed, see: " + Hint("replication-info"))
+             "the roles have changed; see: " + Hint("replication-info"))
         .good_if(pair.options.from == pair.master_name(), pair.master_name());
 }
 
@@ -81,14 +81,14 @@ void check_state(const Pair& pair, Checks& out) {
     // Told only while SHUTDOWN waits for replicas (7.0 and later).
     const auto shutdown = count_of(pair.master.info, "shutdown_in_milliseconds");
     Verdicts(out, "shutdown", pair.master_name(), "none running", "wait until the server has shut down")
-        .good_if(!shutdown, shutdown ? fmt::format("ends in {}ms", *shutdown) : "none");
+        .good_if(!shutdown, shutdown ? fmt::format("shuts down within {}ms", *shutdown) : "none");
 }
 
 // Demoted, a writable one would go on acknowledging what its clients write, and nobody would ever have it.
 void check_read_only(const Pair& pair, Checks& out) {
     Verdicts read_only(out, "master-read-only", pair.master_name(), "read-only when it becomes a replica",
                        "run CONFIG SET replica-read-only yes on the master: otherwise it accepts writes as a replica, "
-                       "and they are lost");
+                       "and those writes are lost");
     const std::string* value = setting(pair.master, "replica-read-only");
     if (value == nullptr) return read_only.unknown(why_no_setting(pair.master, "replica-read-only"));
     read_only.good_if(*value == "yes", *value == "yes" ? "read-only" : "writable");
@@ -123,7 +123,7 @@ void check_engine(const Pair& pair, Checks& out) {
         modules.warn_unless(pair.master.modules->empty(), join_or(*pair.master.modules, "none"));
 
     Verdicts engine(out, "engine", {}, pair.options.engine.empty() ? "any" : pair.options.engine,
-                    ahead || coordinated ? "omit --engine: then a Sentinel performs the failover"
+                    ahead || coordinated ? "omit --engine to let a Sentinel perform the failover"
                                          : "omit --engine: the fenced engine also prevents write loss");
     const std::string why_not = coordinated
                                     ? why_no_coordination(pair.facts, pair.target_name, pair.options.overrides)

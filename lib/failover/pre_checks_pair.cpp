@@ -34,7 +34,8 @@ void check_version(const Pair& pair, Checks& out) {
     const auto up = at_least(target, master), down = at_least(master, target);
     if (!up || !down) return version.unknown("a server does not report its version");
     if (drops_expiring_keys(pair.master.view->version, pair.target.view->version))
-        version.hint("upgrade the old master at once: as a replica it will miss every SET with an expiry").warn(both);
+        version.hint("upgrade the old master immediately: as a replica it will drop every SET with an expiry")
+            .warn(both);
     else if (*up && !*down)
         version.hint("upgrade the old master soon: it may be unable to read data from a newer master").warn(both);
     else
@@ -98,7 +99,7 @@ void check_memory(const Pair& pair, Checks& out) {
         const auto found = differences(pair, names);
         Verdicts equal(out, name, pair.target_name, "same as on the master", hint);
         if (!found) return equal.unknown(why_not_compared(pair));
-        equal.block_if_any(*found, "the same");
+        equal.block_if_any(*found, "no difference");
     };
     compare(check_names::maxmemory_policy, {"maxmemory-policy"},
             "run CONFIG SET maxmemory-policy on the target, with the master's value");
@@ -139,18 +140,18 @@ void check_capacity(const Pair& pair, Checks& out) {
     else if (!now)
         clients.unknown("the master does not report connected_clients");
     else
-        clients.good_if(*most >= *now + spare_clients, fmt::format("{}, the master has {} clients", *most, *now));
+        clients.good_if(*most >= *now + spare_clients, fmt::format("{}; the master has {} clients", *most, *now));
 
     // The old master takes the target's place in the list.
     Verdicts replicas(out, "min-replicas", pair.target_name, "at most the number of remaining replicas",
-                      "run CONFIG SET min-replicas-to-write on the target: otherwise it refuses every write. If an "
-                      "interrupted run left this value: " +
+                      "run CONFIG SET min-replicas-to-write on the target: otherwise it refuses every write. If this "
+                      "value was left by an interrupted run: " +
                           Hint("heal"));
     const auto wanted = setting_count(pair.target, "min-replicas-to-write");
     if (!wanted) return replicas.unknown(why_no_setting(pair.target, "min-replicas-to-write"));
     if (!pair.master.view) return replicas.unknown(pair.master.view.error());
     const auto attached = std::ranges::count(pair.master.view->replicas, "online", &redis::AttachedReplica::state);
-    replicas.good_if(*wanted <= attached, fmt::format("{} required, {} left", *wanted, attached));
+    replicas.good_if(*wanted <= attached, fmt::format("{} required, {} remaining", *wanted, attached));
 }
 
 void check_settings(const Pair& pair, Checks& out) {
@@ -161,7 +162,7 @@ void check_settings(const Pair& pair, Checks& out) {
     const auto found = names.empty() ? std::nullopt : differences(pair, names);
     // Shown so that nobody is surprised; not to know it is no reason to stay.
     if (!found) return same.warn(fmt::format("unknown: {}", why_not_compared(pair)));
-    same.warn_unless(found->empty(), join_or(*found, "the same", "; "));
+    same.warn_unless(found->empty(), join_or(*found, "no difference", "; "));
 }
 
 }  // namespace

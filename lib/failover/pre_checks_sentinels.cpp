@@ -71,13 +71,15 @@ void check_agreement(const Facts& facts, Checks& out) {
         if (book.find(said.host, said.port.value_or(0), facts.instance.sentinels[i]) != master)
             troubles.push_back(fmt::format("{} reports {} as the master", sentinel.name, named(*sentinel.word)));
     }
-    if (names.size() > 1) troubles.push_back(fmt::format("they use the master names {}", fmt::join(names, " and ")));
-    if (epochs.size() > 1) troubles.push_back(fmt::format("their epochs are {}", fmt::join(epochs, ", ")));
+    if (names.size() > 1)
+        troubles.push_back(fmt::format("the Sentinels use different master names: {}", fmt::join(names, " and ")));
+    if (epochs.size() > 1)
+        troubles.push_back(fmt::format("the Sentinels have different epochs: {}", fmt::join(epochs, ", ")));
     agreement.block_if_any(troubles, fmt::format("{} report {}", facts.sentinels.size(), fmt::join(words, ", ")));
 }
 
 void check_quorum(const Facts& facts, Checks& out) {
-    Verdicts quorum(out, check_names::sentinel_quorum, {}, "SENTINEL CKQUORUM is OK on all",
+    Verdicts quorum(out, check_names::sentinel_quorum, {}, "SENTINEL CKQUORUM succeeds on every Sentinel",
                     "start the missing Sentinels first: without them there is no automatic failover");
     std::vector<std::string> troubles;
     for (const SentinelFacts& sentinel : facts.sentinels)
@@ -119,7 +121,7 @@ void check_reachable(const Facts& facts, Checks& out) {
     const std::string refusal = why_no_hello(facts);
     Verdicts reachable(
         out, check_names::sentinel_peers, {}, "each accepts a hello message, and has discovered all the others",
-        refusal.empty() ? Hint("sentinel check").text() : "omit --engine: then a Sentinel performs the failover");
+        refusal.empty() ? Hint("sentinel check").text() : "omit --engine to let a Sentinel perform the failover");
     if (!refusal.empty()) return reachable.block(refusal);
     std::map<std::string, std::string> names;  // by id
     std::vector<std::string> troubles;
@@ -149,7 +151,7 @@ void check_reachable(const Facts& facts, Checks& out) {
 
 void check_promotable(const Pair& pair, Checks& out) {
     Verdicts promotable(
-        out, check_names::sentinel_candidate, pair.target_name, "the Sentinels can promote it",
+        out, check_names::sentinel_candidate, pair.target_name, "eligible for promotion by the Sentinels",
         fmt::format("see {}; redisctl sets replica-priority itself during the failover", Hint("status")));
     const Facts& facts = pair.facts;
     const std::optional<size_t> target = facts.index_of(pair.target_name);
@@ -204,8 +206,8 @@ std::optional<int64_t> shortest_down_after(const Facts& facts) {
 void check_hold(const Pair& pair, bool watched, Checks& out) {
     const std::optional<int64_t> down_after = shortest_down_after(pair.facts);
     const int64_t pause = pair.options.timeout.count();
-    Verdicts hold(out, "hold", pair.master_name(),
-                  "shorter than the time after which Sentinels mark the master as down", "omit --hold");
+    Verdicts hold(out, "hold", pair.master_name(), "shorter than the Sentinels' down-after-milliseconds",
+                  "omit --hold");
     const std::string& engine = pair.options.engine;
     if (!watched)
         return hold

@@ -112,11 +112,12 @@ void check_target(const Pair& pair, Checks& out) {
     check_line(pair, out);
     check_gap(pair, out);
     Verdicts(out, "target-read-only", pair.target_name, "read-only",
-             "it may have local writes: compare its keys, and run CONFIG SET replica-read-only yes")
+             "it may have local writes: compare its keys with the master's, and run CONFIG SET replica-read-only yes")
         .good_if(view.read_only, shown(view.read_only, "read-only", "writable"));
     check_priority(pair.target_name, pair.target, out);
     Verdicts(out, "backlog", pair.target_name, "active",
-             "without a backlog the other replicas need a full resync: check that repl-backlog-size is not 0")
+             "without a backlog the other replicas need a full resync: wait until the target has synchronized with the "
+             "master")
         .good_if(view.backlog_active, shown(view.backlog_active, "active", "not active"));
 }
 

@@ -22,7 +22,7 @@ class SentinelPlanner : SwitchSteps {
         const std::string& old = cast_.old.name;
         const std::string& target = cast_.target.name;
         plan_.engine = engines::sentinel;
-        expect_outage(options_.hold ? "writes wait" : "writes are refused", "0.2 to 0.4 s", 12,
+        expect_outage(options_.hold ? "writes are paused" : "writes are refused", "0.2 to 0.4 s", 12,
                       options_.hold ? " until the Sentinel has promoted the replica"
                                     : " (NOREPLICAS, then READONLY) until the Sentinel has promoted the replica");
         ready_to_follow();
@@ -35,7 +35,7 @@ class SentinelPlanner : SwitchSteps {
         if (options_.hold) {
             hold();
             plan_.notes.push_back(
-                fmt::format("writes are paused for at most {} ms; after that {} accepts them only while all its "
+                fmt::format("writes are paused for at most {} ms; after that, {} accepts writes only while all its "
                             "replicas are connected",
                             options_.timeout.count(), old));
         } else {
@@ -59,7 +59,7 @@ class SentinelPlanner : SwitchSteps {
     // lets go of the clients when it has heard of it, up to a second later: done here at once.
     Plan coordinated() {
         plan_.engine = engines::sentinel_coordinated;
-        expect_outage("writes wait", "a few milliseconds", 7, ", then clients reconnect to the new master");
+        expect_outage("writes are paused", "a few milliseconds", 7, ", then clients reconnect to the new master");
         ready_to_follow();
         probe_before();
         prefer();

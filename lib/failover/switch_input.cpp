@@ -316,8 +316,8 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
             input.home, input.home, Hint("return-home"), Hint("guard")));
     if (!input.services.empty())
         input.notes.push_back(facts.picture.traits().home == topology::Home::master_component
-                                  ? "helm upgrade adds the chart's selector to the one that redisctl sets: the "
-                                    "Services then have no endpoints until " +
+                                  ? "helm upgrade merges the chart's selector with the one set by redisctl: the "
+                                    "Services then have no endpoints until you run " +
                                         Hint("return-home")
                                   : "helm upgrade resets the selectors of the Services");
     return input;

@@ -68,8 +68,9 @@ void SwitchSteps::expect_outage(std::string_view verb, std::string_view nearby, 
     plan_.loss_bound = 0;
     plan_.expected_outage = fmt::format("{} for {}{}", verb, nearby, rest);
     if (cast_.round_trip_ms < far_away_ms) return;
-    plan_.expected_outage = fmt::format("{} for {} plus about {} ms, because a round trip from here takes {} ms{}",
-                                        verb, nearby, round_trips * cast_.round_trip_ms, cast_.round_trip_ms, rest);
+    plan_.expected_outage =
+        fmt::format("{} for {} plus about {} ms, because a round trip from this machine takes {} ms{}", verb, nearby,
+                    round_trips * cast_.round_trip_ms, cast_.round_trip_ms, rest);
 }
 
 Millis SwitchSteps::longest_pause() const {
@@ -112,8 +113,8 @@ void SwitchSteps::ready_to_follow() {
                            replicate_over_tls);
     if (!cast_.old.exits_as_replica) return;
     Step& step = add_enable_setting(plan_, "outlive-disk",
-                                    fmt::format("Keep {} running as a replica: it cannot write to its disk, and by "
-                                                "default a replica exits on a disk write error.",
+                                    fmt::format("Keep {} running once it is a replica: it cannot write to its disk, "
+                                                "and by default a replica exits on a disk write error.",
                                                 old),
                                     old, ignore_disk_errors);
     step.achieved = fmt::format("when the disk of {} is writable again, run: {}", old,
@@ -169,11 +170,12 @@ Condition SwitchSteps::nearly_caught_up() const {
 void SwitchSteps::known_as_replica() {
     if (!cast_.watch || cast_.watch->mistaken.empty()) return;
     const std::string& target = cast_.target.name;
-    Step& known = add_step(plan_, "known-as-replica",
-                           fmt::format("Wait until all Sentinels list {} as a replica: it was a master a moment ago, "
-                                       "and they could demote it again.",
-                                       target),
-                           "", Wait{});
+    Step& known = add_step(
+        plan_, "known-as-replica",
+        fmt::format(
+            "Wait until all Sentinels list {} as a replica: it was recently a master, and they could demote it again.",
+            target),
+        "", Wait{});
     known.after = {SentinelsSeeReplica{cast_.watch->mistaken, cast_.watch->master, target}};
     known.already = {RoleIs{target, "master"}};
     known.timeout_ms = seen_within_ms;
@@ -182,8 +184,8 @@ void SwitchSteps::known_as_replica() {
 
 Step& SwitchSteps::last_look() {
     Step& step = add_step(plan_, "verify",
-                          cast_.watch ? "Check that roles, processes, links and Sentinels are still as planned."
-                                      : "Check that roles, processes and links are still as planned.",
+                          cast_.watch ? "Check that roles, processes, links and Sentinels still match the plan."
+                                      : "Check that roles, processes and links still match the plan.",
                           cast_.old.name, Wait{});
     step.before = as_planned();
     if (cast_.watch) step.before.push_back(sentinels_name(cast_.old.name, true));
@@ -215,7 +217,7 @@ void SwitchSteps::move_label(const MovedLabel& label, const std::string& id_suff
 void SwitchSteps::begin_emergency() {
     plan_.mode = Mode::emergency;
     plan_.expected_outage =
-        "writes are failing now, because there is no master; they work again when clients reach the new master";
+        "writes are failing now because there is no master; they resume when clients reach the new master";
     plan_.loss_reason =
         cast_.old_lost_role
             ? "the old master was restarted, so it is unknown which of its last writes never reached a replica"
@@ -234,7 +236,7 @@ void SwitchSteps::delete_old_pod() {
     }
     detach_replicas();
     add_step(plan_, "delete-old-pod",
-             "Delete the old master's pod, so that its process ends; its workload creates a new one.", old.name,
+             "Delete the old master's pod to stop its process; its controller creates a new pod.", old.name,
              DeletePod{old.pod, old.uid})
         .already = {PodGone{old.pod, old.uid}};
     Step& gone = add_step(plan_, "old-pod-gone", "Wait until the old master's pod is gone.", old.name, Wait{});
@@ -273,14 +275,14 @@ void SwitchSteps::lower_minimum() {
     if (cast_.target.min_replicas.empty() || std::stoul(cast_.target.min_replicas) <= left) return;
     Step& step = add_step(
         plan_, "lower-min-replicas",
-        fmt::format("Lower min-replicas-to-write of {}: the setting requires {} replicas, and only {} are left.",
+        fmt::format("Lower min-replicas-to-write on {}: the setting requires {} replicas, and only {} are left.",
                     cast_.target.name, cast_.target.min_replicas, left),
         cast_.target.name, send_to(cast_.target.name, {config_set("min-replicas-to-write", std::to_string(left))}));
     step.after = {SettingIs{cast_.target.name, "min-replicas-to-write", std::to_string(left)}};
     step.achieved = "when the replicas are back, run: " +
                     Hint("config set", "min-replicas-to-write", cast_.target.min_replicas, "--node", cast_.target.name);
     plan_.notes.push_back(
-        fmt::format("min-replicas-to-write of {} is lowered from {} to {}: revert it when the replicas are back",
+        fmt::format("min-replicas-to-write on {} is lowered from {} to {}: revert it when the replicas are back",
                     cast_.target.name, cast_.target.min_replicas, left));
 }
 

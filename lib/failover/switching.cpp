@@ -224,7 +224,7 @@ class Switch {
         std::string home = topology::home_pod(facts.instance, facts.picture.system);
         if (!home.empty()) return home;
         return fail(ErrorCode::refused, fmt::format("{} has no pod that always starts as master", facts.picture.name),
-                    fmt::format("its system is {}, in which no pod always starts as master", facts.picture.system));
+                    fmt::format("its deployment type is {}, which has no fixed master pod", facts.picture.system));
     }
 
     // With Sentinels, in the order of what clients notice least.
@@ -346,7 +346,7 @@ class Switch {
         if (!options_.move_services) {
             input.services.clear();
             input.labels.clear();
-            input.notes.push_back("Services and labels are not changed, because of --keep-services");
+            input.notes.push_back("Services and labels are not changed, because --keep-services is set");
         }
         return input;
     }

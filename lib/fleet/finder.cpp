@@ -35,12 +35,12 @@ Result<std::optional<std::string>> name_meant(const Inventory& inventory, const 
     if (meant.size() == 1) return meant.front();
     TRY_ASSIGN(const std::optional<size_t> chosen, selection.choose(meant));
     if (chosen) return meant[*chosen];
-    const std::string there_are = fmt::format("there are: {}", fmt::join(meant, ", "));
+    const std::string matching = fmt::format("available instances: {}", fmt::join(meant, ", "));
     if (named.empty())
         return fail(ErrorCode::not_found, fmt::format("several instances have '{}' in their names", selection.instance),
-                    there_are, Hint::again("--instance", meant.front()));
+                    matching, Hint::again("--instance", meant.front()));
     return fail(ErrorCode::not_found, fmt::format("instance {} is in more than one namespace", selection.instance),
-                there_are, "choose the namespace with -n");
+                matching, "choose the namespace with -n");
 }
 
 // Services that clients of Redis go through.
@@ -62,8 +62,8 @@ Result<void> select_instance(Inventory& inventory, const Selection& selection,
     const std::string place = selection.ns.empty() ? "any namespace" : fmt::format("namespace {}", selection.ns);
     if (names.empty() && !services.empty())
         return fail(ErrorCode::not_found, fmt::format("no Redis found in {}", place),
-                    fmt::format("there is no pod behind Service {} that is recognized as Redis: it may be scaled to 0, "
-                                "its pods may not have been created, or no container or port is named redis or valkey",
+                    fmt::format("no pod behind Service {} is recognized as Redis: the workload may be scaled to 0, its "
+                                "pods may not have been created, or no container or port is named redis or valkey",
                                 fmt::join(services, ", ")),
                     selection.ns.empty() ? Hint::kubectl("get statefulsets,deployments", "-A")
                                          : Hint::kubectl("get statefulsets,deployments", "-n", selection.ns));
@@ -77,7 +77,7 @@ Result<void> select_instance(Inventory& inventory, const Selection& selection,
     if (!meant) {
         const std::string near = nearest(selection.instance, names).value_or(names.front());
         return fail(ErrorCode::not_found, fmt::format("no instance {} in {}", selection.instance, place),
-                    fmt::format("there are: {}", fmt::join(names, ", ")), Hint::again("--instance", near));
+                    fmt::format("available instances: {}", fmt::join(names, ", ")), Hint::again("--instance", near));
     }
     const auto others = std::stable_partition(inventory.instances.begin(), inventory.instances.end(),
                                               [&](const Instance& instance) { return instance.full_name() == *meant; });

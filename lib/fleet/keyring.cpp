@@ -119,7 +119,7 @@ Keyring::PendingLogin Keyring::next_choice(const Node& node, Search& search, con
     if (search.exhausted && unread && !first)
         return fail(
             Error{ErrorCode::unauthenticated,
-                  "the node needs a password, and a Secret that its container uses cannot be read", unread->message,
+                  "the node requires a password, but a Secret used by its container cannot be read", unread->message,
                   fmt::format("use --{}password-file FILE{}{}", node.kind == NodeKind::sentinel ? "sentinel-" : "",
                               unread->hint.empty() ? "" : ", or ", unread->hint),
                   "NOAUTH"});
@@ -158,7 +158,7 @@ Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter)
             return Answer(fail(Error{ErrorCode::not_found,
                                      read ? fmt::format("Secret {} has no key {}", ref.name, ref.key)
                                           : fmt::format("there is no Secret {} in namespace {}", ref.name, node.ns),
-                                     fmt::format("{} refers to it", ref.why),
+                                     fmt::format("referenced by {}", ref.why),
                                      "choose another Secret with --password-secret NAME:KEY", "PASSWORD_SECRET"}));
         if (!absent && !lookup.object.data.at(ref.key).empty()) {
             const std::string user = trusted_ && !flags.user.empty() ? flags.user : node.acl_user;

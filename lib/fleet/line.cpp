@@ -49,7 +49,7 @@ void Line::reset_on_close(bool on) {
 }
 
 Error Line::not_connected_in_time() const {
-    return {ErrorCode::timeout, fmt::format("no connection to {} in time", net::to_string(node_.address)),
+    return {ErrorCode::timeout, fmt::format("timed out connecting to {}", net::to_string(node_.address)),
             dialer_.forwards(node_) ? "the connection is a port-forward through the API server and the kubelet" : "",
             "", reasons::connect_timeout};
 }

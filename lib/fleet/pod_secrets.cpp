@@ -62,7 +62,8 @@ std::optional<SecretRef> from_file(const kube::Pod& pod, const kube::Container& 
         auto file = env_value(container, variable);
         if (file.empty()) continue;
         if (auto found = behind_file(pod, container, file))
-            return SecretRef{found->name, found->key, "file of env " + variable + " of container " + container.name};
+            return SecretRef{found->name, found->key,
+                             "the file named in env " + variable + " of container " + container.name};
     }
     return std::nullopt;
 }

@@ -43,7 +43,7 @@ std::optional<Error> why_not_running(const kube::Pod& pod, const Process& proces
         for (const kube::PodStart::Init& one : pod.start.init)
             if (one.failed())
                 return not_running(pod,
-                                   fmt::format("cannot start: its init container {} fails{}", one.name,
+                                   fmt::format("cannot start: its init container {} failed{}", one.name,
                                                one.exit_code ? fmt::format(" with exit code {}", *one.exit_code)
                                                              : fmt::format(" ({})", printable(one.waiting))),
                                    Hint::kubectl("logs", "-c", one.name));

@@ -88,7 +88,7 @@ class Relay::Connection {
         if (!ended_) write_client();
         if (ended_) return;
         if (!stream_->connected() && connect_deadline_.passed())
-            error_ = Error{ErrorCode::timeout, fmt::format("no connection to {} in time", node_), {}, {}, {}};
+            error_ = Error{ErrorCode::timeout, fmt::format("timed out connecting to {}", node_), {}, {}, {}};
         // What came before the end still belongs to the other side.
         if (client_done_ && last_replies_.is_never()) last_replies_ = Deadline::after(kLastReplies);
         const bool nothing_left = (far_done_ && in_.empty()) || last_replies_.passed();
@@ -159,7 +159,7 @@ Result<std::unique_ptr<Relay>> Relay::listen(Dialer& dialer, ListenAt at, Millis
     Result<net::Listener> listener = net::listen_on({at.host, at.port});
     if (!listener) {
         Error& error = listener.error();
-        if (error.reason == reasons::port_in_use) error.hint = "use another port, or 0 for a free one";
+        if (error.reason == reasons::port_in_use) error.hint = "use another port, or 0 to pick a free port";
         return fail(std::move(error));
     }
     at.port = listener->port;

@@ -70,7 +70,8 @@ Result<void> attach(fleet::Fleet& fleet, const fleet::Instance& instance, const 
     TRY_ASSIGN(const redis::NodeView view, views[0].replies.and_then(redis::parse_node_view));
     TRY_ASSIGN(const redis::NodeView master, views[1].replies.and_then(redis::parse_node_view));
     if (view.run_id != target.run_id || master.role != redis::Role::master)
-        return fail(ErrorCode::conflict, fmt::format("{} or {} changed in the meantime", target.node, guard.master()));
+        return fail(ErrorCode::conflict,
+                    fmt::format("{} or {} changed state in the meantime", target.node, guard.master()));
     const std::vector<fleet::Call> change{{node, std::move(follow)}};
     const std::vector<fleet::Outcome> outcomes = fleet.exec(change, Deadline::after(request_timeout));
     TRY(outcomes[0].replies);

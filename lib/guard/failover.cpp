@@ -106,7 +106,7 @@ Result<changes::Continue> GuardFailover::resume_direction(const Plan& plan) {
     if (!pod->meta.terminating) return changes::Continue::backward;
     return fail(Error{
         ErrorCode::conflict, fmt::format("{} is not replaced yet: its pod is still terminating", deleted->pod),
-        "its kubelet has not confirmed that the process has ended, and it may still accept writes",
+        "its kubelet has not confirmed that the process has exited, so the process may still accept writes",
         "make sure that the machine is off, then: " + Hint::kubectl("delete pod", "-n", ns_, deleted->pod, "--force"),
         "NOT_GONE"});
 }

@@ -192,7 +192,8 @@ void Guard::find_address(const fleet::Instance& instance) {
 std::optional<Error> Guard::why_not_attach(const NodePicture& node, const Result<OwnWrites>& writes) const {
     const std::string message = fmt::format("{} and {} are both masters", master_, node.name);
     if (!restarted(node))
-        return alarm(message, fmt::format("{} was not restarted, so something promoted it", node.name), "TWO_MASTERS");
+        return alarm(message, fmt::format("{} was not restarted, so it must have been promoted", node.name),
+                     "TWO_MASTERS");
     if (!writes) return alarm(message, writes.error().message, "TWO_MASTERS");
     if (writes->wrote)
         return alarm(

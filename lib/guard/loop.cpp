@@ -43,7 +43,7 @@ class GuardLoop {
     GuardLoop(Context& context, const GuardOptions& options, changes::ChangeObserver& observer)
         : context_(context), options_(options), observer_(observer), id_(changes::new_operation()) {
         if (options.failover_after)
-            guard_ = Guard(fmt::format("a replica becomes the master after {} s",
+            guard_ = Guard(fmt::format("a replica is promoted after {} s",
                                        static_cast<double>(options.failover_after->count()) / 1000));
     }
 
@@ -113,7 +113,7 @@ class GuardLoop {
     std::optional<Error> why_unneeded(const topology::Picture& picture) const {
         if (context_.in_kubernetes() && picture.traits().home != topology::Home::none) return std::nullopt;
         return Error{ErrorCode::refused, fmt::format("{} does not need a guard", picture.full_name()),
-                     fmt::format("its system is {}, in which no pod always starts as master", picture.system),
+                     fmt::format("its deployment type is {}, which has no fixed master pod", picture.system),
                      Hint("status"), "NO_HOME"};
     }
 
@@ -243,13 +243,14 @@ class GuardLoop {
         const Result<void> attached = guard::attach(context_.fleet(), instance, guard_, target);
         result_.report.changed |= attached.has_value();
         const auto took = std::chrono::duration_cast<Micros>(SteadyClock::now() - began);
-        notify({"attach", target.node, attached ? StepStatus::done : StepStatus::failed, took,
-                attached ? std::nullopt : std::optional(attached.error())},
-               target.was_master ? fmt::format("{} came back as a second master and now replicates from {}",
-                                               target.node, guard_.master())
-                                 : fmt::format("{} came back as a replica of the pod that the chart starts as master, "
-                                               "and now replicates from {}",
-                                               target.node, guard_.master()));
+        notify(
+            {"attach", target.node, attached ? StepStatus::done : StepStatus::failed, took,
+             attached ? std::nullopt : std::optional(attached.error())},
+            target.was_master
+                ? fmt::format("{} came back as a second master and now replicates from {}", target.node,
+                              guard_.master())
+                : fmt::format("{} came back as a replica of the chart's initial master pod, and now replicates from {}",
+                              target.node, guard_.master()));
     }
 
     // Reports an alarm when it begins and when it ends, not at every poll.

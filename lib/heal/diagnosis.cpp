@@ -108,7 +108,7 @@ class Diagnoser {
         if (topology::decided_elsewhere(system))
             (facts_.picture.traits().has_sentinels() ? sentinels_ : watchers).insert(system);
         if (!watchers.empty())
-            block("watchers", "", fmt::format("{}", fmt::join(watchers, ", ")), "nothing else assigns the roles",
+            block("watchers", "", fmt::format("{}", fmt::join(watchers, ", ")), "no other system assigns roles",
                   facts_.picture.traits().roles_by == topology::RolesBy::chance ? topology::way_to_one_master(system)
                                                                                 : Hint("status").text());
         check_selection(facts_.picture, result_.checks);
@@ -205,8 +205,8 @@ class Diagnoser {
         // The operator points the Sentinels at the remaining master itself.
         if (!named && facts_.picture.traits().has_operator())
             return result_.notes.push_back(
-                "the Sentinels monitor none of these masters; the operator will point the Sentinels at the master that "
-                "remains");
+                "the Sentinels monitor none of these masters; the operator will point the Sentinels at the remaining "
+                "master");
         if (result_.survivor.empty() || result_.notify_sentinels || settled_on(facts_, result_.survivor)) return;
         std::string sentinel_master;
         for (const std::string& master : masters)
@@ -285,8 +285,8 @@ class Diagnoser {
         const fleet::Stranger* foreign = facts_.instance.stranger_over(name_of(i));
         if (foreign && foreign->certain)
             result_.notes.push_back(
-                fmt::format("the Sentinels of the other instance will reconfigure {} again until they are reset: the "
-                            "owner of that instance should run {}",
+                fmt::format("the other instance's Sentinels will keep reconfiguring {} until they are reset: the owner "
+                            "of that instance should run {}",
                             name_of(i), Hint("sentinel reset", "--host", foreign->node.name)));
         if (!foreign || foreign->certain || !input_.keep.empty()) return;
         const std::string& other = foreign->node.name;
@@ -296,7 +296,8 @@ class Diagnoser {
         Hint with_all_hosts("heal", "--host", other);
         for (const fleet::Node& node : facts_.instance.nodes) with_all_hosts = with_all_hosts.with("--host", node.name);
         block("whose-replica", name_of(i), fmt::format("it replicates from {}", other),
-              fmt::format("it is clear which instance {} belongs to: use --host to add it to this instance", other),
+              fmt::format("no ambiguity about which instance {} belongs to: use --host to add it to this instance",
+                          other),
               emptied && facts_.instance.ns.empty() ? with_all_hosts : Hint::again("--keep", survivor));
     }
 
@@ -314,8 +315,8 @@ class Diagnoser {
 
     void block_unreachable_master(size_t i, size_t master) {
         add_problem("{} replicates from {}, which redisctl cannot reach", name_of(i), name_of(master));
-        block("silent-master", name_of(master), fmt::format("{} is still connected to it", name_of(i)), "it responds",
-              "it is up, but not reachable from here: try another route with --via");
+        block("silent-master", name_of(master), fmt::format("{} is still connected to it", name_of(i)), "reachable",
+              "it is up, but not reachable from this machine: try another route with --via");
     }
 
     void check_leftovers() {
@@ -405,7 +406,7 @@ void check_logins(const Facts& facts, Diagnosis& diagnosis) {
         const NodeFacts& node = *facts.find(name);
         if (tls == "no" && node.settings && tls_replication(node) == "yes")
             diagnosis.checks.push_back({"tls-replication", Verdict::block, name, "yes",
-                                        "no, as on the connected replicas",
+                                        "no (same as on the connected replicas)",
                                         fmt::format("run CONFIG SET tls-replication no on {}", name)});
         const std::optional<Result<void>>& tried = node.admitted_by_master;
         if (!tried)

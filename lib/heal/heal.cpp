@@ -140,13 +140,12 @@ class Heal {
                     fmt::format("Service {} does not route to {}", patch->service, diagnosis.survivor));
             if (const auto* annotate = std::get_if<Annotate>(&step.action);
                 annotate && annotate->values.begin()->second.empty())
-                diagnosis.problems.push_back(
-                    fmt::format("Service {} has an outdated annotation: the current master is on the pod that the "
-                                "chart starts as master",
-                                annotate->service));
+                diagnosis.problems.push_back(fmt::format(
+                    "Service {} has an outdated annotation: the master is back on the chart's initial master pod",
+                    annotate->service));
             if (const auto* label = std::get_if<PatchLabel>(&step.action); label && step.id.starts_with("unlabel"))
                 diagnosis.problems.push_back(
-                    fmt::format("pod {} has the master's label {}={}, but should not be the master", label->pod,
+                    fmt::format("pod {} has the master label {}={}, but should not be the master", label->pod,
                                 label->key, label->from));
         }
     }

@@ -156,9 +156,8 @@ class HealPlanner {
             const SaveDivergentWrites action = save_action(loser);
             Step& step = add_save_step(plan_, action);
             if (action.all)
-                step.why =
-                    fmt::format("Save all data of {0} as an RDB, because {1} lacks the writes that exist only on {0}.",
-                                loser, plan_.to);
+                step.why = fmt::format(
+                    "Save all data on {0} as an RDB, because {0} has writes that are missing on {1}.", loser, plan_.to);
         }
         for (const std::string& name : diagnosis_.misdirected) {
             const bool has_own_writes = std::ranges::any_of(

@@ -32,7 +32,7 @@ std::string loss_text(const DivergentWrites& one) {
     if (!one.writes)
         return fmt::format("{} is missing {} bytes of this node's writes, and those writes cannot be read: {}",
                            one.versus, *one.bytes, one.reason);
-    return fmt::format("{} does not have {} ({} bytes): {}; keys: {}", one.versus, amount_of(one), *one.bytes,
+    return fmt::format("{} is missing {} ({} bytes): {}; keys: {}", one.versus, amount_of(one), *one.bytes,
                        most_frequent(one.commands), most_frequent(one.prefixes));
 }
 

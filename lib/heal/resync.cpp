@@ -90,7 +90,7 @@ void check_master_has_data(const ReplicaState& state, Checks& out) {
             "the master lost its data, and a resync would erase the replica too: use {}, or restore the master first",
             Hint("failover")));
     data.good_if(master_keys > 0 || replica_keys == 0,
-                 fmt::format("{} keys, {} on the replica", master_keys, replica_keys));
+                 fmt::format("{} keys on the master, {} on the replica", master_keys, replica_keys));
 }
 
 // Attaching the replica again would restart a running full resync.
@@ -120,7 +120,7 @@ void check_replica_link(const Facts& facts, const std::string& node, Checks& out
             continue;
         const std::optional<health::LinkFault> fault = health::diagnose(facts, link);
         if (fault && fault->layer != health::Layer::unknown && fault->layer != health::Layer::login)
-            Verdicts(out, "link", fault->node, "no fault that keeps the link down", fault->fix).block(fault->why);
+            Verdicts(out, "link", fault->node, "no fault that prevents replication", fault->fix).block(fault->why);
     }
 }
 
@@ -173,7 +173,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     check_master_has_data(state, out);
     check_replica_login(state, options.node, out);
     const DivergentWrites own = state.own_writes();
-    Verdicts(out, "own-writes", options.node, fmt::format("none that are missing on {}", facts.master),
+    Verdicts(out, "own-writes", options.node, fmt::format("no writes that are missing on {}", facts.master),
              "to inspect them: " + Hint("heal"))
         .warn_unless(own.bytes == 0, own.bytes == 0 ? "nothing" : own_writes_text(own));
     const std::string why_full = state.why_full();
@@ -223,10 +223,10 @@ Plan plan_resync(const Facts& facts, const ResyncOptions& options) {
         plan.unshared.push_back(std::move(own));
     }
     const std::string why_full = state.why_full();
-    plan.notes.push_back(why_full.empty()
-                             ? "the backlog of the master has the missing bytes, so a partial resync is enough"
-                             : fmt::format("a full resync is needed ({}); until it ends, {} has no data or old data",
-                                           why_full, options.node));
+    plan.notes.push_back(
+        why_full.empty() ? "the master's backlog has the missing bytes, so a partial resync is enough"
+                         : fmt::format("a full resync is needed ({}); until it finishes, {} is empty or has stale data",
+                                       why_full, options.node));
 
     const NodeView& view = *state.node.view;
     const Words follow = replicaof(master.host, master.port);

@@ -56,7 +56,7 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
     const std::vector<const NodePicture*> masters = masters_in(picture);
     std::vector<std::string> names, silent;
     for (const NodePicture* master : masters) names.push_back(master->name);
-    Verdicts(checks, "one-master", {}, "exactly one node reports the role master",
+    Verdicts(checks, "one-master", {}, "exactly one node reports itself as master",
              Hint(masters.size() > 1 ? "heal" : "failover"))
         .good_if(masters.size() == 1, join_or(names, "none"));
 
@@ -89,8 +89,8 @@ Plan plan_label_sync(const fleet::Instance& instance, const Picture& picture, st
         const auto node = std::ranges::find(picture.nodes, one.node, &NodePicture::name);
         Step& step = add_label_step(
             plan, fmt::format("label-{}-{}", one.key, one.pod),
-            fmt::format("Set the label of {} ({}): {} from {} to {}.", one.node, one.is_master ? "master" : "replica",
-                        one.key, shown_value(one.from), shown_value(one.to)),
+            fmt::format("Change the label on {} ({}): {} from {} to {}.", one.node,
+                        one.is_master ? "master" : "replica", one.key, shown_value(one.from), shown_value(one.to)),
             {one.pod, one.key, one.from, one.to}, true);
         step.before = {RoleIs{one.node, one.is_master ? "master" : "replica"},
                        SameProcess{one.node, node->view->run_id}};

@@ -145,10 +145,11 @@ class Comparison {
             return client.user == name && client.is_application();
         });
         const auto add = [&](Harm harm, std::string_view what) {
-            found_.push_back({Kind::users, is_connected ? harm : Harm::possible,
-                              printable(fmt::format("the ACL user {} {}{}", name, what,
-                                                    is_connected ? ", and is connected to the master" : "")),
-                              copy_user(hints_, name, master_name_), name});
+            found_.push_back(
+                {Kind::users, is_connected ? harm : Harm::possible,
+                 printable(fmt::format("the ACL user {} {}{}", name, what,
+                                       is_connected ? ", and a client is connected to the master as this user" : "")),
+                 copy_user(hints_, name, master_name_), name});
         };
         if (actual == nullptr) return add(Harm::certain, "does not exist");
         if (!actual->enabled) return add(Harm::certain, "is disabled");
@@ -157,12 +158,12 @@ class Comparison {
             return std::ranges::find_first_of(needed, accepted) == needed.end()
                        ? add(Harm::certain,
                              name == "default" ? "has a different password (requirepass)" : "has a different password")
-                       : add(Harm::likely, "lacks one of its passwords");
+                       : add(Harm::likely, "lacks one of the passwords it has on the master");
         if (const std::vector<std::string> rules = lacking_rules(expected, *actual); !rules.empty())
             return add(Harm::likely, "lacks " + topology::some_of(rules));
         if (same_version() && actual->selectors != expected.selectors)
             add(Harm::possible,
-                fmt::format(R"(has the rules "{}", but "{}" on the master)", actual->rules, expected.rules));
+                fmt::format(R"(has the rules "{}" here, but "{}" on the master)", actual->rules, expected.rules));
     }
 
     const failover::Facts& facts_;

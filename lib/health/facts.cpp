@@ -149,7 +149,7 @@ void find_master(Facts& facts) {
     else if (candidates.empty() && !parked.empty())
         facts.why_no_master = fmt::format("{} was the master until an operation was interrupted", parked);
     else if (candidates.empty())
-        facts.why_no_master = "no node reports the role master, and no replica is attached to an unreachable node";
+        facts.why_no_master = "no node reports itself as master, and no replica is attached to an unreachable node";
     else
         facts.why_no_master = fmt::format("several nodes could be the master: {}", fmt::join(candidates, ", "));
 }
@@ -314,8 +314,8 @@ std::string why_no_orders(const NodeFacts& node) {
     }
     if (!missing.empty())
         return fmt::format(
-            "{} is renamed or disabled on this server: only Sentinels that know the new name (sentinel rename-command) "
-            "can reconfigure it",
+            "{} is renamed or disabled on this server: only Sentinels configured with the new name (sentinel "
+            "rename-command) can reconfigure it",
             fmt::join(missing, ", "));
     if (denied.empty()) return {};
     const std::string users = fmt::format("{}", fmt::join(node.company->sentinel_users, ", "));

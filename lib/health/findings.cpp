@@ -98,9 +98,10 @@ class Examination {
             fmt::format(
                 "the last save of {} failed; a master with stop-writes-on-bgsave-error refuses all writes (MISCONF)",
                 name(i)),
-            fmt::format("{}\ndepending on the log, free up disk space or memory, or make {} writable on {}, then: {}",
+            fmt::format("{}\ndepending on the error in the log, free up disk space or memory, or make {} writable on "
+                        "{}, then: {}",
                         out_.read_log(facts_.instance.nodes[i], {}),
-                        directory != nullptr ? printable(*directory) : "its dir", name(i),
+                        directory != nullptr ? printable(*directory) : "the data directory", name(i),
                         out_.command("bgsave", "--node", name(i), "--until-done")));
     }
 
@@ -169,9 +170,7 @@ class Examination {
         int64_t now = 0, before = 0;
         bool grows() const { return now > before; }
         Severity severity() const { return grows() ? Severity::warning : Severity::info; }
-        const char* since() const {
-            return grows() ? "since its start, and the count is still rising" : "since its start";
-        }
+        const char* since() const { return grows() ? "since startup, and the count is still rising" : "since startup"; }
     };
 
     // From 6.2 on.
@@ -219,10 +218,10 @@ class Examination {
         const std::optional<Gap> gap = gap_of(facts_, name(i));
         out_.add(*seen.lag_seconds < lag_fault ? Severity::warning : Severity::critical, "REPLICA_LAGS", name(i),
                  fmt::format("the last acknowledgement from {} reached the master {} s ago{}: check for CPU "
-                             "starvation, a slow disk or network, or more writes than it can process",
+                             "starvation, a slow disk or network, or more writes than the replica can process",
                              name(i), *seen.lag_seconds,
                              gap ? fmt::format(", and it is {} behind{}", human_bytes(gap->later),
-                                               gap->later > gap->earlier ? " and falls further behind" : "")
+                                               gap->later > gap->earlier ? " and falling further behind" : "")
                                  : ""),
                  out_.command("replica-lag"));
     }
@@ -243,8 +242,8 @@ class Examination {
                            redis::count_of(facts_.nodes[*master].info_before, "sync_partial_err").value_or(0)};
         if (failed.now > 0)
             out_.add(failed.severity(), "FULL_COPIES", name(*master),
-                     fmt::format("{} has served {} full resyncs since its start: a partial resync failed {}, because "
-                                 "the backlog was too short or the replica had a different history",
+                     fmt::format("{} has served {} full resyncs since startup: a partial resync failed {}, because the "
+                                 "backlog was too small or the replica had a different history",
                                  name(*master), full, counted(failed.now, "time")),
                      out_.command("info", "stats"));
     }

@@ -71,7 +71,7 @@ void about_required_replicas(topology::Findings& out, const failover::Facts& fac
         fmt::format("after a failover {} would refuse writes: it has min-replicas-to-write {}, and {} would be left",
                     candidate, required, counted(left, "replica")),
         on_master <= left ? out.command("config set", "min-replicas-to-write", on_master, "--node", candidate).text()
-        : left > 0        ? "add a replica; or, if fewer copies of a write are enough: " +
+        : left > 0        ? "add a replica; or, if fewer copies of each write are acceptable: " +
                          out.command("config set", "min-replicas-to-write", left)
                    : "add a replica, or accept that after a failover writes are refused until the old master is back");
 }
@@ -87,7 +87,7 @@ void about_certificate(topology::Findings& out, const fleet::Node& node, const I
     out.add(left < 0 ? Severity::critical : Severity::warning, "CERTIFICATE_EXPIRES", node.name,
             fmt::format("the certificate that {} has loaded (tls-cert-file) {} {}: {} new connections fail", node.name,
                         left < 0 ? "expired at" : "expires at", rfc3339(found.certificate->not_after),
-                        left < 0 ? "since then" : "in " + topology::rough_time(1000 * left)),
+                        left < 0 ? "since then," : "in " + topology::rough_time(1000 * left)),
             reload_certificate(out, node, found));
 }
 
@@ -183,7 +183,7 @@ std::set<std::string> about_users_refused_by(topology::Findings& out, const fail
                 printable(fmt::format(
                     "{} has just refused {} for the ACL user {} (ACL LOG); this user is defined differently on {}",
                     master, refused, denial.user, other->name)),
-                "if the master's definition of the user is the wrong one: " + copy_user(out, denial.user, other->name));
+                "if the user's definition on the master is wrong: " + copy_user(out, denial.user, other->name));
     }
     return users;
 }
@@ -223,8 +223,8 @@ void about_users_of_sentinels(topology::Findings& out, const failover::Facts& fa
         if (others.empty() || (user_on(others.front()) != nullptr && version_of(others.front()) != version_of(like)))
             continue;
         out.add(Severity::warning, "SENTINEL_DRIFT", others.front(),
-                printable(fmt::format("the ACL user {} on {} differs from that on {}, whose rules are {}", name,
-                                      topology::some_of(others), like, user_on(like)->rules)),
+                printable(fmt::format("the ACL user {} on {} differs from the same user on {}, where its rules are {}",
+                                      name, topology::some_of(others), like, user_on(like)->rules)),
                 copy_user(out, name, like));
     }
 }

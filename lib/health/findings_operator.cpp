@@ -68,7 +68,7 @@ void about_custom_config(topology::Findings& out, const Facts& facts, const Wish
     std::vector<std::string> differ;
     const auto add = [&](const std::string& node, const std::string& key, const std::string& wanted,
                          const std::string& is) {
-        differ.push_back(fmt::format("{} {} on {} instead of {}", key, printable(is), node, printable(wanted)));
+        differ.push_back(fmt::format("{} is {} on {} instead of {}", key, printable(is), node, printable(wanted)));
     };
     for (size_t i = 0; i < facts.nodes.size(); i++) {
         if (!facts.nodes[i].view) continue;

@@ -69,7 +69,7 @@ void about_start(topology::Findings& out, const kube::Pod& pod) {
     for (const kube::PodStart::Init& one : pod.start.init) {
         if (!one.failed() || pod.phase != "Pending") continue;
         out.add(Severity::critical, "INIT_CONTAINER_FAILED", name,
-                fmt::format("init container {} of {} fails{}{}, so the containers after it do not start", one.name,
+                fmt::format("init container {} of {} failed{}{}, so the remaining containers cannot start", one.name,
                             name, one.stuck() ? " (" + printable(one.waiting) + ")" : "",
                             one.exit_code ? fmt::format(", exit code {}", *one.exit_code) : ""),
                 out.kubectl("logs", name, "-c", one.name, "--tail=50"));

@@ -198,7 +198,8 @@ LinkFault shared_login_fault(const InspectedLink& at, const std::string& name, c
     return {Layer::login,
             {},
             "user " + name,
-            fmt::format("the Sentinels log in to each other as {} (sentinel-user, sentinel-pass), which {} there",
+            fmt::format("the Sentinels log in to each other as {} (sentinel-user, sentinel-pass), but that user {} on "
+                        "the receiving side",
                         printable(name), why_refused(user)),
             at.hints.command("exec", nodes, "--", "ACL", "SETUSER", name, "on", ">PASSWORD", rules) +
                 "\nwith the same password: " +
@@ -236,7 +237,8 @@ std::optional<LinkFault> peer_login_fault(const InspectedLink& at) {
         return shared_login_fault(at, name, user);
     const bool needs_user = (user == nullptr || !user->enabled) && at.from.setting("sentinel-user").empty();
     return LinkFault{Layer::login, link.from.name(), "sentinel-pass",
-                     fmt::format("{} logs in to other Sentinels as {} (sentinel-user, sentinel-pass), which {} there",
+                     fmt::format("{} logs in to other Sentinels as {} (sentinel-user, sentinel-pass), but that user {} "
+                                 "on the receiving side",
                                  link.from.name(), printable(name), why_refused(user)),
                      (needs_user ? set_on(at.hints, *link.from.node, "sentinel-user", "NAME") + "\n" : "") +
                          at.hints.command("exec", "--node", link.from.name(), "--value-file", "FILE", "--", "SENTINEL",

@@ -23,20 +23,21 @@ struct LoggedFault {
 
 // redis src/replication.c, src/rdb.c, src/networking.c and src/sentinel.c, from 6.0 on. In the order of the layers.
 constexpr std::array logged_faults{
-    LoggedFault{"Name or service not known", Layer::address, "replicaof", "make the name resolve, or correct it"},
-    LoggedFault{"Name does not resolve", Layer::address, "replicaof", "make the name resolve, or correct it"},
-    LoggedFault{"Failed to resolve hostname", Layer::address, "announced name", "make the name resolve, or correct it"},
-    LoggedFault{"certificate verify failed", Layer::tls, "tls-ca-cert-file",
-                "add the other side's CA to tls-ca-cert-file"},
-    LoggedFault{"unknown ca", Layer::tls, "tls-cert-file",
-                "use a tls-cert-file from the CA that the other side trusts"},
+    LoggedFault{"Name or service not known", Layer::address, "replicaof",
+                "fix DNS resolution, or correct the hostname"},
+    LoggedFault{"Name does not resolve", Layer::address, "replicaof", "fix DNS resolution, or correct the hostname"},
+    LoggedFault{"Failed to resolve hostname", Layer::address, "announced name",
+                "fix DNS resolution, or correct the hostname"},
+    LoggedFault{"certificate verify failed", Layer::tls, "tls-ca-cert-file", "add the peer's CA to tls-ca-cert-file"},
+    LoggedFault{"unknown ca", Layer::tls, "tls-cert-file", "use a tls-cert-file signed by a CA that the peer trusts"},
     LoggedFault{"max number of clients", Layer::capacity, "maxclients", "raise maxclients on the master"},
     LoggedFault{"overcoming of output buffer limits", Layer::capacity, "client-output-buffer-limit",
                 "raise client-output-buffer-limit for replicas", true},
-    LoggedFault{"Can't handle RDB format", Layer::version, "version", "upgrade it to the version of its master"},
+    LoggedFault{"Can't handle RDB format", Layer::version, "version",
+                "upgrade the server to the version of its master"},
     LoggedFault{"module data I can't load", Layer::version, "loadmodule", "load the modules of its master"},
-    LoggedFault{"Opening the temp file needed for", Layer::disk, "dir", "make its dir writable"},
-    LoggedFault{"No space left on device", Layer::disk, "dir", "free up disk space in its dir"},
+    LoggedFault{"Opening the temp file needed for", Layer::disk, "dir", "make the data directory (dir) writable"},
+    LoggedFault{"No space left on device", Layer::disk, "dir", "free up disk space in the data directory (dir)"},
     LoggedFault{"Timeout receiving bulk data", Layer::timing, "repl-timeout", "raise repl-timeout"},
 };
 
@@ -69,8 +70,8 @@ void add_directory_lead(const InspectedLink& at, LinkFault& fault) {
     const std::string mode = at.from.setting("repl-diskless-load"), directory = printable(at.from.setting("dir"));
     const bool uses_disk = mode == "disabled" || (mode == "on-empty-db" && redis::count_keys(at.from.info) > 0);
     if (!uses_disk || directory.empty() || replica.sync_in_progress == true || replica.loading == true) return;
-    fault.why +=
-        fmt::format("; {} is not receiving an RDB, so its dir {} may not be writable", at.link.from.name(), directory);
+    fault.why += fmt::format("; {} is not receiving an RDB, so its directory {} may not be writable",
+                             at.link.from.name(), directory);
     fault.fix += fmt::format("\nif the log shows \"Opening the temp file\": make {} writable on {}", directory,
                              at.link.from.name());
 }
@@ -87,11 +88,11 @@ LinkFault unknown_fault(const InspectedLink& at) {
         add_directory_lead(at, fault);
     } else if (link.is_replication() && at.to.counter("sync_partial_err") > at.to.counter("sync_full")) {
         // Redis 8 counts a full resync only once the replica has opened its RDB channel.
-        fault.why += fmt::format("; {} was asked for a full resync that never started", link.to.name());
+        fault.why += fmt::format("; {} received a request for a full resync that never started", link.to.name());
         add_directory_lead(at, fault);
     }
     if (!link.is_replication() && at.to.certificate) {
-        fault.why += "; a Sentinel does not show its tls-replication and tls-ca-cert-file";
+        fault.why += "; Sentinels do not report their tls-replication and tls-ca-cert-file settings";
         if (redis::has_flag(link.from.sentinel->master->flags, "s_down"))
             fault.fix +=
                 "\nif tls-replication is off: " + set_in_file(at.facts, link.from.name(), {"tls-replication yes"});

@@ -75,21 +75,24 @@ std::optional<LinkFault> disk_fault(const InspectedLink& at) {
         const std::string directory = printable(end.inspection->setting("dir"));
         // CONFIG GET dir is the result of getcwd(), which fails once the directory is deleted.
         if (directory.empty() && !end.inspection->settings.empty())
-            return LinkFault{Layer::disk, end.name(), "dir",
-                             fmt::format("{} cannot save to its deleted dir, {}", end.name(), effect),
-                             fmt::format("give {} a writable dir; if it restarts before it has saved, its data is lost",
-                                         end.name())};
+            return LinkFault{
+                Layer::disk, end.name(), "dir",
+                fmt::format("{} cannot save (its data directory was deleted), {}", end.name(), effect),
+                fmt::format(
+                    "set dir on {} to a writable directory; if it restarts before it has saved, its data is lost",
+                    end.name())};
         return LinkFault{Layer::disk, end.name(), "dir",
-                         fmt::format("{} cannot save to its dir {}, {}", end.name(), directory, effect),
+                         fmt::format("{} cannot save to its directory {}, {}", end.name(), directory, effect),
                          fmt::format("free up disk space, or make {} writable on {}", directory, end.name())};
     };
     if (!at.link.is_replication())
         return at.link.state == LinkState::refused ? cannot_save(at.link.to, "and replies to PING with MISCONF")
                                                    : std::nullopt;
     if (at.to.setting("repl-diskless-sync") == "no" || at.link.to.redis->view->refuses_writes == "MISCONF")
-        if (auto fault = cannot_save(at.link.to, "which a full resync needs")) return fault;
-    return at.from.setting("repl-diskless-load") == "disabled" ? cannot_save(at.link.from, "which a full resync needs")
-                                                               : std::nullopt;
+        if (auto fault = cannot_save(at.link.to, "so a full resync is not possible")) return fault;
+    return at.from.setting("repl-diskless-load") == "disabled"
+               ? cannot_save(at.link.from, "so a full resync is not possible")
+               : std::nullopt;
 }
 
 std::optional<LinkFault> timing_fault(const InspectedLink& at) {

@@ -75,11 +75,11 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     if (at.to.announced == AnnouncedAddress::other_process)
         effect = "a different process responds at that address";
     else if (at.to.announced == AnnouncedAddress::nothing && (link.state != LinkState::up || link.host.empty()))
-        effect = "nothing listens there";
+        effect = "nothing is listening at that address";
     // In Kubernetes every replica announces its pod's name, so a broken link proves nothing about the name.
     else if (link.state == LinkState::down && !link.is_replication() && at.to.announced != AnnouncedAddress::itself &&
              (other_port || !topology::is_host_name(ip)))
-        effect = "it cannot be reached there";
+        effect = "it cannot be reached at that address";
     else
         return std::nullopt;
     const std::string& setting = other_port ? port_setting : ip_setting;

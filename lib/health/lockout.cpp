@@ -56,7 +56,7 @@ std::optional<LinkFault> listener_lockout(const Refusal& at) {
         return std::nullopt;
     const net::HostPort& address = at.node.address;
     return at.fault(Layer::address,
-                    at.is_sentinel() ? "it is running, because the other Sentinels have connections from it" : "",
+                    at.is_sentinel() ? "it is running: the other Sentinels have connections from it" : "",
                     "if it does not listen at this address: " +
                         at.set({"bind " + address.host + (topology::is_loopback(address.host) ? "" : " 127.0.0.1"),
                                 fmt::format("{} {}", at.peer != nullptr && at.peer->certificate ? "tls-port" : "port",
@@ -81,10 +81,10 @@ std::optional<LinkFault> tls_lockout(const Refusal& at) {
                         at.set_usual({"tls-protocols", "tls-ciphers", "tls-ciphersuites"}));
     // With TLS 1.3 the alert follows the handshake, and a reset can overtake it.
     if (at.error.during_handshake && !at.says("alert unknown ca")) return std::nullopt;
-    return at.fault(
-        Layer::tls, "the other nodes accept this client's certificate",
-        (at.says("alert unknown ca") ? "install their CA, then " : R"(if its log has "certificate verify failed": )") +
-            at.set_usual({"tls-ca-cert-file"}));
+    return at.fault(Layer::tls, "the other nodes accept this client's certificate",
+                    (at.says("alert unknown ca") ? "install the CA certificate that the other nodes use, then "
+                                                 : R"(if its log has "certificate verify failed": )") +
+                        at.set_usual({"tls-ca-cert-file"}));
 }
 
 std::optional<LinkFault> user_lockout(const Refusal& at) {
@@ -110,10 +110,10 @@ std::optional<LinkFault> lockout_of(const Refusal& at) {
     if (at.error.code == ErrorCode::unreachable) return tls_lockout(at);
     if (reason == reasons::max_clients) {
         const int64_t usual = parse_int(usual_value(at.facts, "maxclients").value_or("")).value_or(10'000);
-        return at.fault(
-            Layer::capacity, {},
-            "close some of its clients, for example by restarting an application; or, if its limit is lower, " +
-                at.set({fmt::format("maxclients {}", 2 * usual)}));
+        return at.fault(Layer::capacity, {},
+                        "disconnect some of its clients, for example by restarting an application; or, if its "
+                        "maxclients is lower than on the other nodes, " +
+                            at.set({fmt::format("maxclients {}", 2 * usual)}));
     }
     if (reason != reasons::unknown_command) return user_lockout(at);
     if (!at.says("'INFO'") && !at.says("`INFO`")) return std::nullopt;

@@ -47,12 +47,12 @@ class Judge {
 
     void about_planned(const fleet::Instance& instance) {
         topology::Answers nobody;
-        nobody.nodes.assign(instance.nodes.size(), fail(ErrorCode::unreachable, "not there yet"));
-        nobody.sentinels.assign(instance.sentinels.size(), fail(ErrorCode::unreachable, "not there yet"));
+        nobody.nodes.assign(instance.nodes.size(), fail(ErrorCode::unreachable, "not created yet"));
+        nobody.sentinels.assign(instance.sentinels.size(), fail(ErrorCode::unreachable, "not created yet"));
         const topology::Picture picture = topology::join(instance, nobody);
         if (picture.system.ends_with("-standalone") && instance.nodes.size() > 1)
             add(Severity::critical, "MANIFEST_SEVERAL_MASTERS", instance.full_name(), "",
-                fmt::format("{} pods that never replicate ({}): each would be a master with its own data",
+                fmt::format("{} pods without replication ({}): each would be a master with its own data",
                             instance.nodes.size(), picture.system),
                 "set the replica count to 1, or install the chart in its replication mode");
         std::set<std::string> sets;
@@ -107,8 +107,8 @@ class Judge {
             const fleet::Node* next = successor(node);
             if (next != nullptr && has_password(node) && !has_password(*next)) {
                 add(Severity::critical, "MANIFEST_DROPS_PASSWORD", running.full_name(), "",
-                    "the servers have a password now, and the new pods would have none: replicas and clients could not "
-                    "log in",
+                    "the servers currently have a password, but the new pods would have none: replicas and clients "
+                    "would be unable to log in",
                     "pass Helm the same values as before: helm upgrade --reset-then-reuse-values");
                 break;
             }

@@ -159,7 +159,7 @@ Result<void> keep_those_with_sentinels(Look& look) {
         look.pictures.erase(look.pictures.begin() + static_cast<std::ptrdiff_t>(i));
     }
     if (!instances.empty()) return {};
-    return fail(ErrorCode::not_found, "no Sentinel was found", fmt::format("found without a Sentinel: {}", names),
+    return fail(ErrorCode::not_found, "no Sentinel was found", fmt::format("instances without Sentinels: {}", names),
                 hosts ? Hint::again("--sentinel", "HOST:26379") : Hint("status"));
 }
 

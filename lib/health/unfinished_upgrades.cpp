@@ -23,8 +23,8 @@ void about_rollout(topology::Findings& out, const kube::Rollout& rollout) {
     const std::string to = container != nullptr ? printable(container->image) : std::string("another image");
     const Hint go_on = container != nullptr ? out.command("upgrade run", "--image", to) : out.command("upgrade check");
     out.add(Severity::warning, "UPGRADE_UNFINISHED", "",
-            fmt::format("the upgrade of StatefulSet {} from {} to {} is running or was interrupted: until it ends, "
-                        "Kubernetes rolls out no new revision by itself",
+            fmt::format("the upgrade of StatefulSet {} from {} to {} is running or was interrupted: until it finishes, "
+                        "Kubernetes does not roll out new revisions automatically",
                         set, from, to),
             fmt::format("{}, or to roll back: {}", go_on, out.command("upgrade rollback")));
 }

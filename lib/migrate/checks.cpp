@@ -40,9 +40,9 @@ void check_target(const StartFacts& start, const NodeFacts& target, Checks& out)
         .good_if(target.view->role == redis::Role::master, std::string(redis::role_name(target.view->role)));
     const int64_t keys = redis::count_keys(target.info);
     const std::string found = keys == 0 ? "no keys" : counted(keys, "key");
-    Verdicts empty(out, "target-empty", name, "no keys", "--replace-all deletes them");
+    Verdicts empty(out, "target-empty", name, "no keys", "--replace-all deletes the existing keys");
     if (start.replace_all)
-        empty.hint("they will be deleted").warn_unless(keys == 0, found);
+        empty.hint("the existing keys will be deleted").warn_unless(keys == 0, found);
     else
         empty.good_if(keys == 0, found);
     check_loading("target-loading", name, target, out);
@@ -52,9 +52,9 @@ void check_target(const StartFacts& start, const NodeFacts& target, Checks& out)
 void check_databases(const StartFacts& start, const NodeFacts& source, const NodeFacts& target, Checks& out) {
     const auto here = setting_count(source, "databases"), there = setting_count(target, "databases");
     Verdicts databases(out, "databases", start.sides.target, "at least as many as the source",
-                       here ? fmt::format("start it with: databases {}", *here) : "");
+                       here ? fmt::format("start the target with: databases {}", *here) : "");
     if (!here || !there) return databases.unknown(why_no_setting(here ? target : source, "databases"));
-    databases.good_if(*there >= *here, fmt::format("{}, the source has {}", *there, *here));
+    databases.good_if(*there >= *here, fmt::format("{}; the source has {}", *there, *here));
 }
 
 redis::Release release_of(const NodeFacts& node) {
@@ -68,8 +68,8 @@ std::string by_relay(const Sides& sides) {
 // Each follows the other at some time, and a server without TLS has no certificates for that.
 void check_encryption(const StartFacts& start, Checks& out) {
     const auto said = [](bool tls) { return tls ? "TLS" : "no TLS"; };
-    const std::string both = fmt::format("{}, the source has {}", said(start.target_tls), said(start.source_tls));
-    Verdicts tls(out, "tls", start.sides.target, "as on the source", by_relay(start.sides));
+    const std::string both = fmt::format("{}; the source has {}", said(start.target_tls), said(start.source_tls));
+    Verdicts tls(out, "tls", start.sides.target, "same as on the source", by_relay(start.sides));
     if (!start.relayed) return tls.good_if(start.source_tls == start.target_tls, both);
     const bool leaves_pods = node_named(start.facts, start.sides.source).pod.empty() ||
                              node_named(start.facts, start.sides.target).pod.empty();
@@ -96,8 +96,8 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
         for (const auto& [database, keys] : redis::keys_by_database(source.info))
             if (redis::statistic_of(source.info, database, "keys_with_volatile_items") > 0)
                 return format.hint("remove their expiry with HPERSIST, or choose Valkey 9")
-                    .block(
-                        fmt::format("{} has hashes with expiring fields, which only Valkey 9 can receive", database));
+                    .block(fmt::format("{} has hashes with expiring fields, which can be migrated only to Valkey 9",
+                                       database));
     }
     const std::string both = fmt::format("{} from {}", release(target), release(source));
     const auto can = redis::can_load(reader, writer);
@@ -108,12 +108,12 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
 
 void check_lacking(const StartFacts& start, Checks& out) {
     const std::string& name = start.sides.target;
-    Verdicts modules(out, "modules", name, "same as on the source", "load them on the target first");
+    Verdicts modules(out, "modules", name, "same as on the source", "load the missing modules on the target first");
     Verdicts commands(out, "commands", name, "supports all write commands used on the source",
                       "the target would drop these writes; check whether clients still use them: " + Hint("stats"));
     if (!start.lacking) {
         // A server exits when it loads the data of a module that it lacks.
-        modules.hint("compare MODULE LIST on both").unknown(start.lacking.error());
+        modules.hint("compare MODULE LIST on the source and the target").unknown(start.lacking.error());
         std::ranges::find(out, "modules", &Check::name)->overridable = true;
         commands.warn("unknown: " + failover::shown(start.lacking.error()));
         return;
@@ -131,7 +131,8 @@ void check_lacking(const StartFacts& start, Checks& out) {
             .warn(missing);
     else
         modules.block(missing);
-    Verdicts(out, "users", name, "same as on the source", "their clients could not log in: add --copy-users")
+    Verdicts(out, "users", name, "same as on the source",
+             "clients of the missing users would be unable to log in: add --copy-users")
         .warn_unless(lacking.users.empty(), lacking.users.empty()
                                                 ? "none missing"
                                                 : fmt::format("missing: {}", fmt::join(lacking.users, ", ")));
@@ -186,8 +187,8 @@ void check_address(const StartFacts& start, Checks& out) {
 
 void check_login(const StartFacts& start, Checks& out) {
     Verdicts login(out, "login", start.sides.target, fmt::format("can log in to {}", start.sides.source),
-                   "its masterauth would be overwritten and could not be restored: run CONFIG SET masterauth '' on it, "
-                   "or set masterauth to its own password");
+                   "the target's masterauth would be overwritten and could not be restored: run CONFIG SET masterauth "
+                   "'' on the target, or set masterauth to the target's own password");
     if (start.lending == Lending::refused) return login.block("masterauth is set to an unknown password");
     login.good_if(true, start.lending == Lending::none ? "logged in" : "masterauth is set temporarily");
 }
@@ -196,12 +197,12 @@ void check_login(const StartFacts& start, Checks& out) {
 // any more, and tear it off.
 void check_sentinels(const StartFacts& start, const NodeFacts& target, Checks& out) {
     Verdicts sentinels(out, "target-sentinels", start.sides.target, "all reachable",
-                       "specify each of them: --to-sentinel HOST:PORT");
+                       "specify each of the target's Sentinels: --to-sentinel HOST:PORT");
     if (!target.company) return sentinels.unknown(target.company.error());
     const size_t connected = target.company->sentinels.size(),
                  known = watchers_of(start.facts, start.sides.target).size();
     sentinels.good_if(connected <= known,
-                      connected == 0 ? "none monitor it" : fmt::format("{} of {}", known, connected));
+                      connected == 0 ? "no Sentinel monitors it" : fmt::format("{} of {}", known, connected));
 }
 
 // Scripts write on while min-replicas-to-write refuses all else, and there is no FAILOVER that would hold them.
@@ -336,7 +337,7 @@ Result<std::vector<Check>> finish_checks(const failover::Facts& facts, const std
                              "no client uses the old Sentinels, which will stop reporting a master",
                              "point these clients to the new instance or its Sentinels");
         if (clients.empty() && !unknown.empty())
-            check.unknown(fmt::format("no CLIENT LIST from {}", fmt::join(unknown, ", ")));
+            check.unknown(fmt::format("no reply to CLIENT LIST from {}", fmt::join(unknown, ", ")));
         else
             check.block_if_any(clients, "none connected", ", ");
         out.back().overridable = true;
@@ -367,7 +368,7 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     const auto refused = refused_commands(next->info);
     Verdicts stream(checks, "refused-commands", target, "none in the replication stream", way_out);
     if (refused.value_or(0) == 0 && failover::drops_expiring_keys(next->view->version, master->view->version))
-        stream.hint("such writes since the switch are lost; compare the data first: " + Hint("data diff"))
+        stream.hint("any such writes made since the switch are lost; compare the data first: " + Hint("data diff"))
             .warn(fmt::format("{} drops SET with an expiry without counting it as an error", release(*next)));
     else if (refused)
         stream.good_if(*refused == 0, std::to_string(*refused));

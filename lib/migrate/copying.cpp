@@ -68,7 +68,7 @@ Result<Copy> await_copy(Context& context, const fleet::Node& source, const fleet
             return fail(Error{ErrorCode::refused, fmt::format("the full resync of {} keeps failing", target.name),
                               "see that server's log for the reason", sides.line("cancel"), "COPY_FAILS"});
         if (deadline.passed())
-            return fail(ErrorCode::timeout, fmt::format("{} does not have all data yet", target.name),
+            return fail(ErrorCode::timeout, fmt::format("{} has not received all the data yet", target.name),
                         "the full resync continues", sides.line("status"));
         if (replication)
             tell(fmt::format("full resync: {} (Ctrl-C stops waiting; the resync continues)", how_far(*replication)));

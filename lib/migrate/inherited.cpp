@@ -43,7 +43,7 @@ void add_users(Plan& plan, const Facts& facts, const Sides& sides, const std::ve
                                   fmt::join(std::set(dropped_rules.begin(), dropped_rules.end()), " "))));
     plan.notes.emplace_back(node_named(facts, sides.target).pod.empty()
                                 ? "a server with an aclfile keeps the users only after ACL SAVE"
-                                : "a recreated pod loses the users: also add them to the chart's values");
+                                : "the users are lost when a pod is recreated: also add them to the chart's values");
 }
 
 void add_client_settings(Plan& plan, const Facts& facts, const Sides& sides) {
@@ -60,7 +60,7 @@ void add_client_settings(Plan& plan, const Facts& facts, const Sides& sides) {
     add_step(plan, "copy-settings", "Copy the client-visible settings of the old instance.", "", std::move(send))
         .undo = {std::move(undo)};
     if (!node_named(facts, sides.target).pod.empty())
-        plan.notes.emplace_back("a recreated pod loses the settings: also add them to the chart's values");
+        plan.notes.emplace_back("the settings are lost when a pod is recreated: also add them to the chart's values");
 }
 
 void add_disinheriting(Plan& plan, const History& history) {

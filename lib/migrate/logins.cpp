@@ -40,7 +40,7 @@ changes::SendPassword to_each(const std::vector<std::string>& nodes, const std::
 void add_second_password(changes::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
     changes::Step& step = changes::add_step(
         plan, "second-password",
-        fmt::format("Also accept the password of {}, because its Sentinels know only that password.", source), "",
+        fmt::format("Also accept the password of {}, because its Sentinels have only that password.", source), "",
         to_each(nodes, ">", source));
     step.undo = {to_each(nodes, "<", source)};
     for (const std::string& node : nodes) {

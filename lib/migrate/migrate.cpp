@@ -75,8 +75,9 @@ class Migration {
                        history_.changes.empty() ? std::vector<std::string>() : history_.changes.front().plan.new_nodes);
         if (returned_ && verb_ != Verb::finish)
             return not_now(
-                fmt::format("{} has taken over, but {} is a master again and lacks the writes since the switch",
-                            sides_.target, sides_.source),
+                fmt::format(
+                    "{} has taken over, but {} is a master again and is missing the writes made since the switch",
+                    sides_.target, sides_.source),
                 "finish");
         // While both are masters the survey cannot know which one it is about.
         facts.master = returned_ ? sides_.target : sides_.master();
@@ -182,7 +183,7 @@ class Migration {
             report.errors.push_back(copy.error());
             return started;
         }
-        started->achieved.push_back(*copy == Copy::complete ? sides_.target + " has all data"
+        started->achieved.push_back(*copy == Copy::complete ? sides_.target + " is fully synced"
                                                             : "the full resync continues");
         started->achieved.push_back("next: " + sides_.line(*copy == Copy::complete ? "switch" : "status"));
         return started;

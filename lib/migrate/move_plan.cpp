@@ -96,7 +96,7 @@ class MovePlanner {
         cast.notes.insert(cast.notes.end(), input_.routes.notes.begin(), input_.routes.notes.end());
         cast.notes.push_back(fmt::format(
             "after the switch, {} must connect to {}{}: {}", cast.services.empty() ? "clients" : "all other clients",
-            to_, input_.other_password ? ", with its password" : "", Hint("uri", input_.target_flags)));
+            to_, input_.other_password ? ", using its password" : "", Hint("uri", input_.target_flags)));
         if (!input_.back && councils_meet())
             cast.notes.emplace_back(
                 "the Sentinels of both instances will monitor the same master and may not reach a majority: finish the "

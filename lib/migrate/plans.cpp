@@ -156,7 +156,7 @@ Plan plan_start(const Facts& facts, const Sides& sides, const StartOptions& opti
     if (options.copied_through) {
         plan.addresses[source].push_back(net::to_string(address));
         plan.notes.push_back("redisctl converts the RDB and must keep running until the full resync is complete");
-        add_step(plan, "copied", fmt::format("Wait until {} has all data.", target), target, AwaitFullSync{target});
+        add_step(plan, "copied", fmt::format("Wait until {} is fully synced.", target), target, AwaitFullSync{target});
         Step& direct = add_step(plan, "follow", fmt::format("Make {} replicate directly from {}.", target, source),
                                 target, send_to(target, {replicaof(own.host, own.port)}));
         direct.after = {Follows{target, source}};

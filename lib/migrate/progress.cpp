@@ -79,7 +79,7 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
         }
         progress.let_go = is_let_go(facts, sides.source);
         if (state_of(facts, sides.target).view->role != redis::Role::master)
-            suggest("cancel", "undoes an interrupted start");
+            suggest("cancel", "rolls back an interrupted migrate start");
         else if (!progress.let_go)
             suggest("start", "makes the new instance a replica of the old one");
         return;
@@ -89,7 +89,7 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
     const bool diverged = progress.refused_commands.value_or(0) != 0, linked = progress.link_up && !progress.copying;
     if (diverged)
         report("MIGRATION_DIVERGED", Severity::critical, follower,
-               fmt::format("{} rejected {} from {} and lacks those writes", follower,
+               fmt::format("{} rejected {} from {} and is missing those writes", follower,
                            counted(*progress.refused_commands, "command"), sides.master()),
                sides.stage == Stage::follows ? sides.line("cancel").text() : "");
     if (!progress.link_up && !progress.copying)
@@ -97,7 +97,7 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
                fmt::format("{} is not connected to {}", follower, sides.master()),
                sides.door ? sides.line("relay") : Hint("replication-info", flags_for(follower)));
     if (sides.stage == Stage::follows) {
-        if (diverged) return suggest("cancel", "then start again");
+        if (diverged) return suggest("cancel", "then restart the migration");
         if (linked) return suggest("switch", "makes the new instance the master");
         return suggest("status", "until the full resync is complete");
     }
@@ -109,7 +109,7 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
             redis::can_load({old.server, old.version}, {master.server, master.version}) != false
                 ? "switches back to the old instance"
                 : "switches back, but only until the old instance restarts, because it cannot load the new RDB format");
-    if (!old.clients || old.clients->empty()) return suggest("finish", "detaches the old instance for good");
+    if (!old.clients || old.clients->empty()) return suggest("finish", "detaches the old instance permanently");
     report(
         "MIGRATION_CLIENTS_LEFT", Severity::warning, old.node,
         fmt::format("{} clients are still connected to {}, which refuses their writes", old.clients->size(), old.node),

@@ -37,7 +37,8 @@ bool reaches_server(const kube::ServicePort& port, const kube::Pod& pod, uint16_
 std::string why_it_stays(const Facts& facts, const kube::Service& service, const fleet::Node& node,
                          const kube::Pod& pod) {
     const std::string& name = service.meta.name;
-    if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller)) return "a controller owns it";
+    if (std::ranges::any_of(service.meta.owners, &kube::OwnerReference::controller))
+        return "it is owned by a controller";
     if (!pod.meta.labels.contains(kube::pod_name_label)) return fmt::format("pod {} has no unique label", node.pod);
     for (const NodeFacts& one : facts.nodes)
         if (one.view && (one.view->master_host + ".").starts_with(name + "."))

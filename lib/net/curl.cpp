@@ -274,12 +274,11 @@ Error Transfer::explain_way(int code) const {
     const std::string tls_hint = tls_ ? "check that it is a TLS port" : "";
     switch (code) {
         case CURLE_OPERATION_TIMEDOUT:
-            return {
-                ErrorCode::timeout, fmt::format("no connection to {} before the timeout", peer_), said, tls_hint, {}};
+            return {ErrorCode::timeout, fmt::format("timed out connecting to {}", peer_), said, tls_hint, {}};
         case CURLE_COULDNT_RESOLVE_HOST:
-            return {ErrorCode::unreachable, fmt::format("cannot resolve the name of {}", peer_), said, {}, "DNS"};
+            return {ErrorCode::unreachable, fmt::format("cannot resolve {}", peer_), said, {}, "DNS"};
         case CURLE_COULDNT_RESOLVE_PROXY:
-            return {ErrorCode::unreachable, fmt::format("no connection to {}", peer_), said, {}, "DNS"};
+            return {ErrorCode::unreachable, fmt::format("cannot connect to {}", peer_), said, {}, "DNS"};
         case CURLE_PEER_FAILED_VERIFICATION:
         case CURLE_SSL_CACERT_BADFILE:
         case CURLE_SSL_ISSUER_ERROR:
@@ -305,7 +304,7 @@ Error Transfer::explain_way(int code) const {
         case CURLE_HTTP2_STREAM:
             return {ErrorCode::protocol, fmt::format("{} did not send a valid HTTP response", peer_), said, {}, {}};
         default:
-            return {ErrorCode::unreachable, fmt::format("no connection to {}", peer_), said, {}, {}};
+            return {ErrorCode::unreachable, fmt::format("cannot connect to {}", peer_), said, {}, {}};
     }
 }
 

@@ -36,7 +36,7 @@ std::string last_error() {
     const unsigned long code = ERR_peek_last_error();
     ERR_error_string_n(code, text.data(), text.size());
     ERR_clear_error();
-    return code ? text.data() : "the connection ended";
+    return code ? text.data() : "the connection was closed";
 }
 
 Result<void> trust(SSL_CTX* context, const TlsOptions& options) {

@@ -15,7 +15,7 @@ Result<std::vector<CustomColumn>> parse_custom_columns(std::string_view text) {
         const size_t colon = one.find(':');
         if (colon == 0 || colon >= one.size() - 1 || one.empty())
             return fail(ErrorCode::usage, fmt::format("invalid column '{}' in custom-columns", printable(one)),
-                        "a column is HEADER:PATH", "-o custom-columns=NAME:.name,MASTER:.master");
+                        "expected HEADER:PATH", "-o custom-columns=NAME:.name,MASTER:.master");
         TRY_ASSIGN(JsonPath path, JsonPath::parse(one.substr(colon + 1)));
         columns.push_back({std::string(one.substr(0, colon)), std::move(path)});
     }

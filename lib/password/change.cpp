@@ -236,7 +236,7 @@ Result<FinishRequest> finish_request_for(const PasswordOptions& options, const P
         return FinishRequest{{.node = ours->name}, *ours->ours, options.trial, options.overrides};
     if (options.file.empty() || options.file == "-")
         return fail(ErrorCode::usage, fmt::format("no file was specified for the new password of {}", state.user),
-                    "the password in that file is kept, and the other one is removed",
+                    "the password in that file is kept, and the user's other password is removed",
                     Hint::again("--new-password-file", "FILE"));
     TRY_ASSIGN(Secret password, changes::new_password_from(options.file));
     return FinishRequest{{.file = absolute_path(options.file)}, std::move(password), options.trial, options.overrides};

@@ -88,12 +88,13 @@ void check_sentinel_logins(const PasswordFacts& state, const RotateRequest& requ
     // It writes auth-pass and sentinel-pass without quotes (redis src/sentinel.c rewriteConfigSentinelOption).
     if (request.needs_quotes && (to_nodes || rotates_sentinels(state, request)))
         Verdicts(out, "password-characters", {},
-                 "no spaces or quotes: a Sentinel could not reload its configuration file", "choose another password")
+                 "no spaces or quotes, which would prevent a Sentinel from reloading its configuration file",
+                 "choose another password")
             .block("the new password contains a space or a quote");
     if (!request.sentinels && state.is_on_nodes()) return;
     for (const SentinelLogins& sentinel : state.sentinels) {
         const Verdicts check(out, "sentinel-password", sentinel.name,
-                             "a password that is stored with the servers' password", "omit --sentinels");
+                             "a password stored in the same place as the servers' password", "omit --sentinels");
         if (!sentinel.user)
             check.block(sentinel.user.error().message);
         else if (!sentinel.user->enabled)
@@ -120,7 +121,7 @@ void check_new_password(const PasswordFacts& state, const FinishRequest& request
         if (!sentinel.user->is_newest(request.password)) older.push_back(sentinel.name);
         if (sentinel.logs_in_as_user && sentinel.sends != request.password) sending.push_back(sentinel.name);
     }
-    Verdicts check(out, "new-password", {}, "redisctl uses the new password, because the other one is removed",
+    Verdicts check(out, "new-password", {}, "redisctl uses the new password, because the old one will be removed",
                    state.secret ? fmt::format("Secret {} has the old password again: {}", state.secret->name,
                                               Hint("password rotate"))
                    : request.location.file.empty() ? "--password-file FILE, with the new password"

@@ -35,7 +35,7 @@ changes::Send save_users(const failover::Facts& facts, const std::vector<std::st
 Result<const health::Inspection*> source_of_users(const failover::Facts& facts, const std::string& like,
                                                   const std::vector<std::string>& users) {
     if (like.empty())
-        return fail(ErrorCode::refused, "it is unclear which node's users to copy", facts.why_no_master,
+        return fail(ErrorCode::refused, "cannot determine which node to copy the users from", facts.why_no_master,
                     Hint::again("--like", "NODE"));
     if (!facts.index_of(like) && std::ranges::count(facts.instance.sentinels, like, &fleet::Node::name) == 0)
         return fail(unknown_node(like, facts.names()));

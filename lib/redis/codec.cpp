@@ -100,7 +100,7 @@ struct Decoder::Impl {
     tl::unexpected<Error> too_large(std::string message, size_t limit, std::string_view unit) const {
         return fail(Error{ErrorCode::protocol, std::move(message), fmt::format("the limit is {} {}", limit, unit),
                           has_answered ? "request less data at a time, for example with SCAN, HSCAN, LRANGE or GETRANGE"
-                                       : "check that the address is that of a Redis or Sentinel",
+                                       : "check that the address points to a Redis server or Sentinel",
                           "REPLY_TOO_LARGE"});
     }
 

@@ -21,36 +21,36 @@ struct KnownField {
 
 constexpr std::array<KnownField, 49> gauges{{
     {"uptime_in_seconds", "uptime_in_seconds", "Seconds since the server started"},
-    {"connected_clients", "connected_clients", "Client connections, without replicas"},
+    {"connected_clients", "connected_clients", "Client connections, excluding replicas"},
     {"blocked_clients", "blocked_clients", "Clients waiting in a blocking command"},
     {"maxclients", "max_clients", "Maximum number of client connections"},
     {"used_memory", "memory_used_bytes", "Bytes allocated"},
     {"used_memory_rss", "memory_used_rss_bytes", "Resident bytes, as counted by the kernel"},
     {"used_memory_peak", "memory_used_peak_bytes", "Peak allocated bytes"},
-    {"used_memory_lua", "memory_used_lua_bytes", "Bytes of the Lua engine"},
-    {"used_memory_overhead", "memory_used_overhead_bytes", "Bytes of overhead"},
+    {"used_memory_lua", "memory_used_lua_bytes", "Bytes used by the Lua engine"},
+    {"used_memory_overhead", "memory_used_overhead_bytes", "Memory overhead in bytes"},
     {"used_memory_startup", "memory_used_startup_bytes", "Bytes used at startup"},
     {"used_memory_dataset", "memory_used_dataset_bytes", "Bytes used for data"},
-    {"maxmemory", "memory_max_bytes", "Memory limit; 0 is no limit"},
+    {"maxmemory", "memory_max_bytes", "Memory limit in bytes; 0 means no limit"},
     {"mem_fragmentation_ratio", "mem_fragmentation_ratio", "Ratio of resident to allocated memory"},
-    {"mem_clients_slaves", "mem_clients_slaves", "Bytes of the replicas' buffers"},
-    {"mem_clients_normal", "mem_clients_normal", "Bytes of the clients' buffers"},
+    {"mem_clients_slaves", "mem_clients_slaves", "Bytes used by replica buffers"},
+    {"mem_clients_normal", "mem_clients_normal", "Bytes used by client buffers"},
     {"loading", "loading_dump_file", "The server is loading its data"},
-    {"rdb_changes_since_last_save", "rdb_changes_since_last_save", "Changes since the last RDB"},
+    {"rdb_changes_since_last_save", "rdb_changes_since_last_save", "Changes since the last RDB save"},
     {"rdb_bgsave_in_progress", "rdb_bgsave_in_progress", "An RDB is being written"},
-    {"rdb_last_save_time", "rdb_last_save_timestamp_seconds", "When the last RDB was written"},
-    {"rdb_last_bgsave_status", "rdb_last_bgsave_status", "The last RDB was written"},
+    {"rdb_last_save_time", "rdb_last_save_timestamp_seconds", "Unix time of the last successful RDB save"},
+    {"rdb_last_bgsave_status", "rdb_last_bgsave_status", "The last RDB save succeeded"},
     {"rdb_last_bgsave_time_sec", "rdb_last_bgsave_duration_sec", "Duration of the last RDB save in seconds"},
     {"rdb_current_bgsave_time_sec", "rdb_current_bgsave_duration_sec", "Duration of the current RDB save in seconds"},
-    {"rdb_last_cow_size", "rdb_last_cow_size_bytes", "Copy-on-write bytes of the last RDB"},
-    {"aof_enabled", "aof_enabled", "The AOF is on"},
+    {"rdb_last_cow_size", "rdb_last_cow_size_bytes", "Copy-on-write bytes during the last RDB save"},
+    {"aof_enabled", "aof_enabled", "AOF is enabled"},
     {"aof_rewrite_in_progress", "aof_rewrite_in_progress", "The AOF is being rewritten"},
     {"aof_rewrite_scheduled", "aof_rewrite_scheduled", "An AOF rewrite is scheduled"},
     {"aof_last_rewrite_time_sec", "aof_last_rewrite_duration_sec", "Duration of the last AOF rewrite in seconds"},
     {"aof_current_rewrite_time_sec", "aof_current_rewrite_duration_sec",
      "Duration of the current AOF rewrite in seconds"},
-    {"aof_last_cow_size", "aof_last_cow_size_bytes", "Copy-on-write bytes of the last rewrite"},
-    {"aof_current_size", "aof_current_size_bytes", "Bytes of the AOF"},
+    {"aof_last_cow_size", "aof_last_cow_size_bytes", "Copy-on-write bytes during the last AOF rewrite"},
+    {"aof_current_size", "aof_current_size_bytes", "Current AOF size in bytes"},
     {"aof_base_size", "aof_base_size_bytes", "AOF size in bytes at the end of the last rewrite"},
     {"aof_delayed_fsync", "aof_delayed_fsync", "Delayed fsync calls"},
     {"aof_last_bgrewrite_status", "aof_last_bgrewrite_status", "The last rewrite succeeded"},
@@ -63,9 +63,9 @@ constexpr std::array<KnownField, 49> gauges{{
     {"repl_backlog_active", "repl_backlog_is_active", "The replication backlog is active"},
     {"repl_backlog_first_byte_offset", "repl_backlog_first_byte_offset", "First offset in the backlog"},
     {"repl_backlog_histlen", "repl_backlog_history_bytes", "Bytes in the backlog"},
-    {"master_repl_offset", "master_repl_offset", "Bytes of the replication stream so far"},
+    {"master_repl_offset", "master_repl_offset", "Replication offset in bytes"},
     {"second_repl_offset", "second_repl_offset", "Offset up to which the previous replication ID is valid"},
-    {"slave_expires_tracked_keys", "slave_expires_tracked_keys", "Expiring keys that a writable replica tracks"},
+    {"slave_expires_tracked_keys", "slave_expires_tracked_keys", "Keys with a TTL tracked by a writable replica"},
     {"slave_priority", "slave_priority", "Priority in a Sentinel failover; 0 means never promoted"},
     {"sync_full", "replica_resyncs_full", "Full resyncs with replicas"},
     {"sync_partial_ok", "replica_partial_resync_accepted", "Accepted partial resyncs"},
@@ -82,10 +82,10 @@ constexpr std::array<KnownField, 13> counters{{
     {"evicted_keys", "evicted_keys_total", "Keys that were evicted"},
     {"keyspace_hits", "keyspace_hits_total", "Successful key lookups"},
     {"keyspace_misses", "keyspace_misses_total", "Failed key lookups"},
-    {"used_cpu_sys", "cpu_sys_seconds_total", "CPU seconds in the kernel"},
-    {"used_cpu_user", "cpu_user_seconds_total", "CPU seconds in user mode"},
-    {"used_cpu_sys_children", "cpu_sys_children_seconds_total", "CPU seconds of child processes in the kernel"},
-    {"used_cpu_user_children", "cpu_user_children_seconds_total", "CPU seconds of child processes in user mode"},
+    {"used_cpu_sys", "cpu_sys_seconds_total", "System CPU time in seconds"},
+    {"used_cpu_user", "cpu_user_seconds_total", "User CPU time in seconds"},
+    {"used_cpu_sys_children", "cpu_sys_children_seconds_total", "System CPU time of child processes in seconds"},
+    {"used_cpu_user_children", "cpu_user_children_seconds_total", "User CPU time of child processes in seconds"},
 }};
 
 // A number, or a status: "ok" is 1, and what went wrong 0. Servers say -1 for what there is not.
@@ -133,12 +133,12 @@ void Metrics::add(const std::string& name, std::string_view help, Type type, Met
 }
 
 void Metrics::add_silent(const MetricLabels& labels) {
-    add("up", "The node answered", Type::gauge, labels, 0);
+    add("up", "The node responded", Type::gauge, labels, 0);
 }
 
 void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& labels) {
-    add("up", "The node answered", Type::gauge, labels, 1);
-    add("sentinel_masters", "Masters that the Sentinel monitors", Type::gauge, labels,
+    add("up", "The node responded", Type::gauge, labels, 1);
+    add("sentinel_masters", "Masters monitored by the Sentinel", Type::gauge, labels,
         static_cast<double>(sentinel.masters.size()));
     if (sentinel.tilt) add("sentinel_tilt", "The Sentinel is in TILT mode", Type::gauge, labels, *sentinel.tilt);
     for (const SentinelMaster& master : sentinel.masters) {
@@ -154,12 +154,12 @@ void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& lab
             if (value) add(name, help, Type::gauge, of_master, static_cast<double>(*value));
         };
         const std::optional<int64_t>& others = master.known_sentinels;
-        count("sentinel_master_slaves", "Replicas that the Sentinel knows", master.known_replicas);
+        count("sentinel_master_slaves", "Replicas discovered by the Sentinel", master.known_replicas);
         count("sentinel_master_sentinels", "Sentinels monitoring the master, including this one",
               others ? std::optional(*others + 1) : std::nullopt);
         count("sentinel_master_setting_ckquorum", "Quorum", master.quorum);
         count("sentinel_master_setting_down_after_milliseconds",
-              "Milliseconds without a reply until the master is marked as down", master.down_after_ms);
+              "Milliseconds without a reply before the master is marked as down", master.down_after_ms);
         count("sentinel_master_setting_failover_timeout", "Failover timeout in milliseconds",
               master.failover_timeout_ms);
         count("sentinel_master_setting_parallel_syncs", "Replicas that resync in parallel after a failover",
@@ -168,7 +168,7 @@ void Metrics::add_sentinel(const SentinelView& sentinel, const MetricLabels& lab
 }
 
 void Metrics::add_instance(const MetricLabels& labels) {
-    add("redisctl_up", "redisctl observes this instance", Type::gauge, labels, 1);
+    add("redisctl_up", "redisctl is monitoring this instance", Type::gauge, labels, 1);
 }
 
 void Metrics::add_finding(const Finding& finding, const MetricLabels& labels) {
@@ -179,7 +179,7 @@ void Metrics::add_finding(const Finding& finding, const MetricLabels& labels) {
     if (known != families_.end() &&
         std::ranges::find(known->second.samples, std::pair(all, 1.0)) != known->second.samples.end())
         return;
-    add("redisctl_finding", "A finding of redisctl status; 1 while it is present", Type::gauge, all, 1);
+    add("redisctl_finding", "Finding reported by redisctl status; 1 while it is active", Type::gauge, all, 1);
 }
 
 void Metrics::add_last_backup(int64_t time, const MetricLabels& labels) {
@@ -188,7 +188,7 @@ void Metrics::add_last_backup(int64_t time, const MetricLabels& labels) {
 }
 
 void Metrics::add_node(const InfoFields& info, const MetricLabels& labels) {
-    add("up", "The node answered", Type::gauge, labels, 1);
+    add("up", "The node responded", Type::gauge, labels, 1);
     const ServerFacts server = server_facts(info);
     // Dashboards for redis_exporter select this series by the role as INFO spells it.
     MetricLabels as_in_info = labels;
@@ -223,7 +223,7 @@ void Metrics::add_replication(const InfoFields& info, const MetricLabels& labels
         for (const auto& [field, name, help] :
              {KnownField{"master_link_status", "master_link_up", "The link to the master is up"},
               KnownField{"master_last_io_seconds_ago", "master_last_io_seconds_ago",
-                         "Seconds since the last data from the master"},
+                         "Seconds since data was last received from the master"},
               KnownField{"master_sync_in_progress", "master_sync_in_progress", "A full resync is in progress"},
               KnownField{"slave_repl_offset", "slave_repl_offset",
                          "Bytes of the replication stream that the replica has applied"}})
@@ -251,7 +251,7 @@ void Metrics::add_databases(const InfoFields& info, const MetricLabels& labels) 
         const MetricLabels of_database = with(labels, {{"db", field}});
         const InfoFields parts = parse_assignments(text);
         if (const auto keys = number_of(parts, "keys"))
-            add("db_keys", "Keys of the database", Type::gauge, of_database, *keys);
+            add("db_keys", "Number of keys in the database", Type::gauge, of_database, *keys);
         if (const auto expires = number_of(parts, "expires"))
             add("db_keys_expiring", "Keys with a time to live", Type::gauge, of_database, *expires);
         if (const auto ttl = number_of(parts, "avg_ttl"))

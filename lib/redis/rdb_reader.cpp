@@ -61,7 +61,7 @@ Result<void> RdbReader::feed(std::string_view bytes) {
         mark_ += bytes.substr(bytes.size() - behind);
         fed_ -= behind;
         bytes.remove_suffix(behind);
-        if (!is_end_of_transfer(mark_)) return fail(walk_.broken("there is more data after its end"));
+        if (!is_end_of_transfer(mark_)) return fail(walk_.broken("there is extra data after the end of the RDB"));
     }
     sum_up(bytes);
     return {};
@@ -82,7 +82,7 @@ Result<RdbFacts> RdbReader::finish() {
         const uint64_t wanted = rdb::little_endian(tail_);
         if (wanted != 0 && wanted != crc_)
             return fail(Error{ErrorCode::protocol,
-                              "the RDB is broken: its checksum is wrong",
+                              "the RDB is corrupt: checksum mismatch",
                               fmt::format("stored {:016x}, computed {:016x}", wanted, crc_),
                               {},
                               reasons::rdb_checksum});

@@ -45,7 +45,7 @@ bool is_restore_record(Front name) {
 
 Error Walk::broken(std::string_view why) const {
     return {
-        ErrorCode::protocol, fmt::format("the RDB is broken at byte {}", walked_), std::string(why), {}, "RDB_BROKEN"};
+        ErrorCode::protocol, fmt::format("the RDB is corrupt at byte {}", walked_), std::string(why), {}, "RDB_BROKEN"};
 }
 
 Result<void> Walk::feed(std::string_view bytes) {

@@ -38,9 +38,9 @@ constexpr std::array situations{
     Situation{"ERR invalid password", ErrorCode::unauthenticated, reasons::wrongpass, "the node rejected the password",
               give_password},
     Situation{"ERR Client sent AUTH, but no password is set", ErrorCode::unauthenticated, "NO_PASSWORD_SET",
-              "a password was given, but the node has no password set", "leave out the password"},
+              "a password was given, but the node has no password set", "omit the password"},
     Situation{"ERR AUTH <password> called without any password", ErrorCode::unauthenticated, "NO_PASSWORD_SET",
-              "a password was given, but the node has no password set", "leave out the password"},
+              "a password was given, but the node has no password set", "omit the password"},
     // "No permissions to access a key", "User app has no permissions to access the 'x' key".
     Situation{"NOPERM", ErrorCode::forbidden, reasons::noperm,
               "the node does not allow this user to access the keys of {0}",
@@ -54,7 +54,7 @@ constexpr std::array situations{
               "the node is in protected mode and accepts only local connections",
               "set a password on the node, or connect from its own host: --via port-forward"},
     Situation{"ERR unknown command", ErrorCode::server, "UNKNOWN_COMMAND",
-              "the node does not know {0}: it is renamed or disabled",
+              "the node does not recognize {0}: the command is renamed or disabled",
               "check rename-command in the node's configuration"},
     Situation{"LOADING", ErrorCode::server, reasons::loading, "the node is loading its dataset into memory",
               "wait until it is done, then try again"},
@@ -148,7 +148,7 @@ Error reply_error(const Value& reply, std::string_view command) {
     auto word = reply.error_word();
     bool is_code = word != "ERR" && std::ranges::all_of(word, [](unsigned char c) { return std::isupper(c) != 0; });
     return Error{ErrorCode::server,
-                 fmt::format("the node answered {} with an error", command),
+                 fmt::format("the node returned an error for {}", command),
                  quotable(hide_arguments(reply.text, small)),
                  {},
                  is_code ? std::string(word) : std::string()};

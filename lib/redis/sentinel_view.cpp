@@ -16,7 +16,7 @@ Result<SentinelMaster> parse_sentinel_master(const Value& reply) {
     SentinelMaster master;
     master.name = text_of(fields, "name");
     if (master.name.empty())
-        return fail(ErrorCode::protocol, "the reply to SENTINEL MASTERS has a master without a name");
+        return fail(ErrorCode::protocol, "the reply to SENTINEL MASTERS contains a master without a name");
     master.link = read_remembered(fields);
     if (master.link.host != "?") master.host = master.link.host;
     if (master.link.port != 0) master.port = master.link.port;

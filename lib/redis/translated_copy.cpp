@@ -23,7 +23,7 @@ constexpr uint8_t expiring_hash = 24, small_expiring_hash = 25;
 
 std::string what_it_is(uint8_t type) {
     if (type == expiring_hash || type == small_expiring_hash) return "a hash whose fields have a time to live";
-    return type == of_module ? "a value of a module" : fmt::format("of type {}", type);
+    return type == of_module ? "a module value" : fmt::format("of type {}", type);
 }
 
 Error unknown(std::string what) {
@@ -97,7 +97,7 @@ Result<void> TranslatedCopy::feed(std::string_view bytes, std::string& to_replic
     while (in_ == In::replies || in_ == In::length)
         if (!take_line(to_replica)) {
             if (held_.size() > longest_reply)
-                return fail(ErrorCode::protocol, "the master sent something other than a reply",
+                return fail(ErrorCode::protocol, "the master sent data that is not a valid reply",
                             printable(held_.substr(0, 40)));
             return {};
         }
@@ -125,7 +125,7 @@ Result<void> NamelessReplica::feed(std::string_view bytes, std::string& to_maste
         if (!command) return {};
         Request words;
         for (const Value& word : command->elements) words.push_back(word.text);
-        if (words.empty()) return fail(ErrorCode::protocol, "the replica sent something other than a command");
+        if (words.empty()) return fail(ErrorCode::protocol, "the replica sent data that is not a valid command");
         undecoded_ -= std::min(undecoded_, encode(words).size());
         for (size_t i = 1; lower(words[0]) == "replconf" && i + 1 < words.size(); i += 2)
             if (lower(words[i]) == "listening-port") words[i + 1] = no_listening_port;

@@ -25,7 +25,7 @@ output::Document begin_document(std::string_view kind, const Context& context, c
     if (count_answers(look).yes > 0) document.tell_errors_once();
     if (look.found.services_error)
         document.add_finding({"SERVICES_UNKNOWN", Severity::warning, "", "",
-                              fmt::format("Services are unknown: {}", look.found.services_error->message),
+                              fmt::format("cannot read the Services: {}", look.found.services_error->message),
                               look.found.services_error->hint});
     return document;
 }

@@ -107,9 +107,8 @@ std::string text_of_steps(const Plan& plan, PlanDetail detail) {
             for (const std::string& line : changes::lines_of(action)) text += fmt::format("       undo  {}\n", line);
     }
     if (!commit.empty() && !plan.master.empty())
-        text +=
-            fmt::format("step {} and later steps cannot be undone: the state that a {} discards cannot be restored\n",
-                        commit, plan.command.starts_with("password") ? "server" : "Sentinel");
+        text += fmt::format("step {} and later steps cannot be undone: state discarded by a {} cannot be restored\n",
+                            commit, plan.command.starts_with("password") ? "server" : "Sentinel");
     else if (!commit.empty())
         text += fmt::format(
             "if a step up to {} fails, everything is rolled back; after that, reverting requires another failover\n",

@@ -16,23 +16,24 @@ std::string sentence_of(const changes::OperationResult& result) {
     const std::string to = result.own_proof.is_null() ? result.to : std::string();
     switch (result.report.outcome) {
         case Outcome::done:
-            if (!result.replica.empty()) return fmt::format("done: {} follows {}", result.replica, to);
+            if (!result.replica.empty()) return fmt::format("done: {} now replicates from {}", result.replica, to);
             return to.empty() ? "done" : fmt::format("done: {} is the master", to);
         case Outcome::noop:
             if (to.empty()) return "nothing to do";
-            if (!result.replica.empty()) return fmt::format("nothing to do: {} already follows {}", result.replica, to);
+            if (!result.replica.empty())
+                return fmt::format("nothing to do: {} already replicates from {}", result.replica, to);
             return fmt::format("nothing to do: {} is already the master", to);
         case Outcome::refused:
             return "refused: nothing was changed";
         case Outcome::rolled_back:
-            if (result.from.empty()) return "rolled back: everything is as before";
+            if (result.from.empty()) return "rolled back: the original state is restored";
             return result.mode == changes::Mode::emergency
                        ? std::string("rolled back: there is no new master, and all temporary settings are removed")
                        : fmt::format("rolled back: {} is the master again, and all temporary settings are removed",
                                      result.from);
         case Outcome::incomplete:
             if (result.report.committed && !result.replica.empty())
-                return fmt::format("incomplete: {} was reconfigured to follow {}, but not all steps succeeded",
+                return fmt::format("incomplete: {} was reconfigured to replicate from {}, but not all steps succeeded",
                                    result.replica, to);
             if (to.empty()) return "incomplete: not all steps succeeded, and the successful ones are not undone";
             return result.report.committed
@@ -46,10 +47,10 @@ std::string sentence_of(const changes::OperationResult& result) {
 
 std::string resync_sentence(const std::string& node, const std::string& master, const std::string& resync) {
     if (resync == changes::resync_name(changes::Resync::none))
-        return fmt::format("{} does not follow {}\n", node, master);
+        return fmt::format("{} does not replicate from {}\n", node, master);
     return resync == changes::resync_name(changes::Resync::unknown)
-               ? fmt::format("{} follows {} (resync type unknown)\n", node, master)
-               : fmt::format("{} follows {} ({} resync)\n", node, master, resync);
+               ? fmt::format("{} replicates from {} (resync type unknown)\n", node, master)
+               : fmt::format("{} replicates from {} ({} resync)\n", node, master, resync);
 }
 
 // Writes that only a demoted master had, and how to get back those that were saved.

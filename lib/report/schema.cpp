@@ -16,7 +16,7 @@ Json status_item() {
     Json instance = definition("Instance");
     instance["properties"]["verdict"] = text("the state of the instance in one sentence");
     instance["required"].push_back("verdict");
-    instance["properties"]["namedSystem"] = text("with -A: its name in config.yaml");
+    instance["properties"]["namedSystem"] = text("with -A: the instance's name in config.yaml");
     return instance;
 }
 
@@ -37,7 +37,7 @@ Json replica_lag_item() {
                     {"offset", integer_or_null("bytes that the replica has applied")},
                     {"lagBytes", integer_or_null("bytes behind the master, in the same replication history")},
                     {"lagSeconds", integer_or_null("seconds since the replica's last acknowledgement to the master")},
-                    {"lastIoSeconds", integer_or_null("master_last_io_seconds_ago of INFO; this is not the lag")},
+                    {"lastIoSeconds", integer_or_null("master_last_io_seconds_ago from INFO; this is not the lag")},
                     {"withinLimits", boolean_or_null("null if no limit was given")}})}});
 }
 
@@ -80,7 +80,7 @@ Json pod_list_item() {
 Json services_item() {
     Json endpoint = object({{"name", text("name of the node, or the pod or address if the endpoint is not a node")},
                             {"kind", one_of({"redis", "sentinel", "proxy", "other"})},
-                            {"ready", boolean("whether clients are routed there")},
+                            {"ready", boolean("true if clients are routed to this endpoint")},
                             {"role", role()},
                             {"linkStatus", link_status()}});
     Json verdict{{"enum", Json::array({"ok", "warning", "critical", "unknown", nullptr})},
@@ -90,7 +90,7 @@ Json services_item() {
                            {"selector", array(text("key=value"))},
                            {"routesTo", service_routes_to()},
                            {"verdict", verdict},
-                           {"code", text_or_null("code of the finding behind the verdict")},
+                           {"code", text_or_null("code of the finding that caused the verdict")},
                            {"endpoints", array(endpoint)}});
     return per_instance(
         {{"master", text_or_null("null if nodes, Sentinels and Services disagree")}, {"services", array(service)}});
@@ -101,18 +101,18 @@ Json explanation_item() {
                    {"about", text("heading of the finding in the documentation")},
                    {"severity", one_of({"info", "warning", "critical"})},
                    {"except", text_or_null("conditions under which the severity differs")},
-                   {"means", text("what the finding means; code is in backticks")},
-                   {"look", text_or_null("what to check or to do")},
-                   {"paste", array(text("a command; replace the words in capitals"))}});
+                   {"means", text("explanation of the finding; code is in backticks")},
+                   {"look", text_or_null("suggested checks or actions")},
+                   {"paste", array(text("a command; replace the uppercase placeholders"))}});
 }
 
 Members forward_event_members() {
     return {{"time", text("RFC 3339")},
             {"event", one_of({"forwarding", "waiting", "error"})},
             {"port", integer("on 127.0.0.1")},
-            {"node", text_or_null("target of new connections; null: they are closed at once")},
+            {"node", text_or_null("target of new connections; null if they are closed immediately")},
             {"role", role()},
-            {"closed", integer("number of connections to the previous node that were closed")},
+            {"closed", integer("number of closed connections to the previous node")},
             {"error", or_null(ref("Error"))}};
 }
 
@@ -124,8 +124,8 @@ Json make_target_item() {
 
 Json wait_item() {
     Json condition = object({{"condition", text("the condition as it was typed")},
-                             {"met", boolean("whether it was met at the last check")},
-                             {"missing", text_or_null("what is missing; null if it is met")}});
+                             {"met", boolean("true if the condition was met at the last check")},
+                             {"missing", text_or_null("reason the condition is not met; null if it is met")}});
     return per_instance({{"master", text_or_null("null if nodes, Sentinels and Services disagree")},
                          {"health", one_of({"healthy", "degraded", "critical", "unknown"})},
                          {"conditions", array(condition)}});
@@ -136,18 +136,18 @@ Members watch_event_members() {
     for (const char* phase : {"sdownMs", "odownMs", "tryFailoverMs", "electedMs", "switchMasterMs", "failoverEndMs",
                               "roleMs", "labelMs", "endpointsMs", "agreedMs"})
         phases.emplace_back(phase, integer_or_null());
-    phases.insert(phases.begin(), {"noMasterMs", integer_or_null("how long no master answered")});
+    phases.insert(phases.begin(), {"noMasterMs", integer_or_null("time during which no master responded")});
     return {{"seq", integer()},
-            {"time", text("RFC 3339; when it was seen, or when the message arrived")},
+            {"time", text("RFC 3339; time the event was observed or the message arrived")},
             {"instance", text_or_null("namespace/name; null if it applies to all instances")},
             {"event", one_of({"begin", "look", "events", "sentinel", "settled", "master", "masters", "health", "node",
                               "answers", "process", "role", "follows", "link", "label", "says", "flags", "endpoints"})},
-            {"subject", text_or_null("a node, Sentinel or Service; or pods and endpointslices as sources of events")},
+            {"subject", text_or_null("a node, Sentinel or Service; for an event source, pods or endpointslices")},
             {"from", text_or_null()},
             {"to", text_or_null()},
-            {"heldMs", integer_or_null("how long `from` lasted; null if it began before the watch")},
-            {"sinceMs", integer_or_null("since the first event of the current failover; null if there is none")},
-            {"by", text_or_null("the Sentinel that published it")},
+            {"heldMs", integer_or_null("duration of the `from` state; null if it began before the watch")},
+            {"sinceMs", integer_or_null("time since the first event of the current failover; null if there is none")},
+            {"by", text_or_null("the Sentinel that published the message")},
             {"channel", text_or_null("the channel: +sdown, +switch-master …")},
             {"text", text_or_null("the message as published")},
             {"phases", or_null(object(phases))}};
@@ -168,7 +168,7 @@ Members version_extra() {
 }
 
 Json doctor_item() {
-    Json area = object({{"area", text("a heading of docs/reference/findings.md")},
+    Json area = object({{"area", text("a heading in docs/reference/findings.md")},
                         {"verdict", one_of({"ok", "info", "warning", "critical", "unknown"})},
                         {"findings", integer()}});
     return per_instance({{"system", text()},
@@ -179,9 +179,9 @@ Json doctor_item() {
 Json upgrade_item() {
     Json gate = object({{"gate", text("findings, master, replicas, lag, versions, backup, nodes, keys")},
                         {"value", text()},
-                        {"limit", text("the value that it must have")},
+                        {"limit", text("the required value")},
                         {"ok", boolean("false if the value is unknown")},
-                        {"hint", text_or_null("a command to run if it is not ok")}});
+                        {"hint", text_or_null("a command to run if the check fails")}});
     Json keys{{"type", Json::array({"object", "null"})}, {"additionalProperties", integer()}};
     Json node = object({{"name", text()}, {"version", text_or_null()}, {"keys", keys}});
     return per_instance({{"system", text()},
@@ -196,12 +196,14 @@ Json sentinel_view_item() {
     const auto recalled = [](Members more) {
         Members members{
             {"address", text("address as the Sentinel reports it")},
-            {"node", text_or_null("a node of this instance, or namespace/instance/node of another one")},
+            {"node",
+             text_or_null("a node of this instance, or namespace/instance/node for a node of another instance")},
             {"standing", one_of({"here", "silent", "ghost", "elsewhere", "crossed"})},
-            {"heard", boolean("whether this Sentinel received a recent reply from it")},
-            {"id", text_or_null("run ID of a replica, own ID of a Sentinel")},
+            {"heard", boolean("true if this Sentinel recently received a reply from the node")},
+            {"id", text_or_null("run ID of a replica, or Sentinel ID of a Sentinel")},
             {"flags", text()},
-            {"silentMs", integer_or_null("time since its last valid reply to this Sentinel, or since it was added")}};
+            {"silentMs",
+             integer_or_null("time since the node's last valid reply to this Sentinel, or since the node was added")}};
         members.insert(members.end(), more.begin(), more.end());
         return array(object(members));
     };
@@ -214,11 +216,11 @@ Json sentinel_view_item() {
          {"runId", text_or_null()},
          {"id", text_or_null("ID that the Sentinels use for each other; null before 6.2")},
          {"tilt", boolean_or_null()},
-         {"masterName", text_or_null("name of the master in this Sentinel")},
-         {"master", text_or_null("the node that it monitors; null if it does not belong to the instance")},
+         {"masterName", text_or_null("name under which this Sentinel monitors the master")},
+         {"master", text_or_null("the monitored node; null if it does not belong to the instance")},
          {"masterHost", text_or_null()},
          {"masterPort", integer_or_null()},
-         {"onMaster", boolean("whether it monitors the instance's master")},
+         {"onMaster", boolean("true if this Sentinel monitors the instance's master")},
          {"flags", text_or_null()},
          {"epoch", integer_or_null()},
          {"quorum", integer_or_null()},
@@ -227,8 +229,8 @@ Json sentinel_view_item() {
          {"parallelSyncs", integer_or_null()},
          {"scripts", array(text("notification-script, client-reconfig-script"))},
          {"checkQuorum", or_null(object({{"ok", boolean()}, {"message", text()}}))},
-         {"voters", integer_or_null("this Sentinel and all others that it knows")},
-         {"votes", integer_or_null("how many of them can vote for this Sentinel in a failover")},
+         {"voters", integer_or_null("number of known Sentinels, including this one")},
+         {"votes", integer_or_null("number of voters that can vote for this Sentinel in a failover")},
          {"votesNeeded", integer_or_null("the quorum or a majority of the voters, whichever is larger")},
          {"agreeing",
           integer_or_null("number of Sentinels that can confirm that the master is down; must reach the quorum")},
@@ -238,7 +240,7 @@ Json sentinel_view_item() {
          {"error", or_null(ref("Error"))}});
     return per_instance({{"system", text()},
                          {"master", text_or_null("null if it is unknown")},
-                         {"canFailOver", boolean_or_null("null if no Sentinel answered")},
+                         {"canFailOver", boolean_or_null("null if no Sentinel responded")},
                          {"obstacles", array(text("a reason why Sentinel cannot fail over"))},
                          {"sentinels", array(sentinel)}});
 }
@@ -288,7 +290,7 @@ std::optional<Json> of(std::string_view name) {
     if (kind.whole) {
         for (auto& member : kind.whole()) members.push_back(std::move(member));
     } else {
-        members.insert(members.end(), {{"context", text_or_null("context of the kubeconfig; null without Kubernetes")},
+        members.insert(members.end(), {{"context", text_or_null("kubeconfig context; null without Kubernetes")},
                                        {"items", array(kind.item())},
                                        {"findings", array(ref("Finding"))},
                                        {"errors", array(ref("Error"))}});

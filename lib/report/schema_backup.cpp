@@ -13,12 +13,13 @@ Json with_manifest(const Members& more) {
     Members members{
         {"id", text("ID of the run; several instances can share it")},
         {"time", text("RFC 3339; start of the backup")},
-        {"context", text_or_null("context of the kubeconfig; null without Kubernetes")},
+        {"context", text_or_null("kubeconfig context; null without Kubernetes")},
         {"instance", text()},
         {"namespace", text_or_null()},
         {"identity",
          array(text("UID of a Service or pod, or address of a host; distinguishes instances with the same name"))},
-        {"safety", boolean("whether it is a safety backup, taken before data was discarded; retention ignores these")},
+        {"safety",
+         boolean("true for a safety backup, taken before data was discarded; retention ignores safety backups")},
         {"node", text_or_null("source of the RDB; this field and the following ones are null if there is no RDB")},
         {"role", or_null(one_of({"master", "replica"}))},
         {"server", text_or_null("redis or valkey")},
@@ -30,40 +31,41 @@ Json with_manifest(const Members& more) {
         {"rdbVersion", integer_or_null()},
         {"keys", Json{{"type", Json::array({"object", "null"})},
                       {"additionalProperties", database},
-                      {"description", "by database (db0); null if they were not counted"}}},
-        {"datasetBytes", integer_or_null("memory that the data used on the node")},
-        {"notCounted", text_or_null("why the keys were not counted; null if they were")},
-        {"notRestorable", text_or_null("why the backup may not be restorable; null if there is no such reason")},
+                      {"description", "key counts per database (such as db0); null if the keys were not counted"}}},
+        {"datasetBytes", integer_or_null("memory used by the dataset on the node")},
+        {"notCounted", text_or_null("reason the keys were not counted; null if they were counted")},
+        {"notRestorable", text_or_null("reason the backup may not be restorable; null if there is none")},
         {"functions", integer_or_null("number of function libraries")},
         {"checksum", or_null(one_of({"good", "absent"}))},
         {"file", text_or_null("name of the RDB file")},
         {"bytes", integer_or_null()},
         {"sha256", text_or_null()},
-        {"compressed", boolean_or_null("with zstd")},
+        {"compressed", boolean_or_null("true if compressed with zstd")},
         {"encrypted", boolean_or_null("whether RDB and AOF are encrypted")},
         {"tookMs", integer_or_null()},
         {"aof", or_null(object({{"offset", integer("replication offset of the last command, in the same history")},
                                 {"time", text("RFC 3339; time of the last command")},
-                                {"commands", integer("number of commands in its file")},
+                                {"commands", integer("number of commands in the AOF")},
                                 {"ended", one_of({"caught-up", "duration", "interrupted", "broken"})}}))},
         {"parts",
-         array(object(
-             {{"kind", one_of({"config", "sentinel", "k8s", "aof"})},
-              {"name", text("node name, Kubernetes resource kind, or AOF file type (incr or manifest)")},
-              {"file", text("name of the file, in the same directory or, for an AOF, in a subdirectory")},
-              {"bytes", integer()},
-              {"sha256", text("checksum of the file as it is stored")},
-              {"encrypted", boolean()},
-              {"notTold", array(text("a setting that may be set but cannot be read: auth-pass of a Sentinel"))}}))},
+         array(
+             object({{"kind", one_of({"config", "sentinel", "k8s", "aof"})},
+                     {"name", text("node name, Kubernetes resource kind, or AOF file type (incr or manifest)")},
+                     {"file", text("name of the file, in the same directory or, for an AOF, in a subdirectory")},
+                     {"bytes", integer()},
+                     {"sha256", text("checksum of the file as it is stored")},
+                     {"encrypted", boolean()},
+                     {"notTold",
+                      array(text("a setting that may be set but cannot be read, such as a Sentinel's auth-pass"))}}))},
         {"missing", array(object({{"kind", one_of({"config", "sentinel", "k8s"})},
-                                  {"name", text("what should be in the backup, but is not")},
+                                  {"name", text("name of the item that is missing from the backup")},
                                   {"why", text()}}))}};
     members.insert(members.end(), more.begin(), more.end());
     return object(members);
 }
 
 Json backup_item() {
-    return with_manifest({{"why", text_or_null("why this node was chosen")},
+    return with_manifest({{"why", text_or_null("reason this node was chosen")},
                           {"path", text("path of the RDB, or of the manifest if there is no RDB")},
                           {"manifest", text("path of the manifest")},
                           {"deleted", array(text("path of an older backup"))}});
@@ -72,7 +74,7 @@ Json backup_item() {
 Json backup_plan_item() {
     return per_instance({{"node", text_or_null("null if the backup has no data")},
                          {"role", or_null(one_of({"master", "replica"}))},
-                         {"why", text_or_null("why this node was chosen")},
+                         {"why", text_or_null("reason this node was chosen")},
                          {"serverVersion", text_or_null()},
                          {"path", text("path of the backup, without its ID")},
                          {"deletes", array(text("path of an older backup"))}});
@@ -92,7 +94,7 @@ Json backup_check_item() {
                    {"id", text_or_null("null without a manifest")},
                    {"instance", text_or_null()},
                    {"namespace", text_or_null()},
-                   {"whole", boolean("whether no check failed")},
+                   {"whole", boolean("true if no check failed")},
                    {"checks", array(check)}});
 }
 

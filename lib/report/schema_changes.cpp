@@ -16,14 +16,14 @@ Json unshared_item() {
                    {"commands", map_of(integer())},
                    {"prefixes", map_of(integer())},
                    {"whole", boolean()},
-                   {"reason", text("why the divergent writes could not be determined or read")},
+                   {"reason", text("reason the divergent writes could not be determined or read")},
                    {"file", text("file with the saved writes")}});
 }
 
 Members plan_members() {
     Json action{{"type", "object"},
                 {"required", {"type"}},
-                {"description", "what the step does; the commands field lists its command lines"}};
+                {"description", "the step's action; the commands field lists its command lines"}};
     Json condition{{"type", "object"}, {"required", {"type"}}};
     Json check = object({{"name", text()},
                          {"verdict", one_of({"ok", "warn", "block", "unknown"})},
@@ -48,21 +48,21 @@ Members plan_members() {
                         {"undone", array(condition)},
                         {"already", array(condition)},
                         {"patienceMs", integer()},
-                        {"opensWindow", boolean("whether writes wait or are refused from this step on")},
+                        {"opensWindow", boolean("true if writes are paused or refused from this step on")},
                         {"pointOfNoReturn", boolean()},
-                        {"achieved", text("a sentence that is true once the step is done; may be empty")},
+                        {"achieved", text("description of the state after the step; may be empty")},
                         {"essential", boolean()}});
     return {{"command", text()},
             {"instance", text()},
             {"namespace", text()},
             {"system", text()},
-            {"context", text("context of the kubeconfig; empty without Kubernetes")},
+            {"context", text("kubeconfig context; empty without Kubernetes")},
             {"mode", one_of({"planned", "emergency"})},
             {"engine", text()},
             {"from", text()},
             {"to", text()},
-            {"replica", text("the replica to reattach; empty if the change is about the master")},
-            {"master", text("the master; it is the same before and after a change of the Sentinels")},
+            {"replica", text("the replica to reattach; empty if the change applies to the master")},
+            {"master", text("the master, which stays the same when the Sentinels are changed")},
             {"others", array(text())},
             {"sentinels", array(text())},
             {"addresses", map_of(array(text()))},
@@ -94,32 +94,31 @@ Members result_members() {
                         {"node", text_or_null()},
                         {"tookMs", number_or_null()},
                         {"error", or_null(ref("Error"))}});
-    return {
-        {"operation", text_or_null("null if the operation was refused before it was given an ID")},
-        {"command", text()},
-        {"instance", text_or_null()},
-        {"namespace", text_or_null()},
-        {"mode", one_of({"planned", "emergency"})},
-        {"engine", text_or_null()},
-        {"changed", boolean()},
-        {"outcome", one_of({"done", "noop", "refused", "rolled-back", "incomplete", "unknown"})},
-        {"from", text_or_null()},
-        {"to", text_or_null()},
-        {"replica", text_or_null("the replica that was reattached")},
-        {"writeOutageMs", integer_or_null("from the moment that writes were blocked to the first acknowledged write")},
-        {"writeOutageIsBound", boolean()},
-        {"lostBytes", integer_or_null("bytes of acknowledged writes; null if unknown")},
-        {"lostIsBound", boolean()},
-        {"lostReason", text_or_null()},
-        {"proof", or_null(Json{{"type", "object"}})},
-        {"resyncs", map_of(one_of({"none", "partial", "full", "unknown"}), "type of resync of each replica")},
-        {"unshared", array(unshared_item())},
-        {"steps", array(step)},
-        {"errors", array(ref("Error"))},
-        {"warnings", array(ref("Error"))},
-        {"achieved", array(text("what was done, in sentences"))},
-        {"exitCode", integer()},
-        {"journal", text_or_null("path of the operation's journal")}};
+    return {{"operation", text_or_null("null if the operation was refused before it was given an ID")},
+            {"command", text()},
+            {"instance", text_or_null()},
+            {"namespace", text_or_null()},
+            {"mode", one_of({"planned", "emergency"})},
+            {"engine", text_or_null()},
+            {"changed", boolean()},
+            {"outcome", one_of({"done", "noop", "refused", "rolled-back", "incomplete", "unknown"})},
+            {"from", text_or_null()},
+            {"to", text_or_null()},
+            {"replica", text_or_null("the replica that was reattached")},
+            {"writeOutageMs", integer_or_null("time from blocking writes to the first acknowledged write")},
+            {"writeOutageIsBound", boolean()},
+            {"lostBytes", integer_or_null("bytes of acknowledged writes; null if unknown")},
+            {"lostIsBound", boolean()},
+            {"lostReason", text_or_null()},
+            {"proof", or_null(Json{{"type", "object"}})},
+            {"resyncs", map_of(one_of({"none", "partial", "full", "unknown"}), "resync type of each replica")},
+            {"unshared", array(unshared_item())},
+            {"steps", array(step)},
+            {"errors", array(ref("Error"))},
+            {"warnings", array(ref("Error"))},
+            {"achieved", array(text("description of a completed change"))},
+            {"exitCode", integer()},
+            {"journal", text_or_null("path of the operation's journal")}};
 }
 
 Json history_item() {
@@ -136,8 +135,8 @@ Json history_item() {
                    {"outcome", text_or_null("null if it is unfinished")},
                    {"lastStep", text_or_null("the last step that may have started")},
                    {"place", or_null(object({{"done", integer()}, {"of", integer()}}))},
-                   {"goesOnBy", text_or_null("the command to continue it, if redisctl resume cannot")},
-                   {"running", boolean("whether its process still runs on this machine")},
+                   {"goesOnBy", text_or_null("the command that continues the operation, if redisctl resume cannot")},
+                   {"running", boolean("true if the operation's process is still running on this machine")},
                    {"journal", text()}});
 }
 

@@ -11,11 +11,13 @@ Json haproxy_config_item() {
     return per_instance(
         {{"writePort", integer("port for the master")},
          {"readPort", integer("port for the connected replicas")},
-         {"passwordVariable", text_or_null("environment variable of HAProxy; null if no password is needed")},
+         {"passwordVariable",
+          text_or_null("environment variable that HAProxy reads the password from; null if no password is needed")},
          {"holdsPassword", boolean("whether the text contains the password")},
          {"servers",
-          array(object({{"name", text("name in the file")}, {"node", text()}, {"address", text("host:port")}}))},
-         {"text", text("content of the haproxy.cfg")}});
+          array(object(
+              {{"name", text("server name in haproxy.cfg")}, {"node", text()}, {"address", text("host:port")}}))},
+         {"text", text("contents of haproxy.cfg")}});
 }
 
 Json haproxy_check_item() {
@@ -51,7 +53,7 @@ Json reach_item() {
                                  {"says", text()}});
     return object({{"instance", text()},
                    {"namespace", text()},
-                   {"from", text("namespace that the client was in")},
+                   {"from", text("namespace that the client ran in")},
                    {"addresses", array(address)}});
 }
 
@@ -64,13 +66,14 @@ Json client_settings_item() {
          {"writes", text_or_null("host:port that routes to the master; null with Sentinels, or if unknown")},
          {"reads", text_or_null("host:port that routes to replicas; null if there is none")},
          {"replicas",
-          array(text("host:port to read from: the address in the reads field, or that of each connected replica"))},
+          array(text(
+              "host:port to read from: the address in the reads field, or the address of each connected replica"))},
          {"tls", boolean()},
          {"database", integer()},
-         {"user", text_or_null("null: the default user")},
-         {"passwordVariable", text_or_null("null: no password is used")},
+         {"user", text_or_null("null for the default user")},
+         {"passwordVariable", text_or_null("null if no password is used")},
          {"passwordSource", text_or_null()},
-         {"sentinelPasswordVariable", text_or_null("null: no password is used")},
+         {"sentinelPasswordVariable", text_or_null("null if no password is used")},
          {"sentinelPasswordSource", text_or_null()},
          {"uris", array(text())},
          {"text", text("the settings, ready to be pasted")},

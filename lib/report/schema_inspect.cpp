@@ -13,7 +13,7 @@ Json scanned(Members rest) {
                     {"role", {{"enum", Json::array({"master", "replica", "unknown", nullptr})}}},
                     {"database", integer()}};
     members.insert(members.end(), rest.begin(), rest.end());
-    members.emplace_back("all", boolean("false: there may be more keys"));
+    members.emplace_back("all", boolean("false if there may be more keys"));
     members.emplace_back("error", or_null(ref("Error")));
     return per_instance(std::move(members));
 }
@@ -21,8 +21,10 @@ Json scanned(Members rest) {
 Json big_keys_item() {
     Json key =
         object({{"key", bytes()}, {"bytes", integer("estimated size of the key with its value (MEMORY USAGE)")}});
-    Json type = object(
-        {{"type", text()}, {"keys", integer()}, {"bytes", integer("size of all keys")}, {"biggest", array(key)}});
+    Json type = object({{"type", text()},
+                        {"keys", integer()},
+                        {"bytes", integer("total size of the keys of this type")},
+                        {"biggest", array(key)}});
     return scanned({{"keys", integer("number of keys that were read")}, {"types", array(type)}});
 }
 
@@ -30,17 +32,17 @@ Json data_diff_item() {
     const auto keys = [](Json kind) {
         return array(
             object({{"database", integer()},
-                    {"key", text("the name, with escapes for bytes that cannot be printed")},
+                    {"key", text("the key name, with unprintable bytes escaped")},
                     {"keyBase64", text("the exact name")},
                     {"kind", std::move(kind)},
-                    {"source", text_or_null("type, size and expiry on the source; null if it is absent")},
+                    {"source", text_or_null("type, size and expiry on the source; null if the key is absent")},
                     {"target", text_or_null("type, size and expiry on the target; null if the key is absent")}}));
     };
     return per_instance(
         {{"source", text("the master or, in a migration, the node that the other instance replicates from")},
          {"target", text("the node that is compared with the source")},
          {"result", one_of({"identical", "sample-matches", "different", "unknown"})},
-         {"all", boolean("whether every key of both nodes was visited")},
+         {"all", boolean("true if every key on both nodes was scanned")},
          {"sourceKeys", integer_or_null("number of keys at the start, in all databases")},
          {"targetKeys", integer_or_null()},
          {"equal", integer()},
@@ -63,22 +65,22 @@ Json clients_item() {
                 {"outputBytes", integer("bytes waiting to be sent")}});
     return per_instance(
         {{"nodes", nodes_of({{"role", role()},
-                             {"connections", integer_or_null("number of connections, without those of redisctl")},
+                             {"connections", integer_or_null("number of connections, excluding redisctl's own")},
                              {"by", text()},
                              {"groups", or_null(array(group))},
-                             {"more", boolean("whether there are more, smaller groups")}})}});
+                             {"more", boolean("true if smaller groups were omitted")}})}});
 }
 
 Json config_item() {
-    const Json parameters = map_of(text("passwords are \"(hidden)\""));
+    const Json parameters = map_of(text("passwords are shown as \"(hidden)\""));
     return per_instance({{"nodes", nodes_of({{"parameters", or_null(parameters)}})}});
 }
 
 Json config_origin_item() {
-    Json origin =
-        object({{"source", text("the object, and the key in it")}, {"value", text("passwords are \"(hidden)\"")}});
+    Json origin = object({{"source", text("the object and key that the value comes from")},
+                          {"value", text("passwords are shown as \"(hidden)\"")}});
     Json parameter = object({{"name", text()},
-                             {"value", text("current value; passwords are \"(hidden)\"")},
+                             {"value", text("current value; passwords are shown as \"(hidden)\"")},
                              {"origins", array(origin)},
                              {"afterRestart", {{"enum", Json::array({"same", "other", "unknown"})}}}});
     return per_instance({{"nodes", nodes_of({{"parameters", or_null(array(parameter))}})}});
@@ -89,8 +91,9 @@ Json database_sizes_item() {
         {{"nodes",
           nodes_of({{"role", role()},
                     {"keys", integer_or_null()},
-                    {"databases", or_null(map_of(integer(), "db0 and so on; empty ones are not listed"))},
-                    {"missing", integer_or_null("for a replica: how many fewer keys it has than the master")}})}});
+                    {"databases",
+                     or_null(map_of(integer(), "key counts per database (such as db0); empty databases are omitted"))},
+                    {"missing", integer_or_null("for a replica: the master's key count minus the replica's")}})}});
 }
 
 Json exec_item() {
@@ -113,24 +116,24 @@ Json memory_item() {
                                              {"peakBytes", integer_or_null()},
                                              {"residentBytes", integer_or_null("as counted by the kernel")},
                                              {"datasetBytes", integer_or_null()},
-                                             {"replicationBuffersBytes", integer_or_null("from Redis 7.0 on")},
+                                             {"replicationBuffersBytes", integer_or_null("Redis 7.0 and later")},
                                              {"clientsBytes", integer_or_null()},
                                              {"fragmentation", number_or_null("ratio of resident to used memory")},
-                                             {"limitBytes", integer_or_null("maxmemory; 0 is no limit")},
+                                             {"limitBytes", integer_or_null("maxmemory; 0 means no limit")},
                                              {"fullPercent", number_or_null("ratio of used memory to the limit")},
                                              {"policy", text_or_null()},
-                                             {"evictedKeys", integer_or_null("since the start of the server")}})}});
+                                             {"evictedKeys", integer_or_null("since the server started")}})}});
 }
 
 Json persistence_item() {
-    Json rdb =
-        object({{"schedule", text_or_null("the save parameter; empty if disabled, null if CONFIG is denied")},
-                {"lastSaveAgeSeconds", integer_or_null("since the last save, or since the start if there was none")},
-                {"changesSinceLastSave", integer_or_null()},
-                {"inProgress", boolean_or_null()},
-                {"lastStatus", text_or_null("ok or err")},
-                {"lastDurationSeconds", integer_or_null()},
-                {"lastCopyOnWriteBytes", integer_or_null()}});
+    Json rdb = object({{"schedule", text_or_null("the save parameter; empty if disabled, null if CONFIG is denied")},
+                       {"lastSaveAgeSeconds",
+                        integer_or_null("time since the last save, or since startup if there has been no save")},
+                       {"changesSinceLastSave", integer_or_null()},
+                       {"inProgress", boolean_or_null()},
+                       {"lastStatus", text_or_null("ok or err")},
+                       {"lastDurationSeconds", integer_or_null()},
+                       {"lastCopyOnWriteBytes", integer_or_null()}});
     Json aof = object({{"enabled", boolean_or_null()},
                        {"rewriteInProgress", boolean_or_null()},
                        {"lastRewriteStatus", text_or_null()},
@@ -143,16 +146,16 @@ Json persistence_item() {
 
 Json slow_log_item() {
     Json entry = object({{"id", integer()},
-                         {"time", text("RFC 3339, by the server's clock")},
-                         {"micros", integer("how long the command ran")},
-                         {"command", array(bytes("passwords are \"(hidden)\""))},
+                         {"time", text("RFC 3339, according to the server's clock")},
+                         {"micros", integer("execution time of the command")},
+                         {"command", array(bytes("passwords are shown as \"(hidden)\""))},
                          {"client", text_or_null()},
                          {"clientName", text_or_null()}});
     return per_instance({{"nodes", nodes_of({{"entries", or_null(array(entry))}})}});
 }
 
 Json stats_item() {
-    const auto unknown_when = "null if the server was restarted or its counters were reset in the meantime";
+    const auto unknown_when = "null if the server was restarted or its counters were reset during the interval";
     Json per_second = object({{"commands", number_or_null(unknown_when)},
                               {"connections", number_or_null()},
                               {"inputBytes", number_or_null()},
@@ -171,7 +174,7 @@ Json stats_item() {
     return per_instance(
         {{"nodes",
           nodes_of({{"role", role()},
-                    {"overSeconds", number_or_null("by the server's clock")},
+                    {"overSeconds", number_or_null("length of the interval, according to the server's clock")},
                     {"perSecond", per_second},
                     {"hitPercent", number_or_null("for reads during the interval; null if there were none")},
                     {"cpuPercent", number_or_null("CPU usage relative to one core, excluding child processes")},

@@ -15,19 +15,19 @@ Json background_save_item() {
                      {{"description",
                        "joined: a save was already running, so the RDB contains the data from when that save started"},
                       {"enum", Json::array({"unknown", "started", "scheduled", "joined", "done", "failed"})}}},
-                    {"seconds", integer_or_null("how long it took")},
-                    {"copyOnWriteBytes", integer_or_null("additional memory that it used")}})}});
+                    {"seconds", integer_or_null("duration of the save or rewrite")},
+                    {"copyOnWriteBytes", integer_or_null("additional memory used by the save or rewrite")}})}});
 }
 
 Json config_change_item() {
     return per_instance(
         {{"parameter", text()},
-         {"value", text("a password is \"(hidden)\"")},
+         {"value", text("passwords are shown as \"(hidden)\"")},
          {"outcome", one_of({"planned", "done", "rolled-back", "incomplete"})},
-         {"notes", array(text("how long the change lasts, and what else it affects"))},
+         {"notes", array(text("a note on the persistence or side effects of the change"))},
          {"nodes", nodes_of({{"role", role()},
                              {"before", text()},
-                             {"after", text_or_null("value reported by the node; null: it was not set")},
+                             {"after", text_or_null("value reported by the node; null if the parameter was not set")},
                              {"rewritten", boolean_or_null("null if CONFIG REWRITE was not requested")}})}});
 }
 
@@ -35,12 +35,12 @@ Json config_restore_item() {
     Json setting = object({{"node", text()},
                            {"role", role()},
                            {"parameter", text()},
-                           {"before", text("a password is \"(hidden)\"")},
+                           {"before", text("passwords are shown as \"(hidden)\"")},
                            {"saved", text("value in the backup")},
-                           {"after", text_or_null("value reported by the node; null: it was not set")}});
+                           {"after", text_or_null("value reported by the node; null if the parameter was not set")}});
     return per_instance({{"backup", text()},
                          {"outcome", one_of({"noop", "planned", "done", "rolled-back", "incomplete"})},
-                         {"notes", array(text("how long the changes last"))},
+                         {"notes", array(text("a note on the persistence of the changes"))},
                          {"leftAlone", array(text("a parameter that differs, but is specific to the node"))},
                          {"settings", array(setting)}});
 }
@@ -50,15 +50,15 @@ Json flush_item() {
     return per_instance(
         {{"master", text()},
          {"command", text("the command as it was sent")},
-         {"database", integer_or_null("null: all databases")},
-         {"done", boolean_or_null("false: a dry run; null: unknown")},
+         {"database", integer_or_null("null for all databases")},
+         {"done", boolean_or_null("false for a dry run; null if unknown")},
          {"nodes",
           nodes_of({{"role", role()}, {"keysBefore", or_null(databases)}, {"keysAfter", or_null(databases)}})}});
 }
 
 Json latency_item() {
     Json trips = object({{"count", integer()},
-                         {"lost", integer("not answered within a second")},
+                         {"lost", integer("number of requests with no reply within one second")},
                          {"minMs", number_or_null()},
                          {"p50Ms", number_or_null()},
                          {"p95Ms", number_or_null()},
@@ -67,27 +67,27 @@ Json latency_item() {
     Json spike = object({{"event", text("name of the event in LATENCY LATEST")},
                          {"time", text("RFC 3339; time of the latest spike")},
                          {"latestMs", integer()},
-                         {"worstMs", integer("since the start or the last LATENCY RESET")}});
+                         {"worstMs", integer("highest latency since startup or the last LATENCY RESET")}});
     return per_instance(
         {{"nodes", nodes_of({{"role", role()},
                              {"roundTrips", trips},
                              {"thresholdMs", integer_or_null("latency-monitor-threshold; 0: spikes are not recorded")},
                              {"spikes", array(spike)},
-                             {"doctor", text_or_null("text of LATENCY DOCTOR")}})}});
+                             {"doctor", text_or_null("output of LATENCY DOCTOR")}})}});
 }
 
 Members latency_extra() {
-    return {{"overSeconds", number_or_null("how long it was measured")}};
+    return {{"overSeconds", number_or_null("duration of the measurement")}};
 }
 
 Members kubernetes_event_members() {
-    return {{"time", text_or_null("RFC 3339; when it was last seen")},
+    return {{"time", text_or_null("RFC 3339; time the event last occurred")},
             {"instance", text("namespace/name")},
             {"type", text("Normal or Warning")},
             {"reason", text()},
             {"object", text("kind/name")},
-            {"count", integer("how many times it was seen")},
-            {"by", text_or_null("the component that reported it")},
+            {"count", integer("number of times the event occurred")},
+            {"by", text_or_null("the component that reported the event")},
             {"message", text()}};
 }
 
@@ -97,18 +97,18 @@ Json kubernetes_events_item() {
 
 Json drill_item() {
     const Json client =
-        object({{"name", text("sentinel: asks the Sentinels; node: stays on the old master's address; no-timeout; a "
-                              "Service's name; or a name from --add-client")},
+        object({{"name", text("sentinel (queries the Sentinels), node (keeps using the old master's address), "
+                              "no-timeout, a Service name, or a name from --add-client")},
                 {"follows", boolean("whether the client is expected to find the new master")},
                 {"writesAwayMs",
                  integer_or_null("longest time without an acknowledged write; 0: no unusual gap; null: not measured")},
                 {"readsAwayMs", integer_or_null()},
                 {"acknowledged", integer("writes")},
-                {"lost", integer_or_null("acknowledged writes that the master does not have at the end")},
-                {"cameBack", boolean("whether it had recovered at the end")},
+                {"lost", integer_or_null("acknowledged writes missing from the master at the end of the drill")},
+                {"cameBack", boolean("true if the client had recovered by the end of the drill")},
                 {"refusals", map_of(integer("number of errors, grouped by the first word of the error message"))}});
     const Json problem = object(
-        {{"code", text()}, {"message", text()}, {"cause", text_or_null()}, {"hint", text_or_null("what mends it")}});
+        {{"code", text()}, {"message", text()}, {"cause", text_or_null()}, {"hint", text_or_null("suggested fix")}});
     return object(
         {{"id", text()},
          {"fault", one_of({"kill", "stop", "hang", "isolate", "switch"})},
@@ -119,12 +119,12 @@ Json drill_item() {
          {"nodes", integer()},
          {"sentinels", integer()},
          {"clients", array(client)},
-         {"events", array(object({{"afterMs", integer("after the fault")}, {"what", text()}}))},
+         {"events", array(object({{"afterMs", integer("time since the fault was injected")}, {"what", text()}}))},
          {"lateMs", integer_or_null("longest scheduling delay of the clients, which limits the accuracy of all times")},
-         {"twoMastersMs", integer("how long two nodes reported the master role")},
+         {"twoMastersMs", integer("time during which two nodes reported the master role")},
          {"emptied", boolean("whether the previous data was lost")},
-         {"endedEarly", text_or_null("why it ended early; null if it did not")},
-         {"master", text_or_null("at the end")},
+         {"endedEarly", text_or_null("reason the drill ended early; null if it did not")},
+         {"master", text_or_null("the master at the end of the drill")},
          {"problems", array(problem)},
          {"expected", array(object({{"text", text("as --expect")}, {"holds", boolean()}}))},
          {"comparedWith", text_or_null("ID of the last drill with this fault")},
@@ -133,18 +133,20 @@ Json drill_item() {
 }
 
 Json metrics_item() {
-    Json sample = object(
-        {{"name", text("name as in redis_exporter")}, {"labels", map_of(text())}, {"value", {{"type", "number"}}}});
+    Json sample = object({{"name", text("metric name, as in redis_exporter")},
+                          {"labels", map_of(text())},
+                          {"value", {{"type", "number"}}}});
     return per_instance({{"nodes", nodes_of({{"role", role()}, {"metrics", array(sample)}})},
                          {"sentinels", nodes_of({{"metrics", array(sample)}})},
                          {"metrics", array(sample)}});
 }
 
 Json delete_check_item() {
-    const Json backup = object(
-        {{"instance", text("namespace/name")}, {"ok", boolean("complete, and at most a day old")}, {"value", text()}});
+    const Json backup = object({{"instance", text("namespace/name")},
+                                {"ok", boolean("true if the backup is complete and at most a day old")},
+                                {"value", text()}});
     const Json volume = object({{"namespace", text()},
-                                {"claim", text_or_null("null: the pod has no volume")},
+                                {"claim", text_or_null("null if the pod has no volume")},
                                 {"pod", text_or_null("null if no pod uses it")},
                                 {"size", text_or_null()},
                                 {"volume", text_or_null("name of the PersistentVolume")},
@@ -152,8 +154,8 @@ Json delete_check_item() {
                                 {"data", one_of({"lost", "kept", "unknown"})},
                                 {"why", text()}});
     return object({{"what", one_of({"instance", "crd", "namespace"})},
-                   {"command", text("the command that would delete it")},
-                   {"systems", array(text("namespace/name of a deleted instance"))},
+                   {"command", text("the command that would perform the deletion")},
+                   {"systems", array(text("namespace/name of an instance that would be deleted"))},
                    {"clients", integer("connected applications")},
                    {"backups", array(backup)},
                    {"volumes", array(volume)}});
@@ -163,7 +165,7 @@ Json manifest_check_item() {
     return object({{"kind", text()},
                    {"name", text()},
                    {"namespace", text()},
-                   {"accepted", boolean_or_null("null if the API server could not be asked")},
+                   {"accepted", boolean_or_null("null if the API server could not be queried")},
                    {"reason", text_or_null("the API server's reason for rejecting the request")}});
 }
 
@@ -177,13 +179,14 @@ Json metrics_rules_item() {
 }
 
 Members log_line_members() {
-    return {{"time", text_or_null("RFC 3339; time from the kubelet")},
-            {"instance", text("namespace/name")},
-            {"node", text()},
-            {"pod", text()},
-            {"container", text()},
-            {"text", text("the log line; passwords that were set on a Sentinel are shown as \"(hidden)\"")},
-            {"failover", boolean("whether it is about a change of roles, a link, or a decision of a Sentinel")}};
+    return {
+        {"time", text_or_null("RFC 3339; time from the kubelet")},
+        {"instance", text("namespace/name")},
+        {"node", text()},
+        {"pod", text()},
+        {"container", text()},
+        {"text", text("the log line; passwords that were set on a Sentinel are shown as \"(hidden)\"")},
+        {"failover", boolean("true if the line concerns a role change, a replication link or a Sentinel decision")}};
 }
 
 Json migration_status_item() {
@@ -199,7 +202,7 @@ Json migration_status_item() {
            {"enum", Json::array({"apart", "follows", "moved"})}}},
          {"source", side},
          {"target", side},
-         {"follower", text_or_null("the side that follows the other")},
+         {"follower", text_or_null("the side that replicates from the other")},
          {"linkUp", boolean()},
          {"copying", boolean("whether a full resync is running")},
          {"behindBytes", integer_or_null()},
@@ -209,14 +212,14 @@ Json migration_status_item() {
 }
 
 Members monitor_line_members() {
-    return {
-        {"time", text("RFC 3339 with microseconds, by the server's clock")},
-        {"instance", text("namespace/name")},
-        {"node", text()},
-        {"database", integer()},
-        {"client", text("HOST:PORT, unix:PATH, or lua if a script ran the command")},
-        {"key", or_null(bytes("the first key; null if there is none, or if its position is unknown"))},
-        {"command", array(bytes("an argument; \"(12 bytes)\" replaces a value, \"(hidden)\" a possible password"))}};
+    return {{"time", text("RFC 3339 with microseconds, according to the server's clock")},
+            {"instance", text("namespace/name")},
+            {"node", text()},
+            {"database", integer()},
+            {"client", text("HOST:PORT, unix:PATH, or lua if a script ran the command")},
+            {"key", or_null(bytes("the first key; null if there is none, or if its position is unknown"))},
+            {"command",
+             array(bytes("an argument; values are shown as \"(12 bytes)\", and possible passwords as \"(hidden)\""))}};
 }
 
 Json shell_item() {
@@ -224,7 +227,7 @@ Json shell_item() {
                          {"pod", text()},
                          {"container", text()},
                          {"command", array(text())},
-                         {"terminal", boolean("whether a TTY is used, which passes on keystrokes such as Ctrl-C")},
+                         {"terminal", boolean("true if a TTY is used, which forwards keystrokes such as Ctrl-C")},
                          {"kubectl", text("the equivalent kubectl command")}});
 }
 

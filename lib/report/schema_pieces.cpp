@@ -21,8 +21,8 @@ constexpr std::string_view kRefPrefix = "#/$defs/";
 Json finding() {
     return object({{"code", text()},
                    {"severity", one_of({"info", "warning", "critical"})},
-                   {"instance", text_or_null("namespace/name; only the name without Kubernetes")},
-                   {"node", text_or_null("null if it concerns the instance")},
+                   {"instance", text_or_null("namespace/name; outside Kubernetes, only the name")},
+                   {"node", text_or_null("null if it applies to the whole instance")},
                    {"message", text()},
                    {"hint", text_or_null()}});
 }

@@ -92,7 +92,7 @@ class RestoreJudge {
     // One answer tells whether it is permitted, whether it is a master that takes writes, and whether it knows the
     // format.
     void command() {
-        constexpr const char* wanted = "allowed, and the RDB format is supported";
+        constexpr const char* wanted = "RESTORE is allowed, and the RDB format is supported";
         const std::optional<Error>& said = target_.restore_said;
         if (!said) return add("restore", Verdict::ok, "RESTORE works", wanted);
         if (said->cause.find("payload version") == std::string::npos)
@@ -191,8 +191,7 @@ class RestoreJudge {
 
     void modules() {
         if (file_.of_modules == 0) return;
-        const std::string value =
-            fmt::format("{} module values, starting with {}", file_.of_modules, file_.first_of_module);
+        const std::string value = fmt::format("{} module values (first: {})", file_.of_modules, file_.first_of_module);
         const bool none = target_.modules == size_t{0};
         add("modules", none ? Verdict::block : Verdict::warn, value + (none ? "; no module is loaded" : ""),
             "the same modules are loaded", Hint("exec", "--", "MODULE", "LIST"));
@@ -229,7 +228,7 @@ class RestoreJudge {
             *target_.aof    ? "AOF is on: restored data is appended to it"
             : target_.saves ? "no AOF, but the server saves RDB snapshots automatically"
                             : "AOF and RDB snapshots are both off: nothing is written to disk",
-            "AOF, or save", kept ? "" : "afterwards: " + Hint("exec", "--", "BGSAVE"));
+            "AOF or RDB snapshots enabled", kept ? "" : "afterwards: " + Hint("exec", "--", "BGSAVE"));
     }
 
     void record() {

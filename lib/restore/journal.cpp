@@ -82,7 +82,7 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
                                     const RestoreTarget& target) {
     const auto nothing = [&](const std::string& cause) {
         return fail({ErrorCode::refused,
-                     fmt::format("no interrupted restore of this file found for {}", picture.full_name()), cause, "",
+                     fmt::format("found no interrupted restore of this file for {}", picture.full_name()), cause, "",
                      "NOTHING_TO_RESUME"});
     };
     std::optional<StoppedRestore> other;
@@ -112,7 +112,7 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
             return nothing(fmt::format("operation {} has ended: {}", recorded.operation, recorded.outcome));
         return stopped;
     }
-    if (!other) return nothing("this machine has no journal of such a restore");
+    if (!other) return nothing("this machine has no journal for a restore of this file");
     return nothing(fmt::format("the last restore, operation {}, was for another file: {} with SHA-256 {}",
                                other->recorded.operation, printable(other->file), other->sha256));
 }

@@ -149,7 +149,7 @@ Error LocalServer::why_it_ended() const {
                 "NOT_LOADED"};
     if (WIFSIGNALED(status_) && WTERMSIG(status_) == SIGKILL) error.hint = "check that there is enough memory: free -h";
     if (error.cause.find("nexpected end of file") != std::string::npos)
-        error.hint = "to load it up to the point where it is truncated: --truncated";
+        error.hint = "to load the AOF up to the point of truncation: --truncated";
     return error;
 }
 

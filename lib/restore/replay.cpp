@@ -80,7 +80,7 @@ Result<void> replay(Context& context, const ReplayTask& task, Replayed& replayed
         }));
         replayed.reconnected++;
         context.messages().note(
-            fmt::format("the connection to {} was lost and has been reestablished; continuing after {} keys",
+            fmt::format("the connection to {} was lost and has been reestablished; resuming after {} keys",
                         printable(task.master->name), replayed.keys()));
     }
 }

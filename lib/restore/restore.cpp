@@ -149,7 +149,7 @@ changes::Plan Restore::plan() const {
     std::erase(plan.others, plan.to);
     plan.notes.emplace_back("No failover or restart is needed.");
     if (resumed_at_)
-        plan.notes.push_back(fmt::format("operation {} of {}: {}", change_.id(), stopped_->master, going_on_text()));
+        plan.notes.push_back(fmt::format("operation {} on {}: {}", change_.id(), stopped_->master, going_on_text()));
     if (mode_ != RestoreMode::into_empty || resumed_at_)
         plan.notes.emplace_back(
             "Clients can still write during the restore; a key from the backup overwrites their change.");

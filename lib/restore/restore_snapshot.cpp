@@ -162,7 +162,7 @@ class SnapshotRestore {
             }
         }
         if (kube::parse_quantity(wanted_.size).value_or(0) > 0) return {};
-        return fail({ErrorCode::refused, fmt::format("unknown volume size for {}", snapshot_.meta.name),
+        return fail({ErrorCode::refused, fmt::format("cannot determine the volume size of {}", snapshot_.meta.name),
                      "the snapshot does not report it, and its PersistentVolumeClaim no longer exists",
                      Hint::kubectl("get volumesnapshot", snapshot_.meta.name, "-n", instance().ns, "-o", "yaml"),
                      "NO_SIZE"});
@@ -210,7 +210,7 @@ class SnapshotRestore {
             fmt::format("the snapshot has {} from {}, taken at {}", keys ? counted(*keys, "key") : std::string("data"),
                         printable(note_.node.empty() ? snapshot_.claim : note_.node),
                         snapshot_.taken.empty() ? snapshot_.created : snapshot_.taken),
-            fmt::format("{} has {} now", plan.to, counted(keys_now_, "key"))};
+            fmt::format("{} currently has {}", plan.to, counted(keys_now_, "key"))};
         if (!note_.instance.empty() && note_.instance != plan.instance)
             plan.notes.push_back(
                 fmt::format("the snapshot was taken from {}, not from {}", note_.instance, plan.instance));

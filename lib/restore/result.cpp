@@ -71,7 +71,7 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
         say(std::move(text));
     }
     if (result.begun && result.resumed && result.resumed->behind > 0)
-        say(fmt::format("continued after {} keys that were already restored", result.resumed->behind));
+        say(fmt::format("resumed, skipping {} keys that were already restored", result.resumed->behind));
     if (result.begun && result.compared) {
         for (const auto& [number, restored] : replayed.restored)
             say(fmt::format("db{}: {} keys restored, {} before, {} now", number, restored,

@@ -49,7 +49,8 @@ void Restore::store_record(changes::TaskRun& run) {
     const std::optional<RestoreRecord> ours = record();
     Result<void> stored = ours ? store_restore_record(context_, *master_, *ours) : Result<void>{};
     if (!stored)
-        run.add_warning({stored.error().code, "an interruption of the restore would be recorded only on this machine",
+        run.add_warning({stored.error().code,
+                         "if the restore is interrupted, this will be recorded only on this machine",
                          stored.error().message, "", "NOT_RECORDED"});
     if (ours && stored) recorded_in_.insert(ours->database);
     if (target_->record) recorded_in_.insert(target_->record->database);

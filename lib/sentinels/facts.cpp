@@ -39,7 +39,7 @@ void check_stable(const GroupFacts& facts, std::vector<Check>& out) {
     const bool answers = master && master->view && master->view->role == Role::master;
     Verdicts(out, "master", facts.council.master, "a master that responds", Hint("sentinel check"))
         .good_if(answers, answers                        ? "responds"
-                          : facts.council.master.empty() ? "it is unclear which node is the master"
+                          : facts.council.master.empty() ? "cannot determine which node is the master"
                                                          : "it does not respond as a master");
     std::vector<std::string> tilted, failing_over;
     for (const SentinelPicture& sentinel : facts.picture.sentinels) {

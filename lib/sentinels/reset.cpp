@@ -70,8 +70,8 @@ std::vector<std::string> lost_by_reset(const GroupFacts& facts, size_t i) {
         if (is_stale(entry) || entry.node == facts.council.master || found_again(entry, facts)) continue;
         lost.push_back(
             entry.standing == Standing::silent
-                ? fmt::format(
-                      "{} does not respond now; if it comes back, the Sentinels will not point it at the master", name)
+                ? fmt::format("{} is not responding; if it comes back, the Sentinels will not point it at the master",
+                              name)
                 : fmt::format("{} is up, but {} does not list it", name, facts.council.master));
     }
     for (const Recalled& entry : member.sentinels) {
@@ -122,8 +122,8 @@ std::map<std::string, std::string> silent_replicas(const GroupFacts& facts) {
         for (const Recalled& entry : facts.council.members[i].replicas)
             if (entry.standing == Standing::silent)
                 silent.try_emplace(entry.node.empty() ? entry.address : entry.node,
-                                   fmt::format("no response for {}; it is considered gone after {}. Until then, the "
-                                               "Sentinels will reconfigure it as a replica if it comes back",
+                                   fmt::format("no response for {}; it is considered permanently down after {}. Until "
+                                               "then, the Sentinels will reconfigure it as a replica if it comes back",
                                                rough_time(entry.told.silent_ms.value_or(0)),
                                                rough_time(topology::gone_after_ms(*master))));
     }
@@ -136,12 +136,13 @@ Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOpti
     const auto on_master = std::ranges::count_if(
         facts.council.members, [](const CouncilMember& member) { return member.on_master && !member.error; });
     const int64_t quorum = highest_quorum(facts);
-    Verdicts(checks, quorum_left, "", fmt::format("at least the quorum, {}", quorum), "start the missing Sentinels")
+    Verdicts(checks, quorum_left, "", fmt::format("at least the quorum ({})", quorum), "start the missing Sentinels")
         .good_if(on_master - 1 >= quorum, fmt::format("{} left while one Sentinel is being reset", on_master - 1));
     checks.back().overridable = true;
     for (const size_t i : unreadable(facts, options)) {
         const Error& error = *facts.council.members[i].error;
-        Verdicts(checks, "memory", facts.picture.sentinels[i].name, "its list of nodes can be read", error.hint)
+        Verdicts(checks, "memory", facts.picture.sentinels[i].name, "the Sentinel's list of nodes is readable",
+                 error.hint)
             .unknown(error.message);
     }
     for (const size_t i : to_reset(facts, options)) {
@@ -149,7 +150,8 @@ Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOpti
         const CouncilMember& member = facts.council.members[i];
         const bool connected = member.on_master && !is_unreachable(*sentinel.master);
         Verdicts(checks, "watches-master", sentinel.name,
-                 "it is connected to the master, through which it rediscovers the other nodes", Hint("sentinel sync"))
+                 "the Sentinel is connected to the master, through which it rediscovers the other nodes",
+                 Hint("sentinel sync"))
             .good_if(connected, connected          ? "connected"
                                 : member.on_master ? "not connected"
                                                    : "monitors " + member.watches);
@@ -199,8 +201,8 @@ Plan plan_reset(const GroupFacts& facts, const ResetOptions& options) {
         settled.push_back(knows);
     }
     for (const std::string& name : silent)
-        plan.notes.push_back(
-            fmt::format("{} does not respond now and is removed too; it is added again when it comes back", name));
+        plan.notes.push_back(fmt::format(
+            "{} is not responding and will also be removed; it will be added again when it comes back", name));
     if (gone_replica)
         plan.notes.emplace_back("if a removed replica comes back as a master, no Sentinel will demote it");
     if (facts.picture.traits().has_operator())

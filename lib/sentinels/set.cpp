@@ -84,10 +84,10 @@ std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& se
              "every Sentinel responds and monitors the master, because the setting is applied to all or none",
              Hint("sentinel check"))
         .good_if(others.empty(), others.empty()
-                                     ? fmt::format("all {} monitor it", count)
+                                     ? fmt::format("all {} monitor the master", count)
                                      : "not monitoring the master, or not responding: " + topology::some_of(others));
     if (setting.name == "quorum")
-        Verdicts(checks, "quorum", "", "at most the number of Sentinels, or no failover can start",
+        Verdicts(checks, "quorum", "", "at most the number of Sentinels; otherwise no failover can start",
                  Hint("sentinel set", "quorum", count / 2 + 1))
             .good_if(parse_int(setting.value).value_or(0) <= count,
                      fmt::format("{} of {} Sentinels", setting.value, count));

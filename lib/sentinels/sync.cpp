@@ -85,14 +85,14 @@ void check_majority(const GroupFacts& facts, const Agreement& agreement, std::ve
     const auto answering = static_cast<size_t>(std::ranges::count_if(
         facts.picture.sentinels, [](const SentinelPicture& sentinel) { return sentinel.view.has_value(); }));
     const std::string master = facts.council.master.empty() ? "the master" : facts.council.master;
-    std::string value =
-        fmt::format("{} of {} Sentinels that respond monitor {}", agreement.agreeing, answering, master);
+    std::string value = fmt::format("{} of {} responding Sentinels monitor {}", agreement.agreeing, answering, master);
     size_t in_favor = agreement.agreeing;
     for (const auto& [what, count] : out_of_date(facts)) {
         in_favor += count;
         value += fmt::format("; {} monitor {}", count, what);
     }
-    Verdicts(out, "majority", "", "more than half of them", Hint("sentinel")).good_if(2 * in_favor > answering, value);
+    Verdicts(out, "majority", "", "more than half of the Sentinels", Hint("sentinel"))
+        .good_if(2 * in_favor > answering, value);
     out.back().overridable = !agreement.name.empty();
 }
 
@@ -111,7 +111,7 @@ void check_remonitor(const GroupFacts& facts, const Agreement& agreement, const 
     Verdicts(out, "scripts-elsewhere", sentinel.name, "no script that is configured only on the other Sentinels",
              restart_hint)
         .good_if(lacks.empty(),
-                 lacks.empty() ? "none" : fmt::format("the others have a {}", fmt::join(lacks, " and a ")));
+                 lacks.empty() ? "none" : fmt::format("the other Sentinels have a {}", fmt::join(lacks, " and a ")));
     out.back().overridable = true;
     const bool elsewhere = topology::is_loopback(agreement.host) && !sentinel.pod.empty();
     Verdicts(out, "address", sentinel.name, "an address that all Sentinels can use", Hint("sentinel"))
@@ -196,7 +196,7 @@ Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement&
         if (const auto& names = options.renamed)
             renamed.good_if(names->empty(), names->empty() ? "none" : "renamed on the master: " + some_of(*names));
         else
-            renamed.unknown("the master does not report it");
+            renamed.unknown("the master does not report its renamed commands");
         checks.back().overridable = true;
     }
     TRY(apply_overrides(checks, options.overrides, {"majority", "scripts-elsewhere", "renamed-commands"}));

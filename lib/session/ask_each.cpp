@@ -33,7 +33,7 @@ Result<Asked> ask_each(Context& context, fleet::Found found, const std::vector<s
     }
     if (calls.empty())
         return fail(ErrorCode::not_found, "no Redis server was selected",
-                    "only Sentinels were found or specified, and this command reads masters and replicas",
+                    "only Sentinels were found or specified, but this command reads from masters and replicas",
                     Hint("status"));
     std::vector<fleet::Outcome> outcomes = context.ask(calls);
     for (size_t i = 0; i < outcomes.size(); i++) {

@@ -36,8 +36,8 @@ Result<fleet::GivenLogin> given_login(const PasswordFlags& flags, const Environm
     if (!flags.secret.empty()) {
         const size_t colon = flags.secret.find(':');
         if (colon == 0 || colon == std::string::npos || colon + 1 == flags.secret.size())
-            return fail(ErrorCode::usage, fmt::format("'{}' is not a NAME:KEY of a Secret", flags.secret), {},
-                        Hint::again("--password-secret", "redis:redis-password"));
+            return fail(ErrorCode::usage, fmt::format("invalid Secret reference '{}': expected NAME:KEY", flags.secret),
+                        {}, Hint::again("--password-secret", "redis:redis-password"));
         login.secret = fleet::SecretRef{flags.secret.substr(0, colon), flags.secret.substr(colon + 1),
                                         "flag --password-secret", false};
     }
@@ -239,7 +239,7 @@ Result<void> Context::find_other(fleet::Found& found) {
     if (!other) {
         Error& error = other.error();
         if (error.code == ErrorCode::not_found)
-            error.hint = "name the new instance: --to-namespace NAMESPACE --to-instance NAME";
+            error.hint = "specify the new instance: --to-namespace NAMESPACE --to-instance NAME";
         return fail(std::move(error));
     }
     std::string place = instances.front().ns == selection.ns ? "" : selection.ns;

@@ -68,8 +68,9 @@ std::vector<Finding> recorded_restore_findings(Context& context, const fleet::In
         out.add(
             Severity::critical, "RESTORE_UNFINISHED", "",
             what + " was interrupted: the instance has only part of the backup",
-            fmt::format("restore it again, or resume on the machine that started it: {}\nto keep the data as it is: {}",
-                        Hint("history"), out.command("abort").with(record.operation, "--forget")));
+            fmt::format(
+                "run the restore again, or resume it on the machine that started it: {}\nto keep the data as it is: {}",
+                Hint("history"), out.command("abort").with(record.operation, "--forget")));
     return out.take();
 }
 
@@ -123,7 +124,7 @@ std::vector<Finding> leftover_findings(Context& context, const fleet::Instance& 
                     fmt::format("{} still has the temporary {} {} from an interrupted failover: {}", one.node, one.name,
                                 one.found,
                                 one.name == "replica-priority" ? "the Sentinels cannot promote it"
-                                                               : "as the master it may refuse writes"),
+                                                               : "it may refuse writes when it is the master"),
                     out.command("heal"));
         if (disagreement && record && view.role == redis::Role::master && record->to.is(node, view.run_id))
             out.add(Severity::critical, "CHANGE_LEFTOVER", node.name,
@@ -171,10 +172,9 @@ void add_left_changes(Context& context, Look& seen) {
                     one.unreadable->hint));
             // An emergency failover also ends this change, so the hints of the other findings stay.
             else if (const std::string dead = dead_master(picture); changes::made_master(one, dead))
-                picture.findings.push_back(
-                    finding(fmt::format("{} {} was interrupted when {}, its new master, went down", one.plan.command,
-                                        one.operation, dead),
-                            Hint("failover", "--accept-data-loss")));
+                picture.findings.push_back(finding(fmt::format("{} {} was interrupted when the new master {} went down",
+                                                               one.plan.command, one.operation, dead),
+                                                   Hint("failover", "--accept-data-loss")));
             else
                 findings.push_back(finding(
                     fmt::format("{} {} was interrupted {}: no other change can start, and writes may be refused",

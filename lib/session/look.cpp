@@ -61,7 +61,7 @@ Result<Look> look_at_one(Context& context) {
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
     if (instances.size() == 1) return seen;
     if (instances.empty())
-        return fail(ErrorCode::not_found, "no Redis was found", "its pods are being replaced, or were deleted",
+        return fail(ErrorCode::not_found, "no Redis instance was found", "its pods are being replaced, or were deleted",
                     Hint("events"));
     std::vector<std::string> names;
     names.reserve(instances.size());
@@ -72,14 +72,14 @@ Result<Look> look_at_one(Context& context) {
         return look_at_one(context);
     }
     return fail(ErrorCode::not_found, fmt::format("found {} instances, but this command needs one", instances.size()),
-                fmt::format("there are: {}", fmt::join(names, ", ")),
+                fmt::format("available instances: {}", fmt::join(names, ", ")),
                 Hint::again("--instance", instances.front().name));
 }
 
 Error unknown_master(const topology::Picture& picture, const Hint& with_node) {
     const auto failed = [](const topology::NodePicture& node) { return !node.view && node.error; };
     if (!picture.nodes.empty() && std::ranges::all_of(picture.nodes, failed)) return *picture.nodes.front().error;
-    return {ErrorCode::refused, fmt::format("cannot tell which node of {} is the master", picture.full_name()),
+    return {ErrorCode::refused, fmt::format("cannot determine which node of {} is the master", picture.full_name()),
             "no node was specified, so the command defaults to the master", Hint("master-info") + ", or " + with_node,
             "NO_MASTER"};
 }

@@ -9,8 +9,8 @@ namespace redisctl {
 
 Error unknown_node(const std::string& name, const std::vector<std::string>& known) {
     return {ErrorCode::not_found,
-            fmt::format("no node called {}", printable(name)),
-            known.empty() ? "no Redis node was found" : fmt::format("there are: {}", fmt::join(known, ", ")),
+            fmt::format("no node named {}", printable(name)),
+            known.empty() ? "no Redis node was found" : fmt::format("available nodes: {}", fmt::join(known, ", ")),
             nearest(name, known).value_or(Hint("status")),
             {}};
 }

@@ -51,7 +51,7 @@ Result<std::vector<kube::Pod>> operator_pods(Context& context) {
     const Deadline deadline = Deadline::after(operators_read_in);
     TRY_ASSIGN(const auto page, kube::await(client, kube::read_operator_deployments(client, deadline), deadline));
     if (page.items.empty())
-        return fail(ErrorCode::not_found, "no operator was found", "no Deployment is called redis-operator",
+        return fail(ErrorCode::not_found, "no operator was found", "there is no Deployment named redis-operator",
                     Hint::kubectl("get deployments", "-A"));
     std::vector<kube::Pod> found;
     for (const kube::Deployment& deployment : page.items) {

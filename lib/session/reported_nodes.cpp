@@ -54,11 +54,11 @@ Result<std::vector<net::HostPort>> named_by_sentinels(const fleet::Instance& ins
     if (names.empty() || (wanted.empty() && is_one_master)) return addresses;
     const std::string list = fmt::format("{}", fmt::join(names, ", "));
     if (wanted.empty())
-        return fail(ErrorCode::not_found, "the Sentinels monitor more than one master", "there are: " + list,
+        return fail(ErrorCode::not_found, "the Sentinels monitor more than one master", "monitored masters: " + list,
                     Hint::again("--master-name", *names.begin()));
     if (!names.contains(wanted))
-        return fail(ErrorCode::not_found, fmt::format("no Sentinel monitors a master called {}", wanted),
-                    "there are: " + list, Hint::again("--master-name", *names.begin()));
+        return fail(ErrorCode::not_found, fmt::format("no Sentinel monitors a master named {}", wanted),
+                    "monitored masters: " + list, Hint::again("--master-name", *names.begin()));
     return addresses;
 }
 

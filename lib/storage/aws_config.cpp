@@ -127,7 +127,7 @@ class AwsConfigReader {
         while (url.ends_with('/')) url.pop_back();
         if (url.starts_with("https://") || url.starts_with("http://")) return url;
         return fail(ErrorCode::usage, fmt::format("the endpoint '{}' is not a URL", printable(url)), {},
-                    "write it as AWS_ENDPOINT_URL=https://HOST:PORT");
+                    "use the format AWS_ENDPOINT_URL=https://HOST:PORT");
     }
 
     const Environment& environment_;

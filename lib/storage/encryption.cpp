@@ -128,7 +128,7 @@ Result<void> Passphrase::derive_key(std::string_view preamble) {
     if (preamble == preamble_) return {};
     const auto version = static_cast<SealVersion>(preamble[sealed_magic.size()]);
     if ((version != SealVersion::settings && version != SealVersion::data) || preamble[first_line_bytes - 1] != '\n')
-        return not_decrypted("it is damaged, or a newer redisctl encrypted it");
+        return not_decrypted("it is damaged, or was encrypted by a newer version of redisctl");
     if (file_.empty())
         return fail(Error{
             ErrorCode::usage, "the file is encrypted", {}, Hint::again("--passphrase-file", "FILE"), no_passphrase});
@@ -142,8 +142,8 @@ Result<void> Passphrase::derive_key(std::string_view preamble) {
     if (::sodium_init() < 0 || ::crypto_pwhash(sodium_bytes(key), key.size(), text_->reveal().data(),
                                                text_->reveal().size(), sodium_bytes(preamble) + first_line_bytes,
                                                passes, mebibytes << 20, crypto_pwhash_ALG_ARGON2ID13) != 0)
-        return fail(ErrorCode::internal, "there is too little memory to derive a key from the passphrase",
-                    fmt::format("it needs {} MiB", mebibytes));
+        return fail(ErrorCode::internal, "not enough memory to derive a key from the passphrase",
+                    fmt::format("key derivation needs {} MiB", mebibytes));
     key_ = Secret(std::move(key));
     preamble_ = preamble;
     return {};

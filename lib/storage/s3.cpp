@@ -169,7 +169,7 @@ class S3Storage final : public Storage {
             size = static_cast<uint64_t>(parse_int(name_of(range)).value_or(0));
             if (answer.header("ETag") != etag || !range.starts_with(fmt::format("bytes {}-", offset)) || size == 0 ||
                 answer.body().empty())
-                return fail(ErrorCode::io, fmt::format("{} changed while it was read", printable(path)),
+                return fail(ErrorCode::io, fmt::format("{} changed while it was being read", printable(path)),
                             "the store sent a different version or byte range", "run the command again");
             offset += answer.body().size();
             TRY(consume(answer.body()));
@@ -205,7 +205,8 @@ Result<std::shared_ptr<Storage>> s3_storage(const std::string& url, const Enviro
     const std::string bucket(segments.empty() ? "" : segments.front());
     const auto is_odd = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-' && c != '.' && c != '_'; };
     if (bucket.empty() || std::ranges::any_of(bucket, is_odd))
-        return fail(ErrorCode::usage, "the S3 URL has no valid bucket name", "the form is s3://BUCKET/PREFIX",
+        return fail(ErrorCode::usage, "the S3 URL has no valid bucket name",
+                    "the expected format is s3://BUCKET/PREFIX",
                     "set the endpoint in AWS_ENDPOINT_URL, and the credentials in the AWS environment variables");
     // HTTP clients and servers normalize these, which would change the key.
     if (std::ranges::any_of(segments, [](std::string_view one) { return one.empty() || one == "." || one == ".."; }))

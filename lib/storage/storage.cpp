@@ -29,7 +29,7 @@ Result<std::shared_ptr<Storage>> storage_for(const std::string& path, const Envi
     std::error_code unknown;
     if ((path == "~" || path.starts_with("~/")) && !std::filesystem::exists(path, unknown))
         return fail(ErrorCode::usage, fmt::format("the shell did not expand the ~ in {}", printable(path)), {},
-                    "write $HOME instead of ~");
+                    "use $HOME instead of ~");
     return local_storage();
 }
 

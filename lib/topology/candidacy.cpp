@@ -30,7 +30,7 @@ std::string why_not_promoted(const redis::SentinelMaster& master, const redis::R
     const int64_t info_at_most = down ? 5 * ping_every_ms : 3 * info_every_ms;
     if (replica.id.empty() && !replica.offset) return "it never responded to INFO";
     if (const int64_t age = replica.info_age_ms.value_or(0); age > info_at_most)
-        return fmt::format("its last INFO is {} old (limit {})", in_seconds(age), in_seconds(info_at_most));
+        return fmt::format("its last INFO reply is {} old (limit {})", in_seconds(age), in_seconds(info_at_most));
     const int64_t link_at_most =
         (down ? master.s_down_ms.value_or(0) : 0) + 10 * master.down_after_ms.value_or(usual_down_after_ms);
     if (const int64_t broken = replica.link_down_ms.value_or(0); broken > link_at_most)

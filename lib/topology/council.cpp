@@ -218,7 +218,7 @@ class Comparison {
         }
         council_.can_fail_over = false;
         if (council_.master.empty()) {
-            council_.obstacles.emplace_back("it is unclear which node is the master");
+            council_.obstacles.emplace_back("the master cannot be determined");
         } else if (!watched) {
             council_.obstacles.push_back(fmt::format("no reachable Sentinel monitors the master {}", council_.master));
         } else if (nearest == nullptr) {
@@ -235,7 +235,7 @@ class Comparison {
                                 nearest->agreeing, nearest->voters, nearest->quorum, after_colon(nearest->tilted)));
             if (!nearest->has_candidate)
                 council_.obstacles.push_back(nearest->no_candidate.empty()
-                                                 ? "the Sentinels know no replica that they could promote"
+                                                 ? "the Sentinels list no replica that can be promoted"
                                                  : "no replica can be promoted: " + some_of(nearest->no_candidate));
         }
     }

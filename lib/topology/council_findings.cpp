@@ -102,7 +102,8 @@ class Judgement {
         if (!named || !ours || !named->is_master() || !ours->view) return {};
         return related_histories(*named->view, *ours->view)
                    ? std::string()
-                   : fmt::format("which is a master with its own history, not {}", council_.master);
+                   : fmt::format("which is a master with a separate replication history, instead of {}",
+                                 council_.master);
     }
 
     bool is_dead(const SentinelPicture& sentinel) const {
@@ -142,11 +143,12 @@ class Judgement {
             for (size_t i = 1; i < names.size(); i++)
                 fix += fmt::format(R"({}remove "sentinel myid" from sentinel.conf on {}, and restart it)",
                                    i > 1 ? "\n" : "", names[i]);
-            out_.add(Severity::critical, "SENTINEL_SAME_ID", "",
-                     fmt::format(
-                         "{} have the same id: the other Sentinels count them as one, and they do not see each other",
-                         some_of(names)),
-                     fix);
+            out_.add(
+                Severity::critical, "SENTINEL_SAME_ID", "",
+                fmt::format(
+                    "{} have the same ID: they cannot discover each other, and the other Sentinels count them as one",
+                    some_of(names)),
+                fix);
         }
     }
 
@@ -164,8 +166,8 @@ class Judgement {
                      "the Sentinels report different masters: " + text_of(named), sync());
         else if (epochs.size() > 1)
             out_.add(Severity::warning, "SENTINEL_EPOCHS", "",
-                     fmt::format("the Sentinels have different configuration epochs ({}); they agree within seconds if "
-                                 "they can reach each other",
+                     fmt::format("the Sentinels have different configuration epochs ({}); the epochs converge within "
+                                 "seconds if the Sentinels can reach each other",
                                  text_of(epochs)),
                      out_.command("sentinel", "sentinels"));
         if (down)
@@ -222,9 +224,10 @@ class Judgement {
             too_long = too_long && master.down_after_ms > max_down_after_ms;
         });
         if (any && too_short)
-            out_.add(Severity::warning, "SENTINEL_TIMEOUT", "",
-                     "failover-timeout is under a second: a Sentinel aborts its failover before it sees the promotion",
-                     out_.command("sentinel set", "failover-timeout", "10s"));
+            out_.add(
+                Severity::warning, "SENTINEL_TIMEOUT", "",
+                "failover-timeout is under a second: a Sentinel aborts the failover before it detects the promotion",
+                out_.command("sentinel set", "failover-timeout", "10s"));
         if (any && too_long)
             out_.add(Severity::warning, "SENTINEL_TIMEOUT", "",
                      "down-after-milliseconds is over ten minutes: a dead master goes undetected for that long",
@@ -251,8 +254,8 @@ class Judgement {
                                 : "start the missing Sentinels; they find each other through the master");
         else if (seats > 1 && lowest < majority)
             out_.add(Severity::info, "SENTINEL_QUORUM", "",
-                     fmt::format("the quorum is {}, below the majority of {} Sentinels: {} can report the master down, "
-                                 "but a failover needs {} votes",
+                     fmt::format("the quorum is {}, less than a majority of the {} Sentinels: {} can mark the master "
+                                 "as down, but a failover needs {} votes",
                                  lowest, seats, lowest, majority));
         std::vector<std::string> without;
         for (size_t i = 0; i < council_.members.size(); i++)
@@ -278,21 +281,21 @@ class Judgement {
             about_unknown(i);
         }
         if (!announced.empty())
-            out_.add(Severity::warning, "SENTINEL_GHOSTS", "",
-                     fmt::format("running Sentinels announce addresses at which they cannot be reached: {}",
-                                 fmt::join(announced, ", ")),
-                     "check their announce-ip, announce-port and firewall; to inspect one, add --sentinel HOST:PORT");
+            out_.add(
+                Severity::warning, "SENTINEL_GHOSTS", "",
+                fmt::format("some running Sentinels announce unreachable addresses: {}", fmt::join(announced, ", ")),
+                "check their announce-ip, announce-port and firewall; to inspect one, add --sentinel HOST:PORT");
         std::vector<std::string> list;
         for (const auto& [address, ghost] : ghosts)
             if (!announced.contains(address))
-                list.push_back(fmt::format("{} {} (no answer for {})", ghost.first, address, rough_time(ghost.second)));
+                list.push_back(
+                    fmt::format("{} {} (no response for {})", ghost.first, address, rough_time(ghost.second)));
         if (!list.empty())
-            out_.add(
-                Severity::warning, "SENTINEL_GHOSTS", "",
-                fmt::format(
-                    "the Sentinels still list nodes that are gone: {}; stale Sentinels still count toward the majority",
-                    some_of(list)),
-                out_.command("sentinel reset").text());
+            out_.add(Severity::warning, "SENTINEL_GHOSTS", "",
+                     fmt::format("the Sentinels still list nodes that no longer exist: {}; stale Sentinels still count "
+                                 "toward the majority",
+                                 some_of(list)),
+                     out_.command("sentinel reset").text());
     }
 
     void about_unknown(size_t i) {

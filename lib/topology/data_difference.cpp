@@ -33,7 +33,7 @@ std::optional<KeyDifference> compare_keys(const redis::DataSummary& master, cons
         difference.lacks_keys = difference.lacks_keys || missing > 0;
         if (texts.size() < databases_shown)
             texts.push_back(
-                fmt::format("{} has {}, but {} on the master", name, counted(actual.keys, "key"), expected.keys));
+                fmt::format("{} has {}, but the master has {}", name, counted(actual.keys, "key"), expected.keys));
     }
     if (texts.empty()) return std::nullopt;
     difference.text = fmt::format("{}", fmt::join(texts, "; "));

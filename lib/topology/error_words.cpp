@@ -36,7 +36,7 @@ std::vector<FindingCode> error_words() {
         {"MASTERDOWN",
          critical,
          "the replica has no link to its master, and refuses commands because of `replica-serve-stale-data no`",
-         "check the link to the master",
+         "check the replica's link to its master",
          {"redisctl replication-info", "redisctl doctor"}},
         {"MISCONF",
          critical,
@@ -55,13 +55,13 @@ std::vector<FindingCode> error_words() {
          {"redisctl pods -o wide", "redisctl uri"}},
         {"NOGOODSLAVE",
          critical,
-         "the Sentinel knows no replica that it could promote: all are down, lag too far, or have priority 0",
+         "the Sentinel has no replica to promote: all replicas are down, lag too far behind, or have priority 0",
          "check the replicas, and what this Sentinel reports about them",
          {"redisctl sentinel replicas", "redisctl doctor"}},
         {"NOMASTERLINK",
          warning,
          "the replica cannot serve a resync while its own link to the master is down",
-         "check the link to the master",
+         "check the replica's link to its master",
          {"redisctl replication-info"}},
         {"NOPERM",
          warning,
@@ -70,8 +70,8 @@ std::vector<FindingCode> error_words() {
          {"redisctl exec -- ACL LIST", "redisctl exec -- ACL LOG"}},
         {"NOQUORUM",
          critical,
-         "too few Sentinels are reachable to agree on a failover: if the master fails, no Sentinel replaces it",
-         "check which Sentinels are down, and the quorum",
+         "too few Sentinels are reachable to agree on a failover: if the master fails, no replica is promoted",
+         "check the quorum, and find out which Sentinels are down",
          {"redisctl sentinel", "redisctl sentinel check"}},
         {"NOREPLICAS",
          critical,
@@ -80,7 +80,7 @@ std::vector<FindingCode> error_words() {
          {"redisctl replica-lag", "redisctl config get 'min-replicas-*'"}},
         {"OOM",
          critical,
-         "`maxmemory` is reached, and `maxmemory-policy` does not allow evicting any key",
+         "memory usage has reached `maxmemory`, and `maxmemory-policy` allows no key to be evicted",
          "check the largest keys, add memory, or choose an eviction policy if this is a cache",
          {"redisctl memory", "redisctl bigkeys", "redisctl config get 'maxmemory*'"}},
         {"READONLY",
@@ -96,7 +96,7 @@ std::vector<FindingCode> error_words() {
         {"WRONGPASS",
          critical,
          "the server rejected the user or the password",
-         "check whether the Secret changed and the pods were not restarted",
+         "check whether the Secret has changed since the pods were started",
          {"redisctl pods -o wide", "redisctl doctor"}},
     };
 }
@@ -106,8 +106,7 @@ std::vector<FindingCode> error_words() {
 std::span<const FindingCode> explanations() {
     static const std::vector<FindingCode> all = [] {
         std::vector<FindingCode> both(finding_codes().begin(), finding_codes().end());
-        for (FindingCode& word : error_words())
-            both.emplace_back(std::move(word)).about = "Errors of Redis and Sentinel";
+        for (FindingCode& word : error_words()) both.emplace_back(std::move(word)).about = "Redis and Sentinel errors";
         return both;
     }();
     return all;

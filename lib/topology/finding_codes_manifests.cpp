@@ -6,12 +6,13 @@ using enum Severity;
 
 std::vector<FindingCode> manifest_finding_codes() {
     return {
-        heading_row("Manifests before they are applied: `upgrade manifests`"),
+        heading_row("Manifest checks: `upgrade manifests`"),
         {"MANIFEST_REFUSED",
          critical,
          "the API server would reject the object; the message quotes its error. Most fields of a StatefulSet are "
          "immutable, such as `serviceName` and the labels of its volume claim templates",
-         "delete only the StatefulSet before the upgrade: its pods keep running, and the new one adopts them",
+         "before the upgrade, delete the StatefulSet but not its pods: they keep running, and the new StatefulSet "
+         "adopts them",
          {"kubectl delete statefulset NAME --cascade=orphan"}},
         {"MANIFEST_SEVERAL_MASTERS", critical,
          "several pods that do not replicate from each other would be behind one Service, each with its own data",
@@ -25,7 +26,7 @@ std::vector<FindingCode> manifest_finding_codes() {
         {"MANIFEST_MOVES_SERVICE",
          critical,
          "a Service would point back to a pod that is no longer the master",
-         "switch back to the pod that the chart starts as master before you upgrade",
+         "before you upgrade, switch back to the chart's initial master pod",
          {"redisctl return-home"}},
         {"MANIFEST_REMOVES_MASTER",
          critical,
@@ -33,7 +34,7 @@ std::vector<FindingCode> manifest_finding_codes() {
          "before you upgrade, fail over to a pod that will remain",
          {"redisctl failover --promote NODE"}},
         {"MANIFEST_AUTOSCALES", warning, "an autoscaler changes the number of Redis pods: it can remove the master",
-         "turn it off in the chart's values"},
+         "disable autoscaling in the chart's values"},
     };
 }
 

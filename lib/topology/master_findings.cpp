@@ -98,16 +98,15 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
     for (auto i : masters) names.push_back(picture.nodes[i].name);
     for (const auto& node : picture.nodes) (node.view ? answered : silent).push_back(node.name);
     if (picture.traits().roles_by == RolesBy::chance) {
-        out.add(Severity::critical, "UNRELATED_MASTERS", "",
-                fmt::format("{} are masters without replicas behind one Service: each client reads and writes one of "
-                            "them at random",
-                            some_of(names)),
-                out.command("role"));
+        out.add(
+            Severity::critical, "UNRELATED_MASTERS", "",
+            fmt::format("{} are independent masters behind one Service: each client is routed to one of them at random",
+                        some_of(names)),
+            out.command("role"));
     } else if (masters.size() > 1) {
-        const char* what =
-            one_system(picture, masters)
-                ? "and none of them receives writes from the others"
-                : "without a common history: they are separate instances, or one restarted without its data";
+        const char* what = one_system(picture, masters) ? "and none of them receives writes from the others"
+                                                        : "with no common replication history: they are separate "
+                                                          "instances, or one of them restarted without its data";
         out.add(Severity::critical, "SPLIT_BRAIN", "",
                 fmt::format("split brain: {} are masters at the same time, {}", some_of(names), what),
                 out.cure_or("heal"));
@@ -129,8 +128,8 @@ void about_home(Findings& out, const fleet::Instance& instance, const Picture& p
         node.pod == home_pod(instance, picture.system))
         return;
     out.add(Severity::critical, "HOME_DRIFT", node.name,
-            fmt::format("{} is the master, but it is not the pod that the chart starts as master: restarting any pod "
-                        "can undo the failover and lose all writes since then",
+            fmt::format("{} is the master, but not the chart's initial master pod: restarting any pod can undo the "
+                        "failover and lose all writes made since then",
                         node.name),
             out.command("return-home"));
 }

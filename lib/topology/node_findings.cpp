@@ -42,7 +42,7 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
     if (may_be_removed && node.kind == fleet::NodeKind::redis && !picture.sentinels.empty())
         return out.add(
             Severity::warning, code, name,
-            fmt::format("{}; start it again, or remove it from the Sentinels if it is gone for good", message),
+            fmt::format("{}; start it again, or remove it from the Sentinels if it is permanently gone", message),
             out.command("sentinel reset"));
     std::string hint = error.hint.empty() ? out.look_at(node) : error.hint;
     const bool others_answer =
@@ -50,13 +50,13 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
             ? std::ranges::any_of(picture.nodes, [](const auto& other) { return other.view.has_value(); })
             : std::ranges::any_of(picture.sentinels, [](const auto& other) { return other.view.has_value(); });
     if (others_answer && error.code == ErrorCode::unauthenticated) {
-        message += "; the other nodes accept this login, so this node's requirepass or ACL user differs";
+        message += "; the other nodes accept these credentials, so this node's requirepass or ACL user differs";
         if (node.kind == fleet::NodeKind::redis)
             hint += "\nto give it the same password as the other nodes: " +
                     out.command("password sync", "--to-password-file", "FILE");
     }
     if (error.reason == reasons::busy)
-        hint = "wait for the script; if it does not finish and has not written anything: " +
+        hint = "wait for the script to finish; if it hangs and has not written anything, run: " +
                out.command("exec", "--node", name, "--", "SCRIPT", "KILL");
     // As long as the replicas still have their links, nobody else says that the master may be dead.
     if (is_gone(error) && std::ranges::any_of(picture.nodes, [&](const NodePicture& other) {
@@ -65,7 +65,7 @@ void about_error(Findings& out, const std::string& name, const Error& error, con
         hint += "\nif it still does not respond: " + out.command("failover", "--accept-data-loss");
     if (hint.empty() && is_gone(error))
         hint = picture.sentinels.empty() && node.named
-                   ? fmt::format("start it again; if it is gone for good, leave out --host {}", name)
+                   ? fmt::format("start it again; if it is permanently gone, omit --host {}", name)
                    : "start it again";
     out.add(may_be_removed ? Severity::warning : Severity::critical, code, name, std::move(message), std::move(hint));
 }
@@ -78,7 +78,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
     if (word == "PAUSED") {
         return out.add(
             Severity::critical, "WRITES_REFUSED", node.name,
-            fmt::format("{} blocks every write: its clients are paused (CLIENT PAUSE), by a failover or manually",
+            fmt::format("{} blocks every write: its clients were paused (CLIENT PAUSE) by a failover or manually",
                         node.name),
             out.command("heal"));
     }
@@ -86,7 +86,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
         const bool another_saves = std::ranges::any_of(picture.nodes, [](const NodePicture& other) {
             return other.is_replica() && other.view->link_up == true && !other.view->save_failed;
         });
-        why = "it cannot save; check its disk and its log";
+        why = "it cannot save to disk; check its disk and its log";
         if (another_saves) fix = out.command("failover");
     } else if (word == "OOM") {
         why = "its memory is full, and it cannot evict any key";
@@ -109,7 +109,7 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
         const auto missing = std::ranges::find_if(picture.nodes, [&](const NodePicture& other) {
             return &other != &node && (!other.view || other.view->link_up == false || other.lag_seconds > 1);
         });
-        if (missing != picture.nodes.end()) why += fmt::format("; bring back {}", missing->name);
+        if (missing != picture.nodes.end()) why += fmt::format("; recover replica {}", missing->name);
         fix = missing != picture.nodes.end()
                   ? out.command("doctor")
                   : out.command("config set", "min-replicas-to-write", follow, "--node", node.name);
@@ -163,8 +163,8 @@ void about_data(Findings& out, const NodePicture& node, const Picture& picture) 
     const std::string why = differs ? keys->text : replication_errors(*node.view->data);
     if (why.empty()) return;
     out.add(differs && keys->lacks_keys ? Severity::critical : Severity::warning, "REPLICA_DATA_DIFFERS", node.name,
-            fmt::format("{} {} the data of {}: {}", node.name, differs ? "does not hold" : "may not hold", master->name,
-                        why),
+            fmt::format("{} {} the same data as {}: {}", node.name, differs ? "does not have" : "may not have",
+                        master->name, why),
             out.command("resync-replica", node.name, "--full"));
 }
 
@@ -220,8 +220,8 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
             (node.error->code == ErrorCode::unreachable || node.error->reason == reasons::connect_timeout);
         if (no_way && asked.pod.empty() && heard_by_master(asked, picture))
             out.add(Severity::warning, "NODE_UNREACHABLE", node.name,
-                    fmt::format("{} replicates from its master, but it cannot be reached from here: check its bind and "
-                                "port, or pass a reachable address with --host",
+                    fmt::format("{} is connected to its master, but unreachable from this machine: check its bind and "
+                                "port settings, or pass a reachable address with --host",
                                 node.name),
                     out.command("replication-info"));
         else if (node.error)
@@ -263,7 +263,8 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
                                 "and are lost at its next full resync",
                                 node.name),
                     out.command("config set", "replica-read-only", "yes", "--node", node.name) +
-                        "\nthen discard what was written to it: " + out.command("resync-replica", node.name, "--full"));
+                        "\nthen discard the writes made on the replica: " +
+                        out.command("resync-replica", node.name, "--full"));
         about_data(out, node, picture);
         const auto& followed = graph.master[i];
         if (followed && picture.nodes[*followed].is_replica() && !circling.contains(i))
@@ -299,15 +300,15 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
     for (const fleet::Stranger& stranger : instance.strangers)
         if (!stranger.named && !stranger.certain && stranger.master && !instance.sentinels.empty())
             out.add(Severity::critical, "OTHER_SYSTEM", stranger.node.name,
-                    fmt::format("{} is a master with its own history, but the Sentinels list it as a replica: within "
-                                "about 10 s they will demote it, and its data will be lost",
+                    fmt::format("{} is a master with a separate replication history, but the Sentinels list it as a "
+                                "replica: within about 10 s they will demote it, and its data will be lost",
                                 stranger.node.name),
                     Hint("status", "--host", stranger.node.name));
         else if (stranger.named)
-            out.add(
-                Severity::warning, "OTHER_SYSTEM", stranger.node.name,
-                fmt::format("{} belongs to another instance and is not changed: {}", stranger.node.name, stranger.why),
-                Hint("status", "--host", stranger.node.name));
+            out.add(Severity::warning, "OTHER_SYSTEM", stranger.node.name,
+                    fmt::format("{} belongs to another instance and will not be changed: {}", stranger.node.name,
+                                stranger.why),
+                    Hint("status", "--host", stranger.node.name));
 
     if (versions.size() > 1) {
         std::string list;

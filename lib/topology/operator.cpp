@@ -35,12 +35,11 @@ void about_unread(Findings& out, const Error& error) {
 void about_counts(Findings& out, const fleet::Instance& instance, const kube::FailoverSpec& spec) {
     const auto compare = [&](int64_t wanted, size_t there, std::string_view what) {
         if (wanted == static_cast<int64_t>(there)) return;
-        out.add(
-            Severity::warning, "OPERATOR_COUNT", "",
-            fmt::format(
-                "the RedisFailover specifies {} {}, but there are {}: until they match, the operator repairs nothing",
-                wanted, what, there),
-            out.kubectl("get pods", "-o", "wide"));
+        out.add(Severity::warning, "OPERATOR_COUNT", "",
+                fmt::format("the RedisFailover specifies {} {}, but there are {}: the operator makes no repairs until "
+                            "the counts match",
+                            wanted, what, there),
+                out.kubectl("get pods", "-o", "wide"));
     };
     compare(spec.redis, instance.nodes.size(), "Redis pods");
     if (!spec.bootstrapping() || spec.bootstrap_sentinels)
@@ -60,7 +59,7 @@ void about_standing_still(Findings& out, const fleet::Instance& instance, const 
         if (node.is_master()) masters.insert(node.view->run_id);
     if (masters.size() > 1)
         out.add(Severity::warning, "OPERATOR_STANDS_STILL", "",
-                "the operator does nothing while there is more than one master: no repair, no labels, no updates",
+                "while there is more than one master, the operator does not repair, label or update any pod",
                 out.command("heal"));
 }
 
@@ -99,13 +98,13 @@ void add_operator(Picture& picture, const Result<std::vector<kube::Deployment>>&
                 deployments.error().hint);
     } else if (deployments->empty()) {
         out.add(Severity::info, "OPERATOR_UNKNOWN", "",
-                "it is unknown whether the operator is running: no Deployment is called redis-operator, but it may run "
-                "elsewhere",
+                "it is unknown whether the operator is running: there is no Deployment named redis-operator, but the "
+                "operator may run elsewhere",
                 Hint::kubectl("get deployments", "-A"));
     } else if (const kube::Deployment& found = deployments->front(); found.ready_replicas == 0) {
         out.add(Severity::warning, "OPERATOR_NOT_READY", "",
-                fmt::format("the operator is down (0 of {} pods of Deployment {}/{} are ready): nothing is repaired, "
-                            "and no label is set",
+                fmt::format("the operator is down (0 of {} pods of Deployment {}/{} are ready), so it makes no repairs "
+                            "and sets no labels",
                             found.replicas, found.meta.ns, found.meta.name),
                 Hint::kubectl("describe deployment", found.meta.name, "-n", found.meta.ns));
     }

@@ -65,7 +65,7 @@ void about_broken_links(Findings& out, const fleet::Instance& instance, const Pi
                                                              : picture.nodes[link.target].name);
     for (const auto& [sentinel, targets] : broken)
         out.add(Severity::warning, "SENTINEL_LINK_DOWN", picture.sentinels[sentinel].name,
-                fmt::format("Sentinel {} marks {} as down, although redisctl gets a response",
+                fmt::format("Sentinel {} marks {} as down, although redisctl can connect",
                             picture.sentinels[sentinel].name, some_of(targets)),
                 out.command("doctor"));
 }
@@ -147,7 +147,7 @@ void find_about_sentinel_links(Findings& out, const fleet::Instance& instance, c
     if (!out.has("SENTINEL_CANNOT_FAIL_OVER") &&
         std::ranges::none_of(watched, [](const auto* master) { return can_promote_a_replica(*master); }))
         out.add(picture.nodes.size() > 1 ? Severity::critical : Severity::warning, "SENTINEL_CANNOT_FAIL_OVER", "",
-                "no replica can take over when the master fails: the Sentinels know none that they can reach",
+                "no replica can take over when the master fails: the Sentinels cannot reach any replica",
                 out.command("doctor"));
 }
 

@@ -32,7 +32,7 @@ class Border {
             if (!ties_[i].other_name.empty())
                 strange_[i] = Strange{fmt::format("its Sentinels monitor it as {}", ties_[i].other_name), true};
             else if (only_others_monitor(i))
-                strange_[i] = Strange{"only other Sentinels monitor it", true};
+                strange_[i] = Strange{"it is monitored only by Sentinels outside this instance", true};
         const std::vector<size_t> ours = core();
         if (ours.empty()) return std::vector<std::optional<Strange>>(ties_.size());
         for (size_t i = 0; i < ties_.size(); i++) {

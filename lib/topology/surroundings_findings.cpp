@@ -52,7 +52,7 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
     auto needed = std::max(quorum.value_or(0), known / 2 + 1);
     if (known > 0 && known < answered && known < needed)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
-                fmt::format("{} Sentinels respond, but they know of only {}: a failover needs {} Sentinels that have "
+                fmt::format("{} Sentinels respond, but they list only {}: a failover needs {} Sentinels that have "
                             "discovered each other",
                             answered, known, needed),
                 hint);

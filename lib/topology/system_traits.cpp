@@ -43,7 +43,7 @@ const std::vector<SystemTraits>& known_systems() {
         {.name = "spotahome",
          .roles_by = RolesBy::an_operator,
          .config_stays = false,
-         .labels_by = "kubectl logs of the operator"},
+         .labels_by = "the operator's log (kubectl logs)"},
         {.name = "spotahome-bootstrap",
          .roles_by = RolesBy::an_operator,
          .config_stays = false,
@@ -56,7 +56,7 @@ const std::vector<SystemTraits>& known_systems() {
          .follows_names = true,
          .password_values = sb_password,
          .password_value = "redis.password",
-         .replicas_value = "replication.replicas (without the master)"},
+         .replicas_value = "replication.replicas (excluding the master)"},
         // The Valkey project's chart, with its init container.
         {.name = "valkey-replica", .home = Home::first_pod, .config_stays = false, .follows_names = true},
         {.name = "unrelated-masters", .roles_by = RolesBy::chance},

@@ -39,8 +39,8 @@ void check_home_pod(const UpgradeQuestion& question, std::vector<Check>& checks)
     if (home.empty() || question.gates.empty()) return;
     const bool at_home = question.facts.picture.master == home;
     checks.push_back({"home", changes::verdict_if(at_home), question.facts.picture.master,
-                      at_home ? "on the pod that the chart starts as master" : "not on " + home,
-                      "on the pod that the chart starts as master, because restarted pods replicate from that pod",
+                      at_home ? "on the chart's initial master pod" : "not on " + home,
+                      "on the chart's initial master pod, because restarted pods replicate from that pod",
                       at_home ? "" : Hint("return-home").text()});
 }
 
@@ -70,8 +70,8 @@ Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, co
         changes::verdict_if(can),
         node.name,
         fmt::format("{} runs {}", node.name, shown(writer)),
-        fmt::format("a version that {} can load{}", shown(reader),
-                    master ? ", because replicas sync from the master" : ", from its volume"),
+        fmt::format("a version whose data {} can load{}", shown(reader),
+                    master ? ", because replicas sync from the master" : ", because the node restarts from its volume"),
         can.value_or(false)
             ? ""
             : fmt::format("install {} as a separate instance, then restore the backup from before the upgrade: {}",
@@ -112,7 +112,7 @@ std::vector<Check> upgrade_checks(const UpgradeQuestion& question) {
     if (question.gates.empty())
         checks.push_back({"master", changes::verdict_if(!question.facts.picture.master.empty()), "",
                           question.facts.picture.master.empty() ? "unknown" : question.facts.picture.master,
-                          "known, and agreed on by nodes, Sentinels and Services",
+                          "known, and consistent across nodes, Sentinels and Services",
                           topology::way_to_one_master(question.facts.picture.system)});
     check_home_pod(question, checks);
     check_sets_settled(question, checks);

@@ -81,7 +81,7 @@ class Roll {
         // No chart is known to do so, but this pod was seen to start as the master.
         if (!unfinished_ && !home_.empty() && picture().master != home_) {
             const changes::Task back{.id = "return-home",
-                                     .why = "Switch back to the pod that starts as the master.",
+                                     .why = "Switch back to the chart's initial master pod.",
                                      .node = home_,
                                      .run = [this](changes::TaskRun& inner) { return return_home(inner); }};
             TRY(run.may_start(back));
@@ -179,8 +179,7 @@ class Roll {
 
     // The first signal waits until the pod is back, because it may come back as a second master.
     Result<void> delete_and_wait(changes::TaskRun& run, const std::string& node) {
-        if (interrupt::count() > 0)
-            return fail(ErrorCode::interrupted, "interrupted before this step: replace " + node);
+        if (interrupt::count() > 0) return fail(ErrorCode::interrupted, "interrupted before replacing " + node);
         const interrupt::Patience patience(2);
         const std::string uid = pod_of(instance(), node)->meta.uid, pod = pod_of(instance(), node)->meta.name;
         TRY(run.lock().check());
@@ -211,7 +210,7 @@ class Roll {
             if (!one.was_master && home.empty()) continue;
             const Result<void> attached = run.run_one(
                 {.id = "attach-" + one.node,
-                 .why = "Make it a replica of the master again.",
+                 .why = "Make the node a replica of the master again.",
                  .node = one.node,
                  .run = [&](changes::TaskRun&) { return guard::attach(context_.fleet(), instance(), guard_, one); }});
             // No chart is known to say so, and yet it starts as the master: it would do so again.
@@ -263,7 +262,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
     if (job.is_new)
         tasks.push_back({.id = "save-state",
                          .why = "Save the current state, for upgrade verify and upgrade rollback.",
-                         .lines = {"a file next to the journals"},
+                         .lines = {"write a file next to the operation journals"},
                          .run = call(&Roll::save)});
     changes::Task hold{.id = "hold",
                        .why = "Set the image in the pod template, and pause automatic pod replacement.",
@@ -298,7 +297,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
     const std::string home = topology::home_pod(facts.instance, facts.picture.system);
     if (!home.empty() && (master != home || std::ranges::count(job.nodes, master) > 0))
         tasks.push_back({.id = "return-home",
-                         .why = "Switch back to the pod that the chart starts as master.",
+                         .why = "Switch back to the chart's initial master pod.",
                          .lines = {fmt::format("redisctl switchover --promote {}, under the same lock", home)},
                          .node = home,
                          .run = call(&Roll::return_home)});

@@ -39,7 +39,7 @@ class Scale {
     Result<changes::Ended> run() {
         if (context_.globals().without_kubernetes())
             return fail(ErrorCode::not_found, fmt::format("{} works only in Kubernetes", change_.command()),
-                        "you used --host or --sentinel", "on plain hosts start the server with replicaof HOST PORT");
+                        "you used --host or --sentinel", "on plain hosts, start the server with replicaof HOST PORT");
         for (const std::string& name : options_.overrides)
             if (name != operator_check) of_switch_.push_back(name);
         // A slip of the pen is not to be found out in the middle.
@@ -105,8 +105,8 @@ class Scale {
                        }});
         if (has_sentinels_)
             all.push_back({.id = "sentinels",
-                           .why = "Wait until every Sentinel reports the correct counts; reset those that still list a "
-                                  "removed pod, one at a time.",
+                           .why = "Wait until every Sentinel reports the correct replica and Sentinel counts; reset "
+                                  "those that still list a removed pod, one at a time.",
                            .lines = {"redisctl sentinel reset"},
                            .run = [this](changes::TaskRun& run) { return wait_for_sentinels(run); }});
         return all;
@@ -177,8 +177,8 @@ class Scale {
     Result<void> wait_for_sentinels(changes::TaskRun& run) {
         const Deadline end = Deadline::after(options_.patience);
         for (;;) {
-            Result<void> right =
-                wait_until(run, "the Sentinels still report wrong counts", sentinels_hear, counts_wrong);
+            Result<void> right = wait_until(run, "the Sentinels still report incorrect replica or Sentinel counts",
+                                            sentinels_hear, counts_wrong);
             if (right || right.error().code == ErrorCode::interrupted || end.passed()) return right;
             sentinels::SentinelChangeOptions reset;
             reset.is_gone = [this](const std::string& host) { return leaves(host.substr(0, host.find('.'))); };

@@ -48,8 +48,9 @@ void check_spotahome_sentinels(const Facts& facts, const ScaleOptions& options, 
 
 void check_operator(const Facts& facts, const ScaleTarget& target, const ScaleOptions& options, failover::Checks& out) {
     if (target.controller)
-        failover::Verdicts(out, std::string(operator_check), {}, "none: it would revert the number of pods",
-                           "change the replica count there: " + target.controller->edit())
+        failover::Verdicts(out, std::string(operator_check), {},
+                           "no operator, because it would revert the replica count",
+                           "change the replica count in the owning resource: " + target.controller->edit())
             .block(target.controller->relation());
     else if (target.kind == "redisfailover")
         check_spotahome_sentinels(facts, options, out);
@@ -70,7 +71,8 @@ Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers)
     if (nodes.empty()) return fail(no_owner(facts, servers ? "it has no pods" : "it has no Sentinels", {}));
     for (const kube::Pod* pod : pods_running(facts.instance, nodes))
         if (const std::optional<kube::Owner> owner = kube::custom_owner_of(*pod))
-            return fail(no_owner(facts, owner->relation(), "change the replica count there: " + owner->edit()));
+            return fail(no_owner(facts, owner->relation(),
+                                 "change the replica count in the owning resource: " + owner->edit()));
     std::map<std::string, kube::OwnerReference> workloads = workloads_running(facts, nodes);
     // Where the chart's master has a StatefulSet of its own it stays one.
     if (workloads.size() > 1)
@@ -78,9 +80,10 @@ Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers)
             std::erase_if(workloads, [&](const auto& workload) { return workload.first.ends_with(role); });
     kube::OwnerReference workload = workloads.empty() ? kube::OwnerReference{} : workloads.begin()->second;
     if (workload.kind != "StatefulSet" && (servers || workload.kind != "Deployment"))
-        return fail(no_owner(facts, "they do not belong to a StatefulSet", Hint("pods", "-o", "wide")));
+        return fail(no_owner(facts, "the pods do not belong to a StatefulSet", Hint("pods", "-o", "wide")));
     if (!servers && workloads_running(facts, facts.instance.nodes).contains(workload.name))
-        return fail(no_owner(facts, "its Sentinels run in the pods of the servers", Hint("scale replicas", "N")));
+        return fail(
+            no_owner(facts, "its Sentinels run in the same pods as the Redis servers", Hint("scale replicas", "N")));
     if (workloads.size() == 1) return workload;
     return fail(
         no_owner(facts, "its pods belong to several workloads",
@@ -179,7 +182,8 @@ std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& 
     int64_t quorum = 2;  // of less than two none can be missing
     for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
         if (sentinel.master) quorum = std::max(quorum, sentinel.master->quorum.value_or(0));
-    failover::Verdicts(out, "quorum", {}, fmt::format("more than the quorum of {}, so that one can fail", quorum),
+    failover::Verdicts(out, "quorum", {},
+                       fmt::format("more than the quorum of {}, to tolerate one Sentinel failure", quorum),
                        sentinels_left > 2 ? "first: " + Hint("sentinel set", "quorum", sentinels_left / 2 + 1)
                                           : Hint(servers ? "scale replicas" : "scale sentinels", 3).text())
         .good_if(sentinels_left > quorum, fmt::format("{} Sentinels", sentinels_left));

@@ -22,12 +22,13 @@ Error operated_by(const kube::Owner& owner, bool keeps_image) {
                                        ? Hint::kubectl("patch redisfailover", owner.resource.name, "-n", owner.ns,
                                                        "--type=merge", "-p", R"({"spec":{"redis":{"image":"IMAGE"}}})")
                                              .text()
-                                       : "change the image there: " + owner.edit();
-    return {ErrorCode::refused, owner.relation(),
-            keeps_image ? "its operator replaces the pods, and could undo the switchover"
-                        : "its operator replaces the pods, and would restore the previous image",
-            keeps_image ? "to make the operator restart them, change a pod annotation: " + owner.edit() : with_image,
-            "OPERATOR"};
+                                       : "change the image in the owning resource: " + owner.edit();
+    return {
+        ErrorCode::refused, owner.relation(),
+        keeps_image ? "its operator replaces the pods, and could undo the switchover"
+                    : "its operator replaces the pods, and would restore the previous image",
+        keeps_image ? "to make the operator restart the pods, change a pod annotation: " + owner.edit() : with_image,
+        "OPERATOR"};
 }
 
 // The one that listens where the node is asked.
@@ -101,7 +102,7 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
         const Hint::Words set{"statefulset/" + (names.empty() ? "NAME" : names.begin()->first), "-n", instance.ns};
         return fail(
             {ErrorCode::refused, fmt::format("{} has no replica", picture.full_name()),
-             "it has only one server, which is down while its pod is replaced",
+             "it has only one server, which would be down while its pod is replaced",
              fmt::format("make a backup with {}; then, when downtime is acceptable: {}, or {}", Hint("backup rdb"),
                          Hint::kubectl("rollout restart", set), Hint::kubectl("set image", set, "CONTAINER=IMAGE")),
              "NO_REPLICA"});

@@ -42,9 +42,9 @@ class One(Alone):
                 self.check_result(redis.change(*command, XDG_STATE_HOME=self.state), 0, "noop", False)
             self.assertEqual(writer.stop(f"{redis.ip(pod)}:6379").lost, 0)
         self.refused(redis, "return-home", code="REFUSED", message=f"{instance} has no pod that always starts as master",
-                     cause=f"its system is {system}, in which no pod always starts as master")
+                     cause=f"its deployment type is {system}, which has no fixed master pod")
         self.refused(redis, "guard", code="NO_HOME", message=f"{self.namespace}/{instance} does not need a guard",
-                     cause=f"its system is {system}, in which no pod always starts as master", hint="redisctl status")
+                     cause=f"its deployment type is {system}, which has no fixed master pod", hint="redisctl status")
         self.refused(redis, "resync-replica", pod, code="IS_MASTER", message=f"{pod} is a master", cause="as a replica it would lose its own data")
 
     def test_bitnami(self):
@@ -70,7 +70,7 @@ class Scaled(Alone):
         self.assertEqual(item["evidence"][-1], "Service scaled-redis routes to 2 masters that share no history, and no node is a replica")
         finding = self.only(document["findings"], "finding")
         self.assertEqual((finding["code"], finding["severity"]), ("UNRELATED_MASTERS", "critical"))
-        self.assertEqual(finding["message"], "scaled-redis-0, scaled-redis-1 are masters without replicas behind one Service: each client reads and writes one of them at random")
+        self.assertEqual(finding["message"], "scaled-redis-0, scaled-redis-1 are independent masters behind one Service: each client is routed to one of them at random")
         services = self.only(self.document("services", "Services", "-n", self.namespace, "--instance", "scaled", code=1)["items"])
         self.assertEqual({one["name"]: one["verdict"] for one in services["services"]}, {"scaled-redis": "critical", "scaled-redis-headless": None})
         doctor = self.document("doctor", "Doctor", "-n", self.namespace, "--instance", "scaled", code=1)
@@ -95,7 +95,7 @@ class Scaled(Alone):
             self.check_result(refused, 6, "refused", False)
             error = self.only(refused.result["errors"], "error")
             self.assertIn("watchers", error["message"], refused)
-            self.assertTrue(error["cause"].startswith("watchers: unrelated-masters, required: nothing else assigns the roles"), refused)
+            self.assertTrue(error["cause"].startswith("watchers: unrelated-masters, required: no other system assigns roles"), refused)
             self.assertEqual(error["hint"], "scale to 1, or install the chart with replication", refused)
             self.assertEqual([self.scaled.ask(pod, "GET", "who") for pod in SCALED], [b"0", b"1"])
 

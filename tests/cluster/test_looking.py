@@ -91,7 +91,7 @@ class ClusterMode(Switching):
         for command in (["failover"], ["switchover"], ["failover", "--promote", "parts-1"], ["failover", "--accept-data-loss", "--confirm", "parts"], ["promote-replica", "parts-1"]):
             with self.subTest(command=command):
                 error = self.refused(*command)
-                self.assertEqual((error["message"], error["cause"], error["hint"]), ("the failover is refused by preflight checks: cluster-mode", "cluster-mode: parts-0, parts-1, required: off",
+                self.assertEqual((error["message"], error["cause"], error["hint"]), ("the failover was refused by preflight checks: cluster-mode", "cluster-mode: parts-0, parts-1, required: off",
                                                                                     "use redis-cli --cluster, and CLUSTER FAILOVER on the replica"))
         self.check_no_home(self.parts, "cluster-mode")
         self.assertEqual(self.refused("guard")["code"], "NO_HOME")

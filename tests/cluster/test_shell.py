@@ -107,7 +107,7 @@ class Streams(Shell):
     def test_another_container(self):
         self.run_there("box-1", "-c", "aside", "--", "/bin/sleep", "0")
         answer = self.ask("shell", *LOOK, "box-1", "-c", "asid", "--", "true", code=3)
-        self.assertIn("there are: redis, aside", answer.err)
+        self.assertIn("available containers: redis, aside", answer.err)
 
     def test_a_command_silent_for_longer_than_between_two_pings(self):
         self.run_there("--", "sh", "-c", "sleep 7; exit 3", code=3)

@@ -48,7 +48,7 @@ class ThereAndBack(Chart):
         drift = self.only([finding for finding in status["findings"] if finding["code"] == "HOME_DRIFT"], "finding")
         self.assertEqual((drift["severity"], drift["node"]), ("critical", "my-redis-2"))
         self.assertEqual(drift["hint"], f"redisctl return-home -n {self.redis.namespace} --instance my-redis")
-        self.assertIn(": my-redis-2 is the master, but it is not the pod that the chart starts as master", self.ask("status", "-n", self.redis.namespace, code=1).out)
+        self.assertIn(": my-redis-2 is the master, but not the chart's initial master pod", self.ask("status", "-n", self.redis.namespace, code=1).out)
         refused = self.change("failover", "--promote", "my-redis-1")
         self.check_result(refused, 6, "refused", False)
         self.assertIn("drift", refused.result["errors"][0]["message"], refused)

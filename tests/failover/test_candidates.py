@@ -100,7 +100,7 @@ class Candidates(unittest.TestCase):
         with self.master.client() as application:
             application.command("AUTH", "shop", "secret")
             found = self.findings("doctor")["CANDIDATE_DIFFERS"]
-            self.assertIn("the ACL user shop does not exist, and is connected to the master", found["message"])
+            self.assertIn("the ACL user shop does not exist, and a client is connected to the master as this user", found["message"])
             self.assertRegex(self.run_on("failover", "--yes", code=6).out, r"refused by preflight checks: users\b")
             self.paste(found["hint"])
             self.assertIn(b"(~other:* resetchannels -@all +get)", self.replica.command("ACL", "LIST")[1])

@@ -27,7 +27,7 @@ class Drill(Drilled):
         shown = self.drill("show", report["id"]).document
         self.assertEqual(shown["items"], [report])
         lost = next(one for one in shown["findings"] if one["code"] == "DRILL_LOST_WRITES")
-        self.assertIn(f"{clients['node']['lost']} acknowledged writes of the client 'node' were lost", lost["message"])
+        self.assertIn(f"{clients['node']['lost']} acknowledged writes from client 'node' were lost", lost["message"])
         # `drill show` has no target, and what it prints is pasted all the same.
         self.assertIn(f"redisctl config set min-replicas-to-write 1 --rewrite {' '.join(council.flags())}\n", lost["hint"])
 

@@ -13,7 +13,7 @@ SHORT = ["--baseline", "1s", "--hold", "100ms", "--settle", "100ms"]
 class Guards(Drilled):
     def refused(self, by: str, fault: str, *arguments) -> str:
         said = self.drill(fault, *arguments, code=6).err
-        self.assertIn(f"error: the drill is refused by preflight checks: {by}\n", said)
+        self.assertIn(f"error: the drill was refused by preflight checks: {by}\n", said)
         return said
 
     def test_no_drill_begins_without_its_mark(self):
@@ -35,7 +35,7 @@ class Guards(Drilled):
         # Whoever is tired of allowing it makes the mark last.
         for lasting in (["EXPIRE", MARK, 8 * 24 * 3600], ["PERSIST", MARK]):
             council.master.command(*lasting)
-            self.assertIn("does not expire within 7 days", self.refused("allowed", "hang", *flags))
+            self.assertIn("lasts longer than 7 days", self.refused("allowed", "hang", *flags))
         self.drill("allow", *flags)
         self.drill("allow", *council.flags(), "--for", "0s")
         self.assertEqual(council.master.command("KEYS", "*"), [])

@@ -193,7 +193,7 @@ class Emergency(Changing):
         nodes = self.system(net=net)
         writer = self.writing([nodes[0]], inside=net.inside(nodes[0]))
         net.cut(Net.TOOL, nodes[0])
-        self.refused(nodes, "CHECK_FAILED", "the failover is refused by preflight checks: witness-alive", "its link is up, and it last received data from the master", "--timeout", "1s", inside=net.inside(Net.TOOL),
+        self.refused(nodes, "CHECK_FAILED", "the failover was refused by preflight checks: witness-alive", "its link is up, and it last received data from the master", "--timeout", "1s", inside=net.inside(Net.TOOL),
                      hint="run redisctl from another machine")
         self.assert_untouched(nodes)
         self.assert_nothing_lost(writer, nodes[0])
@@ -202,6 +202,6 @@ class Emergency(Changing):
         """Row 58: it does not answer, and the replicas have not noticed yet: nobody but us says that it is dead."""
         nodes = self.written()
         nodes[0].freeze()
-        self.refused(nodes, "CHECK_FAILED", "the failover is refused by preflight checks: witness-", "witness-(alive|dead)", "--timeout", "1s")
+        self.refused(nodes, "CHECK_FAILED", "the failover was refused by preflight checks: witness-", "witness-(alive|dead)", "--timeout", "1s")
         nodes[0].process.send_signal(signal.SIGCONT)
         self.assert_untouched(nodes)

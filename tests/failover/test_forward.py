@@ -88,7 +88,7 @@ class Forward(Changing):
         nodes[0].stop()
         answer = self.start("forward", str(free_port()), nodes=nodes).finish()
         self.assertEqual(answer.code, 6, answer)
-        self.assertIn("cannot tell which node of", answer.err)
+        self.assertIn("cannot determine which node of", answer.err)
 
 
 if __name__ == "__main__":

@@ -261,4 +261,4 @@ class Wrong(Healing):
         master, *_ = nodes = self.system(replicas=1)
         answer = self.start("heal", "--keep", "nobody", nodes=nodes).finish()
         self.assertEqual(answer.code, 3, answer)
-        self.assertIn("no node called nobody", answer.out + answer.err)
+        self.assertIn("no node named nobody", answer.out + answer.err)

@@ -44,7 +44,7 @@ class Resync(Changing):
         self.assertEqual((change.result["changed"], change.result["errors"]), (False, []))
         self.assertEqual(self.counters(master), before)
         answer = self.enterContext(Running("resync-replica", replica.address, *self.hosts(nodes), env=self.environment(None, nodes))).finish()
-        self.assertEqual((answer.code, answer.out), (0, f"\nnothing to do: {replica.address} already follows {master.address}\n"))
+        self.assertEqual((answer.code, answer.out), (0, f"\nnothing to do: {replica.address} already replicates from {master.address}\n"))
 
     def test_a_full_copy_where_it_is_asked_for_and_writers_go_on(self):
         for version in ("installed", "6.0", "valkey-8.1"):
@@ -119,7 +119,7 @@ class Resync(Changing):
         replica.command("SET", "kept", 1)
         replica.command("CONFIG", "SET", "replica-read-only", "yes")
         change = self.resync(replica, nodes=nodes, consent=("--confirm", master.address), code=6, outcome="refused")
-        self.assertEqual(change.result["errors"][0]["message"], "the resync is refused by preflight checks: master-data", change)
+        self.assertEqual(change.result["errors"][0]["message"], "the resync was refused by preflight checks: master-data", change)
         self.assertEqual(replica.command("GET", "kept"), b"1")
 
     def test_who_cannot_log_in_is_told_before(self):
@@ -127,7 +127,7 @@ class Resync(Changing):
         replica.command("CONFIG", "SET", "masterauth", "")
         replica.command("REPLICAOF", "127.0.0.1", free_port())
         change = self.resync(replica, nodes=nodes, code=6, outcome="refused")
-        self.assertEqual(change.result["errors"][0]["message"], "the resync is refused by preflight checks: login", change)
+        self.assertEqual(change.result["errors"][0]["message"], "the resync was refused by preflight checks: login", change)
 
     def test_a_link_that_does_not_come_up_is_incomplete(self):
         """The master falls silent in the middle: it is said, and the replica stays where it was sent."""
@@ -160,11 +160,11 @@ class Resync(Changing):
         master, replica = nodes = self.system(replicas=1)
         answer = self.start("resync-replica", "nobody", "--yes", nodes=nodes).finish()
         self.assertEqual(answer.code, 3, answer)
-        self.assertIn("no node called nobody", answer.err)
+        self.assertIn("no node named nobody", answer.err)
 
     def test_a_replica_that_does_not_answer(self):
         master, replica, _ = nodes = self.system()
         replica.freeze()
         change = self.resync(replica, nodes=nodes, code=6, outcome="refused")
         os.kill(replica.process.pid, signal.SIGCONT)
-        self.assertEqual(change.result["errors"][0]["message"], "the resync is refused by preflight checks: is-replica", change)
+        self.assertEqual(change.result["errors"][0]["message"], "the resync was refused by preflight checks: is-replica", change)

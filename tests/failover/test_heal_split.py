@@ -49,7 +49,7 @@ class Split(Healing):
         self.assertRegex(answer.out, rf"\Aheal of {one.address} \(generic\): {other.address} becomes the master\n"
                                      rf"at most \d+ bytes of acknowledged writes are lost: {one.address} has 3 writes that {other.address} does not have\n")
         self.assertRegex(answer.out, rf"do    {one.address}> CONFIG SET min-replicas-to-write 1000\n")
-        self.assertRegex(answer.out, rf"do    {one.address}> PSYNC: save the writes that are missing on {other.address} to .*-lost-{one.address}.resp\n")
+        self.assertRegex(answer.out, rf"do    {one.address}> PSYNC: save the writes that {other.address} lacks in .*-lost-{one.address}.resp\n")
         self.assertIn(f"note: {one.address}, {other.address} are masters at the same time\n", answer.out)
         self.assertTrue(answer.out.endswith(f"nothing was changed\n  hint: redisctl heal --apply --confirm {one.address} --keep {other.address} {' '.join(self.hosts(nodes))}\n"), answer)
 
@@ -257,7 +257,7 @@ class Split(Healing):
             node.command("SET", "a", node.address)
         answer = self.text("--apply", "--keep", other.address, "--confirm", one.address, nodes=[one, other])
         self.assertEqual(answer.code, 0, answer)
-        self.assertIn(f"\ndone: {other.address} is the master\n{one.address} follows {other.address} (full resync)\n"
+        self.assertIn(f"\ndone: {other.address} is the master\n{one.address} replicates from {other.address} (full resync)\n"
                       f"discarded: an unknown number of writes that only {one.address} had, saved as part of that node's full dataset in ", answer.out)
         self.assertRegex(answer.out, rf"to replay them: redisctl restore rdb \S+\.rdb --merge --host {other.address}\n")
         self.assertNotIn("writes stopped", answer.out)

@@ -47,7 +47,7 @@ class ByOneHost(Pasting):
         self.kill(nodes)
         one = nodes[1]
         change = self.emergency([one], code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: other-nodes", f"only {one.address} is known",
+        self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: other-nodes", f"only {one.address} is known",
                          "(?s)--host HOST:PORT.*--override other-nodes")
         self.assertEqual(one.info()["role"], "slave")
         change = self.emergency([one], "--override", "other-nodes")

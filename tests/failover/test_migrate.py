@@ -354,7 +354,7 @@ class There(Migrating):
         seen = self.status(pair, code=1)
         self.assertEqual((seen["findings"], seen["hints"]), (["SPLIT_BRAIN"], [f"redisctl migrate finish --host {source.address} --to-host {target.address}"]))
         refused = self.migrate("start", pair, "--replace-all", "--confirm", source.address, code=6, outcome="refused")
-        self.assert_says(refused, "MIGRATION_STAGE", "is a master again and lacks the writes since", hint="migrate finish")
+        self.assert_says(refused, "MIGRATION_STAGE", "is a master again and is missing the writes made since", hint="migrate finish")
         self.migrate("finish", pair, "--confirm", source.address)
         self.assertEqual((is_master(source), target.command("GET", "since")), (False, b"1"))
 
@@ -521,7 +521,7 @@ class Watched(Migrating):
 class Refused(Migrating):
     def refuses(self, pair: tuple, check: str, cause: str, *arguments, keys: int = 0) -> None:
         change = self.migrate("start", pair, *arguments, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", f"the start is refused by preflight checks: .*{check}", cause)
+        self.assert_says(change, "CHECK_FAILED", f"the start was refused by preflight checks: .*{check}", cause)
         self.assert_apart(*pair, keys=keys)
 
     def test_a_source_that_is_a_replica(self):
@@ -544,7 +544,7 @@ class Refused(Migrating):
         self.assertEqual(target.command("GET", "key:1"), b"1")
 
     def test_fewer_databases(self):
-        self.refuses(self.pair(options=("databases 32",)), "databases", "16, the source has 32")
+        self.refuses(self.pair(options=("databases 32",)), "databases", "16; the source has 32")
 
     def test_a_format_that_it_cannot_load(self):
         self.refuses(self.pair("valkey-8.1", INSTALLED), "format", "Redis 7.0.* from Valkey 8.1")

@@ -119,7 +119,7 @@ class TheTarget(Faults):
         master, target, _ = nodes
         target.freeze()
         change = self.finished(running, 9, "unknown")
-        self.assert_says(change, "UNCERTAIN", f"it is unknown whether {target.address} was promoted", "until it responds, .* accepts no writes")
+        self.assert_says(change, "UNCERTAIN", f"it is unknown whether {target.address} was promoted", "until it does, .* accepts no writes")
         self.assertEqual((is_master(master), change.result["lostBytes"]), (False, None), change)
         target.process.send_signal(signal.SIGCONT)
         relay.mend()
@@ -215,7 +215,7 @@ class TheOldMaster(Faults):
         for setting, wanted in (("pa55-of-another", "WRONGPASS"), ("", "WRONGPASS|NOAUTH")):
             master.command("CONFIG", "SET", "masterauth", setting)
             change = self.change("failover", "--promote", target.address, "--yes", nodes=nodes, code=6, outcome="refused")
-            self.assert_says(change, "CHECK_FAILED", "^the failover is refused by preflight checks: reverse-login$", rf"reverse-login of {target.address}: .*({wanted})", "^redisctl password sync ")
+            self.assert_says(change, "CHECK_FAILED", "^the failover was refused by preflight checks: reverse-login$", rf"reverse-login of {target.address}: .*({wanted})", "^redisctl password sync ")
             self.assert_untouched(nodes)
 
     def test_row_21_its_password_is_changed_in_the_last_moment(self):

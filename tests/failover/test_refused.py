@@ -77,13 +77,13 @@ class Refused(Changing):
         self.assert_one_master(nodes, target)
         self.assert_nothing_lost(writer, target)
         master, target = nodes = self.system('rename-command REPLICAOF ""', replicas=1)
-        self.refused(nodes, "^the failover is refused by preflight checks: commands$", f"commands of {master.address}: .*renamed or disabled: replicaof.*; commands of {target.address}: ")
+        self.refused(nodes, "^the failover was refused by preflight checks: commands$", f"commands of {master.address}: .*renamed or disabled: replicaof.*; commands of {target.address}: ")
         self.assert_one_master(nodes, master, journal=False)
 
     def test_row_28_a_command_is_denied(self):
         """Row 28: the user that we are may not; the hint says what to permit."""
         master, target = nodes = self.system(f"user ops on >{PASSWORD} ~* &* +@all -replicaof -slaveof", replicas=1)
-        self.refused(nodes, "^the failover is refused by preflight checks: commands$", f"commands of {master.address}: .*not allowed for ops: replicaof.*; commands of {target.address}: ",
+        self.refused(nodes, "^the failover was refused by preflight checks: commands$", f"commands of {master.address}: .*not allowed for ops: replicaof.*; commands of {target.address}: ",
                      "--user", "ops", env={"REDISCLI_AUTH": PASSWORD}, hint=r"ask an administrator to run: ACL SETUSER ops \+replicaof")
         self.assert_untouched(nodes)
 
@@ -100,7 +100,7 @@ class Refused(Changing):
         master, target, other = nodes = self.system()
         writer = self.writing([master, target])
         other.freeze()
-        self.refused(nodes, "the failover is refused by preflight checks: other-nodes", f"other-nodes.*{other.address}: .*, required: all respond", "--timeout", "1s")
+        self.refused(nodes, "the failover was refused by preflight checks: other-nodes", f"other-nodes.*{other.address}: .*, required: all respond", "--timeout", "1s")
         change = self.change("failover", "--promote", target.address, "--override", "other-nodes", "--timeout", "1s", "--yes", nodes=nodes)
         self.assertEqual((change.result["lostBytes"], change.result["proof"]["nothingLost"]), (0, True), change)
         other.process.send_signal(signal.SIGCONT)
@@ -129,7 +129,7 @@ class Refused(Changing):
             node.command("CONFIG", "SET", "replica-read-only", "no")
             for engine in ("failover-command", "fenced"):
                 with self.subTest(check=check, engine=engine):
-                    self.refused(nodes, f"^the failover is refused by preflight checks: {check}$", f"{check} of {node.address}: writable, required: read-only", "--engine", engine, hint=setting)
+                    self.refused(nodes, f"^the failover was refused by preflight checks: {check}$", f"{check} of {node.address}: writable, required: read-only", "--engine", engine, hint=setting)
             node.command("CONFIG", "SET", "replica-read-only", "yes")
         self.assertTrue(is_master(master))
         self.assert_untouched(nodes)

@@ -31,6 +31,6 @@ class Renamed(Watched):
     def test_a_planned_switch_is_refused_before_anything_is_changed(self):
         nodes = self.written('rename-command CONFIG "CONFIG-7f3a"')
         change = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assertRegex(change.result["errors"][0]["cause"], "does not know CONFIG GET: it is renamed or disabled", change)
+        self.assertRegex(change.result["errors"][0]["cause"], "does not recognize CONFIG GET: the command is renamed or disabled", change)
         self.assertTrue(is_master(nodes[0]))
         self.assertEqual(self.journals(), {})

@@ -31,7 +31,7 @@ class Refused(Restoring):
         path.write_bytes(content)
         self.assert_says(self.confirmed(path, error="NOT_WHOLE"), "NOT_WHOLE", "cannot be restored", "sha256")
         path.with_suffix(".json").unlink()
-        self.assert_says(self.confirmed(path, error="NOT_WHOLE"), "NOT_WHOLE", "cannot be restored", "checksum is wrong")
+        self.assert_says(self.confirmed(path, error="NOT_WHOLE"), "NOT_WHOLE", "cannot be restored", "checksum mismatch")
 
     def test_a_format_that_the_server_does_not_know(self):
         path = self.backed_up("8.0")

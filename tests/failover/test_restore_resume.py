@@ -196,10 +196,10 @@ class GoesOn(Stopped):
 class Refused(Stopped):
     def refuses(self, cause: str, *arguments, path=None, hint="--merge") -> None:
         change = self.resume(*arguments, path=path, code=6, outcome="refused")
-        self.assert_says(change, "NOTHING_TO_RESUME", "no interrupted restore of this file found", cause, hint)
+        self.assert_says(change, "NOTHING_TO_RESUME", "found no interrupted restore of this file", cause, hint)
 
     def test_without_a_record(self):
-        self.refuses("this machine has no journal of such a restore")
+        self.refuses("this machine has no journal for a restore of this file")
 
     def test_one_that_is_done(self):
         self.restore(self.path, nodes=self.nodes)

@@ -117,7 +117,7 @@ class Planned(Ahead):
         self.assertEqual(len(lines), 3)
         for line, sentinel in zip(lines, self.sentinels):
             self.assertRegex(line, f"^{sentinel.address}> PUBLISH __sentinel__:hello 127.0.0.1,[0-9]+,[0-9a-f]{{40}},1,{NAME},127.0.0.1,{nodes[1].port},1$")
-        self.assertIn("if redisctl is killed after the hand-over step, its watchdog process finishes the failover; otherwise the Sentinels would promote "
+        self.assertIn("if redisctl is killed after the hand-over step, its watchdog process finishes the failover; without the watchdog, the Sentinels would promote "
                       "another node 25 s later", plan["notes"])
         self.assertEqual(self.epochs(), {"0"}, "a dry run changed something")
 
@@ -205,7 +205,7 @@ class Refused(Ahead):
     def test_without_sentinels(self):
         nodes = self.system(sentinels=0)
         change = self.ahead(nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: sentinels", "no reachable Sentinel monitors it", "omit --engine, or specify a Sentinel")
+        self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: sentinels", "no reachable Sentinel monitors it", "omit --engine, or specify a Sentinel")
         self.assert_untouched(nodes)
 
 
@@ -367,7 +367,7 @@ class Faults(Ahead):
             running.send(signal.SIGINT)
         change = self.read(running.finish())
         self.assertEqual((change.result["outcome"], change.result["to"]), ("incomplete", nodes[1].address), change)
-        self.assertIn("the watchdog continues this change in the background: redisctl history", change.answer.err)
+        self.assertIn("the watchdog is continuing this change in the background: redisctl history", change.answer.err)
         for sentinel in self.sentinels[:2]:
             os.kill(sentinel.process.pid, signal.SIGCONT)
         eventually("its guardian has finished it", self.ended, 30)

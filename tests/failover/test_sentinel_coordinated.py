@@ -77,7 +77,7 @@ class Mixed(Coordinated):
         self.assertEqual(plan["engine"], "sentinel")
         self.assertRegex(str(plan["notes"]), f"COORDINATED is not used: {self.sentinels[2].address} is redis .*, but COORDINATED needs Valkey 9.0")
         change = self.change("failover", "--engine", "sentinel-coordinated", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: engine", "COORDINATED needs Valkey 9.0", "omit --engine: then a Sentinel performs the failover")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: engine", "COORDINATED needs Valkey 9.0", "omit --engine to let a Sentinel perform the failover")
         self.assert_untouched(nodes)
 
 

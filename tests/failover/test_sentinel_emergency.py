@@ -192,7 +192,7 @@ class TheyCannot(Dead):
         for sentinel in self.sentinels:
             sentinel.stop()
         refused = self.emergency(nodes, code=6, outcome="refused")
-        self.assert_says(refused, "CHECK_FAILED", "the failover is refused by preflight checks: sentinels-silent", f"{self.sentinels[0].address}: .*at least one Sentinel responds", "--override sentinels-silent")
+        self.assert_says(refused, "CHECK_FAILED", "the failover was refused by preflight checks: sentinels-silent", f"{self.sentinels[0].address}: .*at least one Sentinel responds", "--override sentinels-silent")
         self.assertEqual([is_master(node) for node in nodes[1:]], [False, False])
         change = self.emergency(nodes, "--override", "sentinels-silent")
         self.assert_one_master(nodes[1:], self.new_master(nodes, change))
@@ -203,7 +203,7 @@ class TheyCannot(Dead):
         self.kill(nodes)
         self.silence()
         change = self.emergency(nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: sentinels", "no Sentinel monitors it", "specify a reachable Sentinel: --sentinel HOST:PORT")
+        self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: sentinels", "no Sentinel monitors it", "specify a reachable Sentinel: --sentinel HOST:PORT")
 
 
 class LostRole(Dead):
@@ -264,7 +264,7 @@ class TheyAct(Dead):
         self.kill(nodes)
         plan = self.plan("failover", nodes=nodes)
         calm = self.check(plan, "sentinel-calm")
-        self.assertEqual((calm["verdict"], calm["hint"]), ("warn", "redisctl waits for it to end before making any change"), plan)
+        self.assertEqual((calm["verdict"], calm["hint"]), ("warn", "redisctl waits for the Sentinels before making any change"), plan)
 
     def test_row_36_their_leader_dies_when_it_is_elected(self):
         """The others begin again after twice the failover-timeout only: they are waited for as long as an election takes, then one is told."""

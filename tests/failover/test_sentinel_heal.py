@@ -35,7 +35,7 @@ class TwoMasters(Watched):
     def test_against_their_word_it_only_tells(self):
         nodes = self.split()
         change = self.change("heal", "--apply", "--keep", nodes[1].address, "--confirm", nodes[0].address, nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "heal is refused by preflight checks: watchers", f"the Sentinels report {nodes[0].address}, required: most Sentinels report {nodes[1].address}",
+        self.assert_says(change, "CHECK_FAILED", "heal was refused by preflight checks: watchers", f"the Sentinels report {nodes[0].address}, required: most Sentinels report {nodes[1].address}",
                          f"redisctl heal --keep {nodes[0].address}")
         self.assertEqual(change.result["changed"], False)
 
@@ -43,7 +43,7 @@ class TwoMasters(Watched):
         nodes = self.split()
         self.silence()
         change = self.change("heal", "--apply", "--keep", nodes[0].address, "--confirm", nodes[0].address, nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "heal is refused by preflight checks: watchers", "a reachable Sentinel", "specify a Sentinel: --sentinel HOST:PORT")
+        self.assert_says(change, "CHECK_FAILED", "heal was refused by preflight checks: watchers", "a reachable Sentinel", "specify a Sentinel: --sentinel HOST:PORT")
 
 
 class NoMaster(Watched):
@@ -58,5 +58,5 @@ class NoMaster(Watched):
         for replica in nodes[1:]:
             eventually("noticed", lambda: replica.info()["master_link_status"] == "down")
         change = self.change("heal", "--apply", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "heal is refused by preflight checks: watchers", "a master", "redisctl failover --accept-data-loss --host")
+        self.assert_says(change, "CHECK_FAILED", "heal was refused by preflight checks: watchers", "a master", "redisctl failover --accept-data-loss --host")
         self.assertEqual([is_master(node) for node in nodes], [False, False, False])

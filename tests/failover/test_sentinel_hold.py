@@ -32,7 +32,7 @@ class Held(Watched):
                          ["probe", "verify", "hold", "catch-up", "sentinel-failover", "demote", "tell-sentinels", "move-clients", "old-follows", "write",
                           "sentinels-agree", "move-late-clients", "persist"])
         self.assertIn(f"{nodes[0].address}> CLIENT PAUSE 3000 WRITE", str(plan["steps"]))
-        self.assertRegex(str(plan["notes"]), "accepts them only while all its replicas are connected")
+        self.assertRegex(str(plan["notes"]), "accepts writes only while all its replicas are connected")
 
     def test_a_promotion_that_comes_late_finds_a_fence(self):
         """The pause would end before it, and what is acknowledged behind it would be lost."""

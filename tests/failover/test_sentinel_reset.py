@@ -115,7 +115,7 @@ class Refused(Resetting):
         self.assertEqual(dry.code, 6, dry)
         plan = json.loads(dry.out.splitlines()[0])
         change = self.change("sentinel reset", *council.flags(*sentinels), "--timeout", "1s", "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", f"sentinel reset is refused by preflight checks: .*{check}")
+        self.assert_says(change, "CHECK_FAILED", f"sentinel reset was refused by preflight checks: .*{check}")
         self.assertEqual({one: len(known(one, "SENTINELS")) for one in sentinels}, {one: len(list_) for one, list_ in before.items()})
         return next(one["value"] for one in plan["checks"] if one["name"] == check and one["verdict"] == "block")
 

@@ -57,7 +57,7 @@ class Planned(BySentinel):
         nodes = self.system()
         for engine in ("failover-command", "fenced"):
             change = self.change("failover", "--engine", engine, "--yes", nodes=nodes, code=6, outcome="refused")
-            self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: sentinels", f"sentinels: {engine}, required: the Sentinels perform the failover",
+            self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: sentinels", f"sentinels: {engine}, required: the Sentinels perform the failover",
                              "omit --engine: the Sentinels would revert a failover that they did not perform, and may promote another replica")
         self.assert_untouched(nodes)
 
@@ -250,7 +250,7 @@ class Refused(BySentinel):
         time.sleep(1)
         change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes)
         cutting.join()
-        self.assertIn("the Sentinels have not settled yet", change.answer.err)
+        self.assertIn("the Sentinels have not converged yet", change.answer.err)
         self.assertEqual((change.result["to"], change.result["lostBytes"]), (nodes[1].address, 0), change)
 
     def test_row_42_they_disagree(self):

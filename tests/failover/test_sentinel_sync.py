@@ -161,7 +161,7 @@ class Astray(Syncing):
         council.wait_settled()
         self.monitor(odd, free_port())
         change = self.sync(council, "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: scripts-elsewhere", cause="the others have a notification-script")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: scripts-elsewhere", cause="the other Sentinels have a notification-script")
         self.assertNotEqual(master(odd)["port"], str(council.master.port))
         self.sync(council, "--yes", "--override", "scripts-elsewhere")
         self.assertEqual(master(odd)["port"], str(council.master.port))
@@ -191,6 +191,6 @@ class Astray(Syncing):
         for one in council.sentinels[1:]:
             one.command("SENTINEL", "REMOVE", NAME)
         change = self.sync(council, "--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: majority", cause="1 of 3 Sentinels that respond monitor")
+        self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: majority", cause="1 of 3 responding Sentinels monitor")
         self.sync(council, "--yes", "--override", "majority")
         self.assert_in_step(council)

@@ -38,7 +38,7 @@ class Two(Changing):
         nodes, writer, first = self.held()
         other = Path(self.state, "elsewhere")
         change = self.change("failover", "--promote", nodes[2].address, "--yes", nodes=nodes, code=6, outcome="refused", env={"XDG_STATE_HOME": str(other)})
-        self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: other-redisctl", f"other-redisctl: .*{first.events()[0]['operation']}, required: none running",
+        self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: other-redisctl", f"other-redisctl: .*{first.events()[0]['operation']}, required: none running",
                          "if its process was killed: redisctl resume")
         self.finished(first.go_on())
         self.assert_one_master(nodes, nodes[1])

@@ -41,7 +41,7 @@ class Versions(Changing):
         """Row 34: asked for by name it is refused."""
         nodes = self.system(version="6.0", replicas=1)
         change = self.change("failover", "--engine", "failover-command", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the failover is refused by preflight checks: engine", "FAILOVER needs 6.2|does not support FAILOVER", "omit --engine: the fenced engine also prevents write loss")
+        self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: engine", "FAILOVER needs 6.2|does not support FAILOVER", "omit --engine: the fenced engine also prevents write loss")
         self.assert_untouched(nodes)
 
     def test_the_probe_does_not_make_an_old_replica_differ(self):
@@ -50,7 +50,7 @@ class Versions(Changing):
         target = self.enterContext(Server(replica_of=master)).wait_linked()
         self.remember(master, target)
         plan = redisctl("failover", *self.hosts([master, target]), "--override", "latency", "--dry-run", "--json")
-        self.assertIn("it will miss every SET with an expiry", plan.out)
+        self.assertIn("it will drop every SET with an expiry", plan.out)
         self.change("failover", "--yes", nodes=[master, target])
         self.assertEqual(sorted(master.command("KEYS", "*")), sorted(target.command("KEYS", "*")))
 

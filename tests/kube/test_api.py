@@ -109,7 +109,7 @@ class Api(Looking):
         service = {"metadata": {"name": "cache-master", "namespace": "default"}, "spec": {"selector": {"app": "x"}, "ports": [{"port": 6379}]}}
         api = self.fake()
         api.on(PODS, listing("Pod", [])).on(SERVICES, listing("Service", [service]))
-        self.assertIn("no pod behind Service cache-master that is recognized as Redis: it may be scaled to 0", self.look(api, code=3).err)
+        self.assertIn("no pod behind Service cache-master is recognized as Redis: the workload may be scaled to 0", self.look(api, code=3).err)
 
     def test_an_unknown_instance_names_those_there_are(self):
         answer = self.look(self.fake(), "--instance", "cash", code=3)
@@ -188,7 +188,7 @@ class Certificates(Looking):
         api = self.trusted()
         api.required_token = "other"
         answer = self.look(api, code=5, config=api.kubeconfig(self.ca, {"token": "stale-token"}), verify=False)
-        self.assertIn("does not accept the credentials", answer.err)
+        self.assertIn("rejected the credentials", answer.err)
         self.assertNotIn("stale-token", answer.err)
 
     def test_a_plugin_is_run_once_more_after_a_401(self):

@@ -41,9 +41,9 @@ class Origin(Looking):
     def test_where_each_is_named(self):
         files = config_map(redis_conf=f"maxmemory 100mb\nmaxmemory-policy allkeys-lru\nrequirepass {PASSWORD}\n", sentinel_conf="port 26379\n", script_sh="timeout 7\n")
         self.assertEqual(self.origin(files, args=["--appendonly", "yes", "--maxmemory-policy", "noeviction"]), {
-            "appendonly": ("no", "other", [("container redis: its command line", "yes")]),
+            "appendonly": ("no", "other", [("command line of container redis", "yes")]),
             "maxmemory": ("104857600", "same", [("ConfigMap redis-conf: redis.conf", "100mb")]),
-            "maxmemory-policy": ("noeviction", "same", [("ConfigMap redis-conf: redis.conf", "allkeys-lru"), ("container redis: its command line", "noeviction")]),
+            "maxmemory-policy": ("noeviction", "same", [("ConfigMap redis-conf: redis.conf", "allkeys-lru"), ("command line of container redis", "noeviction")]),
             "requirepass": ("(hidden)", "same", [("ConfigMap redis-conf: redis.conf", "(hidden)")])})
         self.assertEqual(self.document["errors"], [])
 
@@ -63,14 +63,14 @@ class Origin(Looking):
     def test_a_config_map_that_may_not_be_read(self):
         no = status(403, "Forbidden", 'configmaps "redis-conf" is forbidden: User "jane" cannot get resource "configmaps" in API group "" in the namespace "default"')
         named = self.origin(no, args=["--maxmemory", "100mb"], code=7)
-        self.assertEqual(named, {"maxmemory": ("104857600", "same", [("container redis: its command line", "100mb")])})
+        self.assertEqual(named, {"maxmemory": ("104857600", "same", [("command line of container redis", "100mb")])})
         self.assertEqual([error["code"] for error in self.document["errors"]], ["FORBIDDEN"])
 
     def test_people_read_a_table(self):
         one = pod("redis-0")
         one["spec"]["containers"][0].update(args=["--maxmemory", "200mb"], env=[{"name": "REDIS_PASSWORD", "value": PASSWORD}])
         answer = self.look(self.pods(one).forward("redis-0", bridge(self.server.port)), command="config-origin")
-        self.assertRegex(answer.out, r"redis-0 +maxmemory +104857600 +other +container redis: its command line \(200mb\)")
+        self.assertRegex(answer.out, r"redis-0 +maxmemory +104857600 +other +command line of container redis \(200mb\)")
 
     def test_plain_hosts_have_no_such_objects(self):
         answer = redisctl("config", "origin", "--host", self.server.address)

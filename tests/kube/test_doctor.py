@@ -120,7 +120,7 @@ class Doctor(Looking):
                                                        "lastState": {"terminated": {"reason": "Error", "exitCode": 1}}}]
         self.cluster.change("pods", THIRD, stuck)
         found = self.examined(code=1)
-        self.assertEqual(found["INIT_CONTAINER_FAILED"]["message"], f"init container setup-replication of {THIRD} fails (CrashLoopBackOff), exit code 1, so "
+        self.assertEqual(found["INIT_CONTAINER_FAILED"]["message"], f"init container setup-replication of {THIRD} failed (CrashLoopBackOff), exit code 1, so "
                                                                     "the containers after it do not start")
         self.assertRegex(found["INIT_CONTAINER_FAILED"]["hint"], rf"^kubectl --kubeconfig \S+ logs {THIRD} -c setup-replication --tail=50 -n default$")
         words = "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims."

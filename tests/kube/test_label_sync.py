@@ -77,7 +77,7 @@ class LabelSync(Changing):
         self.label(first="false", second="true")
         answer = redisctl("label", "sync", "--kubeconfig", self.config, "--via", "port-forward", "--dry-run")
         self.assertEqual(answer.code, 0, answer)
-        for said in (f"Set the label of {SECOND} (replica): {KEY} from true to false.", f"Set the label of {FIRST} (master): {KEY} from false to true."):
+        for said in (f"Change the label on {SECOND} (replica): {KEY} from true to false.", f"Change the label on {FIRST} (master): {KEY} from false to true."):
             self.assertIn(said, answer.out)
         self.assertEqual(self.labels(), ["false", "true", None])
         self.assertEqual([change for change in self.cluster.changes if "selfsubject" not in change[1]], [])
@@ -91,13 +91,13 @@ class LabelSync(Changing):
     def test_two_masters_are_nothing_for_labels(self):
         self.servers[1].command("REPLICAOF", "NO", "ONE")
         change = self.sync("--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "label sync is refused by preflight checks: one-master", cause=f"{FIRST}, {SECOND}, required: exactly one", hint="redisctl heal")
+        self.assert_says(change, "CHECK_FAILED", "label sync was refused by preflight checks: one-master", cause=f"{FIRST}, {SECOND}, required: exactly one", hint="redisctl heal")
         self.assertEqual(self.labels(), [None, None, None])
 
     def test_a_silent_node_may_be_a_master_too(self):
         self.cluster.on("GET", f"/pods/{THIRD}/portforward", refused(500, "error dialing backend: no route to host"), for_ever=True)
         change = self.sync("--yes", "--timeout", "2s", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "label sync is refused by preflight checks: nodes-answer", cause=f"not responding: {THIRD}")
+        self.assert_says(change, "CHECK_FAILED", "label sync was refused by preflight checks: nodes-answer", cause=f"not responding: {THIRD}")
         self.assertEqual(self.labels(), [None, None, None])
         self.sync("--yes", "--timeout", "2s", "--override", "nodes-answer")
         self.assertEqual(self.labels(), ["true", None, None])
@@ -112,7 +112,7 @@ class LabelSync(Changing):
 
         self.cluster.on("POST", "/selfsubjectaccessreviews", denied, for_ever=True)
         change = self.sync("--yes", code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "label sync is refused by preflight checks: permissions", cause="denied: patch pods")
+        self.assert_says(change, "CHECK_FAILED", "label sync was refused by preflight checks: permissions", cause="denied: patch pods")
         self.assertEqual(self.labels(), [None, None, None])
 
     def test_a_patch_that_fails_is_taken_back(self):

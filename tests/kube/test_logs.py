@@ -92,7 +92,7 @@ class Logs(Looking):
     def test_only_the_nodes_that_are_named(self):
         api = self.two(at(1, "one"), at(2, "two"))
         self.assertEqual(self.logs(api, "redis-1", verify=False).out, "redis-1 | two\n")
-        self.assertIn("no node called redis-9", self.logs(api, "redis-9", code=3, verify=False).err)
+        self.assertIn("no node named redis-9", self.logs(api, "redis-9", code=3, verify=False).err)
 
     def test_lines_of_json_say_which_tell_of_a_failover(self):
         api = self.two(at(1, "1:M 31 Jan 2026 10:00:01.000 * MASTER MODE enabled (user request from 'id=3')"), at(2, "1:M 31 Jan 2026 10:00:02.000 * 10 changes in 60 seconds. Saving..."))
@@ -143,7 +143,7 @@ class Logs(Looking):
         self.assertEqual(self.logs(api, "redis-1", "-c", "metrics", verify=False).out, "redis-1/metrics | metrics\n")
         answer = self.logs(api, "-c", "metrics", code=3, verify=False)
         self.assertIn("pod redis-0 has no container metrics", answer.err)
-        self.assertIn("there are: redis", answer.err)
+        self.assertIn("available containers: redis", answer.err)
 
     def test_a_container_that_waits_is_said_and_the_others_are_shown(self):
         api = self.two(at(1, "one"), "")

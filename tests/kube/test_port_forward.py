@@ -60,7 +60,7 @@ class PortForward(Looking):
         self.assertEqual((nodes["redis-0"]["role"], nodes["redis-1"]["role"]), ("master", "unknown"))
 
     def test_the_port_of_another(self):
-        self.broken(trap(port_frames(6380), then=hold), "PROTOCOL", "a port other than 6379")
+        self.broken(trap(port_frames(6380), then=hold), "PROTOCOL", "a port number other than 6379")
 
     def test_text_on_the_error_channel(self):
         self.broken(trap(port_frames(6379), frame(2, b"\1error forwarding port 6379 to pod x: connect: connection refused")), "PORT_REFUSED", "port 6379 of pod redis-1", "connection refused")

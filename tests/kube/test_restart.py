@@ -63,13 +63,13 @@ class Restart(Switching):
             replica.command("CLIENT", "KILL", "TYPE", "master")
         eventually("they are cut off", lambda: all(replica.info()["master_link_status"] == "down" for replica in self.servers[1:]))
         change = self.restart(FIRST, code=6, outcome="refused")
-        self.assertIn("the restart is refused by", change.result["errors"][0]["message"])
+        self.assertIn("the restart was refused by", change.result["errors"][0]["message"])
         self.assertEqual((self.cluster.deleted, self.servers[0].command("GET", "only-here")), ([], b"1"))
 
     def test_a_node_that_is_not_there(self):
         answer = self.start("restart", "other-0", "--kubeconfig", self.config, "--via", "port-forward", "--yes").finish()
         self.assertEqual(answer.code, 3, answer)
-        self.assertIn(f"there are: {FIRST}, {SECOND}, {THIRD}", answer.err)
+        self.assertIn(f"available nodes: {FIRST}, {SECOND}, {THIRD}", answer.err)
 
     def test_plain_hosts_have_no_pods(self):
         answer = self.start("restart", nodes=self.servers).finish()

@@ -47,5 +47,5 @@ class Sentinels(Looking):
             self.assertEqual([step["id"] for step in plan["steps"]], [f"{what}-cache-sentinel-{i}" for i in range(3) for what in ("reset", "find")])
             self.assertEqual({after["type"]: after for after in plan["steps"][0]["after"]}["sentinelForgot"]["addresses"], [council.sentinels[4].address])
             self.assertIn("cache-sentinel-3 is skipped: it does not respond", plan["notes"])
-            self.assertIn("cache-sentinel-3 does not respond now and is removed too; it is added again when it comes back", plan["notes"])
+            self.assertIn("cache-sentinel-3 is not responding and will also be removed; it will be added again when it comes back", plan["notes"])
             self.assertEqual({len(known(one, "SENTINELS", NAME)) for one in council.sentinels[:3]}, {4}, "a dry run changes nothing")

@@ -88,7 +88,7 @@ class Services(Looking):
         for name in (MASTER, WRITE, HEADLESS):
             self.cluster.change("services", name, lambda service: service.update(metadata={"name": service["metadata"]["name"]}, spec={**service["spec"], "selector": {"app": "another"}}))
         self.assertEqual(self.services(), {})
-        self.assertIn("no Service selects its pods", self.ask().out)
+        self.assertIn("no Service selects this instance's pods", self.ask().out)
 
     def test_services_that_may_not_be_read(self):
         self.cluster.on("GET", "/services", refused(403, "Forbidden"), for_ever=True)

@@ -80,7 +80,7 @@ class Snapshot(unittest.TestCase):
         self.system("appendonly yes", "appendfsync everysec")
         item = self.create()["items"][0]
         self.assertEqual((item["aof"], item["synced"]), (True, True))
-        self.assertTrue(item["holds"].startswith("the AOF, with all writes until now"), item)
+        self.assertTrue(item["holds"].startswith("the AOF, with all writes so far"), item)
         self.assertEqual(self.cluster.made()[0]["metadata"]["annotations"]["redisctl.io/appendonly"], "yes")
 
     def test_an_aof_that_the_kernel_writes_when_it_likes_is_said(self):

@@ -99,7 +99,7 @@ class Manifests(unittest.TestCase):
         self.assertEqual((refused["kind"], refused["name"]), ("StatefulSet", "redis"))
         self.assertIn("updates to statefulset spec for fields other than", refused["reason"])
         self.assertIn(refused["reason"].partition(" is invalid: ")[2], self.kubectl_says(new))
-        self.assertIn("it cannot change serviceName (redis → redis-headless)", found["MANIFEST_REFUSED"]["message"])
+        self.assertIn("serviceName (redis → redis-headless) cannot be changed", found["MANIFEST_REFUSED"]["message"])
         self.assertIn(f"delete statefulset redis -n {self.ns} --cascade=orphan", found["MANIFEST_REFUSED"]["hint"])
 
     def test_another_version_of_the_chart_changes_the_labels_of_the_claims(self):
@@ -107,7 +107,7 @@ class Manifests(unittest.TestCase):
         items, found = self.check(chart(version="0.4.0"), code=1)
         self.assertEqual([item["accepted"] for item in items], [False, True, True])
         self.assertIn(items[0]["reason"].partition(" is invalid: ")[2], self.kubectl_says(chart(version="0.4.0")))
-        self.assertTrue(found["MANIFEST_REFUSED"]["message"].endswith("it cannot change volumeClaimTemplates"), found)
+        self.assertTrue(found["MANIFEST_REFUSED"]["message"].endswith("volumeClaimTemplates cannot be changed"), found)
 
     def test_what_kubernetes_takes_and_redis_does_not_bear(self):
         self.install(chart())
@@ -121,7 +121,7 @@ class Manifests(unittest.TestCase):
 
     def test_several_masters_behind_one_service(self):
         _, found = self.check(chart("standalone", replicas=3), code=1)
-        self.assertIn("3 pods that never replicate", found["MANIFEST_SEVERAL_MASTERS"]["message"])
+        self.assertIn("3 pods without replication", found["MANIFEST_SEVERAL_MASTERS"]["message"])
 
     def test_the_master_is_away_from_home(self):
         things = chart()

@@ -343,7 +343,7 @@ class Verify(Backup):
         content = bytearray(self.path.read_bytes())
         content[content.index(b"0123456789abcdef") + 3] ^= 1
         self.path.write_bytes(content)
-        self.assertIn("checksum is wrong", self.checks(self.path, code=1)["checksum"]["says"])
+        self.assertIn("checksum mismatch", self.checks(self.path, code=1)["checksum"]["says"])
 
     def test_what_is_no_rdb(self):
         other = self.folder / "other"

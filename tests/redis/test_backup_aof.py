@@ -268,7 +268,7 @@ class Ending(Aof):
         document = self.end(process, 7)
         item, error = self.only(document["items"]), self.only(document["errors"])
         self.check_files(item, "8.0")
-        self.assertIn("read too slowly", error["cause"])
+        self.assertIn("reading too slowly", error["cause"])
         held = self.keys_of(self.loaded(item, "8.0"), 0)
         self.assertEqual(held, {f"key:{i}" for i in range(len(held))})
         self.assertLess(len(held), 40)

@@ -226,7 +226,7 @@ class Damaged(Backup):
         self.shown(self.saved["id"], self.part["name"], code=3)
 
     def test_no_such_part(self):
-        self.assertIn("its parts: " + self.part["name"], self.shown(self.saved["id"], "redis-9", code=3).stderr)
+        self.assertIn("available parts: " + self.part["name"], self.shown(self.saved["id"], "redis-9", code=3).stderr)
 
 
 class Sealed(Backup):

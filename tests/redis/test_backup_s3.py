@@ -220,7 +220,7 @@ class Faults(InBucket):
         with FaultyProxy(STORE, replace) as proxy:
             answer = self.ask("restore", "rdb", item["path"], "--host", self.server.address, "--replace-all", "--confirm", self.server.address,
                               env=proxy.env, code=74)
-        self.assertIn("changed while it was read", answer.err)
+        self.assertIn("changed while it was being read", answer.err)
         self.assertEqual(self.server.command("DBSIZE"), 3)
 
     def test_a_slow_store_does_not_fill_the_memory(self):

@@ -61,7 +61,7 @@ class ConfigSet(Asking):
     def test_a_node_that_is_gone_when_its_turn_comes(self):
         """It certainly did not hear: the others have their old value again, and that is all."""
         with Keyboard([REDISCTL, "config", "set", "hz", "20", *self.hosts], environment(REDISCLI_AUTH=PASSWORD, TERM="xterm")) as terminal:
-            terminal.wait_for("Set it?")
+            terminal.wait_for("Apply this setting?")
             self.master.stop()
             terminal.type("y\n")
             terminal.wait_for("rolled back: every node has its previous value again")

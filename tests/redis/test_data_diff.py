@@ -428,7 +428,7 @@ class Failures(Diffing):
     def test_bad_input(self):
         master, replica = self.pair()
         for flags, code, message in ((["--rate", "0"], 2, "--rate"), (["--sample", "x"], 2, "--sample"), (["--wait", "soon"], 2, "soon"),
-                                     (["--node", master.address], 2, "is the master"), (["--node", "nobody"], 3, "no node called"),
+                                     (["--node", master.address], 2, "is the master"), (["--node", "nobody"], 3, "no node named"),
                                      (["--node", replica.address, "--to-host", replica.address], 2, "leave out --node"),
                                      (["--to-host", master.address], 6, "same server")):
             with self.subTest(flags=flags):

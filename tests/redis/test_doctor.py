@@ -63,7 +63,7 @@ class Doctor(Asking):
         with self.assertRaisesRegex(Exception, "READONLY"):
             self.replica.command("SET", "a", 1)
         found = self.examined("--fail-on", "warning")["WRITES_TO_REPLICA"]
-        self.assertIn("refused 1 write with READONLY since its start: a client wrote", found["message"])
+        self.assertIn("refused 1 write with READONLY since startup: a client wrote", found["message"])
         self.assertEqual(found["severity"], "info")
         self.assertTrue(found["hint"].startswith("redisctl uri "), found)
 
@@ -82,7 +82,7 @@ class Doctor(Asking):
         finally:
             ended.set()
             writer.join()
-        self.assertIn("with READONLY since its start, and the count is still rising: a client writes", found["message"])
+        self.assertIn("with READONLY since startup, and the count is still rising: a client writes", found["message"])
 
     def test_a_master_that_refuses_writes(self):
         self.master.command("CONFIG", "SET", "maxmemory", "1mb")
@@ -96,7 +96,7 @@ class Doctor(Asking):
         self.master.command("CONFIG", "SET", "maxmemory", "0")
         found = self.examined()
         self.assertEqual(found["WRITES_REFUSED"]["severity"], "info")
-        self.assertIn("with OOM since its start", found["WRITES_REFUSED"]["message"])
+        self.assertIn("with OOM since startup", found["WRITES_REFUSED"]["message"])
 
     def test_keys_that_are_thrown_away(self):
         for server in (self.master, self.replica):

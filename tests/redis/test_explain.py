@@ -8,7 +8,7 @@ class Explain(Asking):
     def test_one_code_in_words(self):
         answer = self.ask("explain", "SERVICE_ROUTES_TO_REPLICA")
         self.assertEqual(answer.out.splitlines(), [
-            "SERVICE_ROUTES_TO_REPLICA  critical; warning if only its name suggests that it is a master's Service",
+            "SERVICE_ROUTES_TO_REPLICA  critical; warning if the Service is identified as a master Service only by its name",
             "  means:  a master's Service routes to a replica, so every write through it fails",
             "  check:  check its selector and the labels of its pods",
             "  run:    redisctl services -o wide",

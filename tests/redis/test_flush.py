@@ -110,7 +110,7 @@ class Flush(Asking):
         self.untouched()
 
     def test_usage(self):
-        self.assertIn("--db or --all is missing", self.flush(code=2).err)
+        self.assertIn("either --db or --all is required", self.flush(code=2).err)
         self.assertIn("cannot be used together", self.flush("--all", "--db", "1", code=2).err)
         self.assertIn("is not a valid database number", self.flush("--db", "x", code=2).err)
 

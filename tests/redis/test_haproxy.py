@@ -306,7 +306,7 @@ class Logins(WithHaproxy):
         master = self.system(replicas=0)[0]
         for flags, message in {("--bind", "a\nglobal"): "--bind: invalid value", ("--password-variable", "A B"): "is not a valid variable name",
                                ("--write-port", "0"): "--write-port: invalid port '0'", ("--read-port", "6379"): "--write-port and --read-port are the same",
-                               ("--interval", "1ms"): "--interval: invalid time '1ms'",
+                               ("--interval", "1ms"): "--interval: invalid duration '1ms'",
                                ("--certificates", "/a b"): "--certificates: invalid value '/a b'"}.items():
             answer = self.ask("haproxy", "generate", "--host", master.address, *flags, code=2)
             self.assertEqual(answer.out, "")

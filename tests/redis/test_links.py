@@ -166,7 +166,7 @@ class Lockouts(Diagnosing):
             dead = f"127.0.0.1:{free_port()}"
             replica.command("REPLICAOF", *dead.split(":"))
             self.assertEqual(self.findings("status", "--host", replica.address)["NODE_UNREACHABLE"]["hint"], "start it again")
-            self.assertIn(f"leave out --host {dead}", self.findings("status", "--host", replica.address, "--host", dead)["NODE_UNREACHABLE"]["hint"])
+            self.assertIn(f"omit --host {dead}", self.findings("status", "--host", replica.address, "--host", dead)["NODE_UNREACHABLE"]["hint"])
 
 
 class Permissions(Diagnosing):

@@ -93,7 +93,7 @@ class MakeArguments(Asking):
         plan = self.typed("redis-flushdb", "--dry-run", ours="flush --db 0 --dry-run " + " ".join(HOSTS))
         self.assertIn("in db0", plan.out)
         self.typed("redis-flushall", "--dry-run", ours="flush --all --dry-run " + " ".join(HOSTS))
-        self.assertIn("--db or --all is missing", self.ask("flush", *HOSTS, code=2, **WAY).err)
+        self.assertIn("either --db or --all is required", self.ask("flush", *HOSTS, code=2, **WAY).err)
         self.assertEqual(MASTER.command("GET", "in-the-first"), b"1")
 
     def test_a_password_is_refused_and_not_repeated(self):
@@ -106,7 +106,7 @@ class MakeArguments(Asking):
         REPLICA.wait_linked()
         answer = self.ask("redis-keys", "FILE=*", *HOSTS, "-o", "name", **WAY)
         self.assertEqual((answer.out, answer.err), ("FILE=1\n", ""))
-        self.assertIn("no node called POD=x", self.ask("role", "POD=x", *HOSTS, code=3, **WAY).err)
+        self.assertIn("no node named POD=x", self.ask("role", "POD=x", *HOSTS, code=3, **WAY).err)
 
     def test_an_unknown_target_is_sent_to_the_table(self):
         self.assertEqual(self.ask("redis-health-check", code=2).err, "redisctl: error: unknown command 'redis-health-check'\n  hint:  redisctl make-targets\n")

@@ -73,7 +73,7 @@ class BehindAnotherAddress(Members):
     def test_unnamed_it_is_up_and_out_of_reach(self):
         eventually("its master hears from it", lambda: b"state=online" in self.master.command("INFO", "replication"))
         answer = self.ask("status", "--host", self.master.address, code=7)
-        self.assertIn("127.7.7.7:7777 replicates from its master, but it cannot be reached from here", answer.out)
+        self.assertIn("127.7.7.7:7777 is connected to its master, but unreachable from this machine", answer.out)
 
 
 class Silent(Members):

@@ -177,7 +177,7 @@ class Monitor(Asking):
     def test_a_renamed_command(self):
         with Server('rename-command MONITOR ""') as server:
             answer = self.ask("monitor", "--host", server.address, "--master", code=1)
-            self.assertIn(f"{server.address}: the node does not know MONITOR: it is renamed or disabled", answer.err)
+            self.assertIn(f"{server.address}: the node does not recognize MONITOR: the command is renamed or disabled", answer.err)
             self.assertIn("rename-command", answer.err)
 
     def test_the_master_is_not_taken_for_want_of_a_replica(self):
@@ -233,7 +233,7 @@ class Monitor(Asking):
         self.assertIn("cannot be used together", self.ask("monitor", *self.hosts, "--master", self.replica.address, code=2).err)
         self.assertIn("--limit: '0' is not a number of at least 1", self.ask("monitor", *self.hosts, "--max", "0", code=2).err)
         self.assertIn("'5'", self.ask("monitor", *self.hosts, "--duration", "5", code=2).err)
-        self.assertIn("no node called redis-9", self.ask("monitor", *self.hosts, "redis-9", code=3).err)
+        self.assertIn("no node named redis-9", self.ask("monitor", *self.hosts, "redis-9", code=3).err)
 
 
 if __name__ == "__main__":

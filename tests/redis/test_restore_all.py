@@ -45,7 +45,7 @@ class RestoreAll(Asking):
         answer = self.restore("--confirm", self.master.address)
         self.assertEqual(self.now(), self.AFTER)
         eventually("the replica has them", lambda: self.replica.command("DBSIZE") == 20)
-        for text in (f"restore all of {self.master.address} from backup {self.backup}", "maxmemory  1073741824 -> 104857600", "hz  50 -> 10", "restored 20 of 20 keys"):
+        for text in (f"full restore of {self.master.address} from backup {self.backup}", "maxmemory  1073741824 -> 104857600", "hz  50 -> 10", "restored 20 of 20 keys"):
             self.assertEqual(answer.out.count(text), 1, answer)
         # Once more there is nothing to set, and keys are there.
         refused = self.restore("--confirm", self.master.address, code=6)
@@ -160,5 +160,5 @@ class Stopped(Asking):
             self.assertEqual(on.returncode, 0, on)
             self.assertIn("no setting differs from the backup", on.stderr)
             self.assertIn("restored 4000 of 4000 keys", on.stdout)
-            self.assertIn("continued after", on.stdout)
+            self.assertIn("resumed, skipping", on.stdout)
             self.assertEqual((client.command("DBSIZE"), client.command("CONFIG", "GET", "hz")[1]), (4000, b"10"))

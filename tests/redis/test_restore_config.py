@@ -49,7 +49,7 @@ class RestoreConfig(Asking):
         self.set(self.master, "hz", "50", "timeout", "30")
         answer = self.ask("restore", "config", *self.hosts, backup, "--dir", self.folder, "--dry-run", **self.way)
         self.assertIn(f"{self.master.address} (master)  hz  50 -> 10", answer.out)
-        self.assertIn("lost when the server restarts; add --rewrite to write them to its configuration file", answer.out)
+        self.assertIn("lost when the server restarts; add --rewrite to write it to its configuration file", answer.out)
         self.assertEqual(self.restore(backup, "--dry-run")["outcome"], "planned")
         self.assertEqual((self.value(self.master, "hz"), self.value(self.master, "timeout")), ("50", "30"))
         self.restore(backup, "HZ", "--yes", "--rewrite")

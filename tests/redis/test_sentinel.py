@@ -103,7 +103,7 @@ class Gone(Viewing):
             ghosts = self.finding(item, "SENTINEL_GHOSTS")
             self.assertEqual(ghosts["severity"], "warning")
             for one in dead:
-                self.assertRegex(ghosts["message"], rf"Sentinel {one.address} \(no answer for \d+ s\)")
+                self.assertRegex(ghosts["message"], rf"Sentinel {one.address} \(no response for \d+ s\)")
             self.assertIn("redisctl sentinel reset", ghosts["hint"])
             self.assertEqual([(s["voters"], s["votes"], s["votesNeeded"]) for s in item["sentinels"]], [(5, 3, 3)] * 3)
             self.check(council, *council.flags(first))
@@ -176,7 +176,7 @@ class Astray(Viewing):
             self.assertEqual(item["master"], council.master.address, "what most of them say, and it is a master")
             crossed = self.finding(item, "SENTINEL_CROSSED")
             self.assertEqual((crossed["severity"], crossed["node"]), ("critical", odd.address))
-            self.assertIn(f"monitors {other.master.address}, which is a master with its own history, not {council.master.address}", crossed["message"])
+            self.assertIn(f"monitors {other.master.address}, which is a master with a separate replication history, instead of {council.master.address}", crossed["message"])
             self.assertIn(f"{other.master.address} on {odd.address}", self.finding(item, "SENTINEL_DISAGREEMENT")["message"])
             sentinels = by_name(item["sentinels"])
             self.assertEqual(set(sentinels), {one.address for one in council.sentinels}, "the other system's Sentinels are not ours")

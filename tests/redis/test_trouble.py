@@ -168,10 +168,10 @@ class Paused(Asking):
         with Server() as master, Client(socket.create_connection(("127.0.0.1", master.port), 30)) as writer:
             host = ["--host", master.address]
             master.command("CLIENT", "PAUSE", 20000, "WRITE")
-            self.assertIn("its clients are paused", self.ask("doctor", *host, code=1).out)
+            self.assertIn("its clients were paused", self.ask("doctor", *host, code=1).out)
             writer.connection.sendall(b"SET key value\r\n")
             eventually("the writer waits", lambda: b"blocked_clients:1" in master.command("INFO", "clients"))
-            self.assertIn("blocks every write: its clients are paused", self.ask("status", *host, code=1).out)
+            self.assertIn("blocks every write: its clients were paused", self.ask("status", *host, code=1).out)
             self.ask("heal", "--apply", "--yes", *host)
             self.assertEqual(writer.reply(), b"OK")
             self.ask("status", *host)

@@ -89,7 +89,7 @@ TEST_CASE("Without a Service it is the master of now, which is told") {
     upstream.master = "10.9.9.9:6379";
     REQUIRE(codes(of(upstream)) == Texts{"CLIENTS_NO_MASTER"});
     CHECK(of(upstream).findings.front().message ==
-          "the master 10.9.9.9:6379 is not a node of this instance, so it is unknown how clients reach it");
+          "the master 10.9.9.9:6379 is not a node of this instance, so its address for clients is unknown");
     // One node has no switch to follow.
     CHECK(codes(of(pods(1), "redis-py")) == Texts{"CLIENTS_INSIDE_ONLY"});
 }

@@ -170,11 +170,11 @@ TEST_CASE("Sentinels are witnesses, and their systems are left to them") {
         world.facts.picture.sentinels = {sentinel};
         return heard(world.facts)[3];
     };
-    CHECK(says("master,s_down,o_down") == "redis-sentinel-0 yes: it reports master,s_down,o_down");
-    CHECK(says("master,disconnected") == "redis-sentinel-0 unknown: it reports master,disconnected");
+    CHECK(says("master,s_down,o_down") == "redis-sentinel-0 yes: it reports the flags master,s_down,o_down");
+    CHECK(says("master,disconnected") == "redis-sentinel-0 unknown: it reports the flags master,disconnected");
     sentinel.master->ping_age_ms = 5'000;  // it is in tilt
     CHECK(says("master") ==
-          "redis-sentinel-0 unknown: it reports master, but has had no response from the master for 5 s");
+          "redis-sentinel-0 unknown: it reports the flags master, but has had no response from the master for 5 s");
     sentinel.master->ping_age_ms = 1'100;
     CHECK(says("master") == "redis-sentinel-0 no: it reports no problem: master");
     CHECK(refusals(world.facts) ==

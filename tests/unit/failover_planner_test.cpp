@@ -99,7 +99,7 @@ TEST_CASE("By FAILOVER: Services before, clients and the other replicas after") 
         "probe route-redis~ route-redis-master~ endpoints-redis endpoints-redis-master verify hand-over!~ move-clients "
         "repoint replicas-linked old-follows write move-late-clients");
     CHECK(lines(plan, "hand-over") ==
-          Lines{"redis-0> CLIENT PAUSE 3000 WRITE", "redis-0> CLIENT KILL ID of each client in a blocking command",
+          Lines{"redis-0> CLIENT PAUSE 3000 WRITE", "redis-0> CLIENT KILL ID for each client blocked in a command",
                 "redis-0> FAILOVER TO 10.0.0.2 6379 TIMEOUT 3000", "redis-1> REPLCONF GETACK '*'",
                 "redis-1> SET redisctl:probe:3f9c1a02b7d4:after 1 EX 600",
                 "redis-0> CLIENT KILL TYPE normal SKIPME yes", "redis-0> CLIENT KILL TYPE pubsub",
@@ -188,7 +188,7 @@ TEST_CASE("An emergency: the Services leave the dead master first, nobody waits 
     CHECK(plan.notes ==
           Lines{"the old master redis-0 may only be frozen or partitioned: connected clients could still write to it, "
                 "and those writes would be lost; to prevent that, use --delete-old-pod",
-                "min-replicas-to-write of redis-1 is lowered from 2 to 1: revert it when the replicas are back"});
+                "min-replicas-to-write on redis-1 is lowered from 2 to 1: revert it when the replicas are back"});
 }
 
 TEST_CASE("An emergency whose old pod is deleted first: promoted when its kubelet says that it is gone") {

@@ -91,9 +91,10 @@ TEST_CASE("What the Sentinels could not carry through is not begun") {
     const std::vector<Case> cases = {
         {"sentinel-agreement", [](auto& w) { w.word(1).master.host = "10.0.0.3"; },
          "block: 10.0.1.2:26379 reports 10.0.0.3:6379 as the master"},
-        {"sentinel-agreement", [](auto& w) { w.word(2).master.config_epoch = 8; }, "block: their epochs are 7, 8"},
+        {"sentinel-agreement", [](auto& w) { w.word(2).master.config_epoch = 8; },
+         "block: the Sentinels have different epochs: 7, 8"},
         {"sentinel-agreement", [](auto& w) { w.word(2).master.name = "other"; },
-         "block: they use the master names mymaster and other"},
+         "block: the Sentinels use different master names: mymaster and other"},
         {"sentinel-agreement", [&](auto& w) { w.facts.sentinels[0].word = fail(dead); },
          "block: 10.0.1.1:26379: no connection"},
         {"sentinel-quorum", [](auto& w) { w.word(0).quorum = fail(ErrorCode::server, "NOQUORUM 1 usable Sentinels"); },
@@ -141,7 +142,7 @@ TEST_CASE("The Sentinel is left one to promote, behind a fence, what was borrowe
     CHECK_FALSE(all.essential);
     // As long as they do not agree one of them may promote again, and then it must be the same node.
     CHECK(sentence_of(step(plan, "give-back-priorities").before.front()) ==
-          "2 of the Sentinels 10.0.1.1:26379, 10.0.1.2:26379, 10.0.1.3:26379 report 10.0.0.2:6379 as the master");
+          "2 of the Sentinels (10.0.1.1:26379, 10.0.1.2:26379, 10.0.1.3:26379) report 10.0.0.2:6379 as the master");
     CHECK(plan_from_json(to_json(plan))->sentinels == plan.sentinels);
 }
 
@@ -245,9 +246,8 @@ TEST_CASE("Ahead of the Sentinels: FAILOVER, and right behind it each is told in
                 "10.0.1.2:26379> PUBLISH __sentinel__:hello 10.0.1.1,26379," + a + ",8,mymaster,10.0.0.2,6379,8",
                 "10.0.1.3:26379> PUBLISH __sentinel__:hello 10.0.1.1,26379," + a + ",8,mymaster,10.0.0.2,6379,8"});
     CHECK(plan.notes.back() ==
-          "if redisctl is killed after the hand-over step, its watchdog process finishes the failover; otherwise the "
-          "Sentinels "
-          "would promote another node 25 s later");
+          "if redisctl is killed after the hand-over step, its watchdog process finishes the failover; without the "
+          "watchdog, the Sentinels would promote another node 25 s later");
     CHECK_FALSE(step(plan, "sentinels-agree").essential);
     const auto again = plan_from_json(to_json(plan));
     REQUIRE(again);
@@ -292,7 +292,7 @@ TEST_CASE("Coordinated only where every Sentinel knows it and may do it") {
         {[](auto& w) { w.word(2).server = "redis"; },
          "10.0.1.3:26379 is redis 9.1.2, but COORDINATED needs Valkey 9.0"},
         {[](auto& w) { w.word(0).version = "9.1.0"; },
-         "10.0.1.1:26379 is Valkey 9.1.0, which crashes when its connection to the old master ends"},
+         "10.0.1.1:26379 runs Valkey 9.1.0, which crashes when its connection to the old master is closed"},
         {[&](auto& w) { w.facts.sentinels[2].word = fail(dead); }, "10.0.1.3:26379 does not respond"},
         {[](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = Ability::missing; },
          "10.0.0.1:6379 does not support FAILOVER: it is renamed or disabled"},
@@ -360,7 +360,8 @@ TEST_CASE("From far away the timeout grows, and the pause stays below down-after
     Watched world;
     world.node("10.0.0.1:6379").latency->fastest = Millis(250);
     const Plan plan = world.plan(ahead());
-    CHECK(plan.expected_outage.find("about 1250 ms, because a round trip from here takes 250 ms") != std::string::npos);
+    CHECK(plan.expected_outage.find("about 1250 ms, because a round trip from this machine takes 250 ms") !=
+          std::string::npos);
     CHECK(std::get<HandOver>(step(plan, "hand-over").action).pause_ms == 4'500);
     CHECK(std::get<CatchUp>(step(world.plan(), "catch-up").action).timeout_ms == 6'000);
 }

@@ -285,7 +285,7 @@ TEST_CASE("Why a pod cannot be asked") {
              p.statuses = {{"redis", "PodInitializing", false, false, 0}};
              p.start.init = {{"setup", "CrashLoopBackOff", 127}};
          },
-         "pod default/redis-0 cannot start: its init container setup fails with exit code 127", "NOT_RUNNING",
+         "pod default/redis-0 cannot start: its init container setup failed with exit code 127", "NOT_RUNNING",
          "kubectl logs -c setup -n default redis-0"},
         {"crash",
          [](auto& p) {

@@ -156,7 +156,7 @@ TEST_CASE("A second master with keys and an unrelated history that was never see
 TEST_CASE("A second master that was promoted, and did not restart, raises an alarm") {
     Guarded it;
     it.world.promote("redis-2");
-    CHECK(it.judge() == Lines{"TWO_MASTERS redis-2: redis-2 was not restarted, so something promoted it"});
+    CHECK(it.judge() == Lines{"TWO_MASTERS redis-2: redis-2 was not restarted, so it must have been promoted"});
 }
 
 TEST_CASE("A second master that cannot be checked for writes is left alone") {

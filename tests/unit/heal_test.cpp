@@ -137,10 +137,8 @@ TEST_CASE("Services move before the loser is fenced, and its writes are saved be
     CHECK(plan.loss_bound == 90);
     CHECK(plan.loss_reason == "redis-0 has 3 writes that redis-1 does not have");
     CHECK(lines(plan, "fence") == Lines{"redis-0> CONFIG SET min-replicas-to-write 1000"});
-    CHECK(
-        lines(plan, "save-redis-0") ==
-        Lines{
-            "redis-0> PSYNC: save the writes that are missing on redis-1 to /state/ops/3f9c1a02b7d4-lost-redis-0.resp"});
+    CHECK(lines(plan, "save-redis-0") ==
+          Lines{"redis-0> PSYNC: save the writes that redis-1 lacks in /state/ops/3f9c1a02b7d4-lost-redis-0.resp"});
     CHECK(lines(plan, "demote") == Lines{"redis-0> MULTI", "redis-0> REPLICAOF redis-1.redis-headless.default.svc 6379",
                                          "redis-0> CONFIG SET min-replicas-to-write 0", "redis-0> EXEC"});
     CHECK(lines(plan, "repoint") == Lines{"redis-2> REPLICAOF redis-1.redis-headless.default.svc 6379"});
@@ -286,7 +284,7 @@ TEST_CASE("A replica whose link is down gets a new one, and its history is kept"
     const Plan plan = plan_resync(world.facts, options);
     CHECK(lines(plan, "attach") == Lines{"redis-1> MULTI", "redis-1> REPLICAOF 127.0.0.1 1",
                                          "redis-1> REPLICAOF " + master + " 6379", "redis-1> EXEC"});
-    CHECK(plan.notes == Lines{"the backlog of the master has the missing bytes, so a partial resync is enough"});
+    CHECK(plan.notes == Lines{"the master's backlog has the missing bytes, so a partial resync is enough"});
     CHECK_FALSE(resync_risks_data(world.facts, options));
 }
 
@@ -314,5 +312,6 @@ TEST_CASE("Erasing the only other copy, or a replica's divergent writes, needs c
 TEST_CASE("A master that lost its data is never copied") {
     FactsWorld world;
     world.node("redis-1").info["db0"] = "keys=5,expires=0,avg_ttl=0";
-    CHECK(verdict(resync_checks(world.facts, {"redis-1", ""}), "master-data") == "block: 0 keys, 5 on the replica");
+    CHECK(verdict(resync_checks(world.facts, {"redis-1", ""}), "master-data") ==
+          "block: 0 keys on the master, 5 on the replica");
 }

@@ -40,7 +40,7 @@ TEST_CASE("The master is the one that says so, or the silent one that is followe
     circle.renew();
     CHECK(circle.facts.master.empty());
     CHECK(circle.facts.why_no_master ==
-          "no node reports the role master, and no replica is attached to an unreachable node");
+          "no node reports itself as master, and no replica is attached to an unreachable node");
 
     FactsWorld abroad;
     for (const char* name : {"redis-0", "redis-1", "redis-2"}) {

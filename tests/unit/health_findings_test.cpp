@@ -152,7 +152,7 @@ TEST_CASE("Settings that a RedisFailover wants, and that are not so") {
     it.node("redis-1").settings->values["maxmemory"] = "0";
     const auto differs = found(it, "OPERATOR_CONFIG_DIFFERS", wishing(wanted));
     REQUIRE(differs);
-    CHECK(differs->message.ends_with(": maxmemory 0 on redis-1 instead of 512mb"));
+    CHECK(differs->message.ends_with(": maxmemory is 0 on redis-1 instead of 512mb"));
     CHECK(differs->hint == "kubectl get redisfailovers -o yaml -n default");
 
     FactsWorld watched(spotahome("cache", 2));
@@ -161,7 +161,7 @@ TEST_CASE("Settings that a RedisFailover wants, and that are not so") {
     CHECK(!found(watched, "OPERATOR_CONFIG_DIFFERS", around));
     watched.facts.picture.sentinels[1].master->down_after_ms = 1'000;
     CHECK(found(watched, "OPERATOR_CONFIG_DIFFERS", around)
-              ->message.find("down-after-milliseconds 1000 on rfs-cache-5c-b instead of 5000") != std::string::npos);
+              ->message.find("down-after-milliseconds is 1000 on rfs-cache-5c-b instead of 5000") != std::string::npos);
 }
 
 TEST_CASE("A bootstrap node on another port than the pods' own") {
@@ -208,8 +208,8 @@ TEST_CASE("Why a pod does not come up, and who does not run beside it") {
     REQUIRE(failed);
     CHECK(failed->severity == Severity::critical);
     CHECK(failed->message ==
-          "init container setup-replication of redis-1 fails (CrashLoopBackOff), exit code 1, so the containers after it "
-          "do not start");
+          "init container setup-replication of redis-1 failed (CrashLoopBackOff), exit code 1, so the remaining "
+          "containers cannot start");
     CHECK(failed->hint == "kubectl logs redis-1 -c setup-replication --tail=50 -n default");
     CHECK(found(it, "POD_NOT_SCHEDULED")->message ==
           "pod redis-1 is not scheduled: 0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.");

@@ -104,7 +104,7 @@ TEST_CASE("Full resyncs that never reach the transfer make the replica's directo
     CHECK(it.fault().fix.find("writable") == std::string::npos);
     it.of("redis-0").info["sync_full"] = "9";
     CHECK(it.fault().layer == Layer::unknown);
-    CHECK(it.fault().why.ends_with("its dir /data may not be writable"));
+    CHECK(it.fault().why.ends_with("its directory /data may not be writable"));
     CHECK(it.fault().fix.ends_with("make /data writable on redis-1"));
     it.of("redis-0").info["sync_full"] = "1";  // Redis 8, where the RDB channel is never opened
     it.of("redis-0").info["sync_partial_err"] = "3";

@@ -217,7 +217,7 @@ TEST_CASE("A node refuses the orders of Sentinels whose user lacks a right, or t
 
     answers.to_command("CONFIG") = nil();
     CHECK(why_no_orders(answers.read()) ==
-          "config is renamed or disabled on this server: only Sentinels that know the new name (sentinel "
+          "config is renamed or disabled on this server: only Sentinels configured with the new name (sentinel "
           "rename-command) can reconfigure it");
 
     // Before 7.0 by the rules of the user.

@@ -47,11 +47,10 @@ TEST_CASE("a 403 that is no missing permission is not called one") {
     const kube::Access access = kube::access_to("create", kube::resource::pods, "default", "redis-0");
     const std::string quota = "pods \\\"redis-0\\\" is forbidden: exceeded quota: compute, requested: memory=2Gi";
     const Error refused = kube::api_error(403, status("Forbidden", quota), access);
-    CHECK(refused.message == "the cluster refuses to create pods redis-0 in namespace default");
+    CHECK(refused.message == "the cluster denied the request to create pods redis-0 in namespace default");
     CHECK(refused.cause == R"(pods "redis-0" is forbidden: exceeded quota: compute, requested: memory=2Gi)");
     CHECK(refused.hint.empty());
-    CHECK(
-        kube::api_error(403, "", access).message.starts_with("a proxy or gateway in front of the API server refuses"));
+    CHECK(kube::api_error(403, "", access).message.starts_with("a proxy or gateway in front of the API server denied"));
     CHECK(kube::api_error(403, "<html>no</html>", access).cause == "<html>no</html>");
     CHECK(kube::api_error(400, status("BadRequest", "Upgrade request required"), access).reason == "GATEWAY");
 }

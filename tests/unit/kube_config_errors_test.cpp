@@ -101,11 +101,11 @@ TEST_CASE("aliases that expand without measure are an error") {
 TEST_CASE("a name twice in one file is an error") {
     World world;
     const std::string file = world.dir.path("config");
-    check_error(world.load("clusters: [{name: c}, {name: d}, {name: c}]"), file + " has the cluster 'c' twice", "",
+    check_error(world.load("clusters: [{name: c}, {name: d}, {name: c}]"), file + " defines the cluster 'c' twice", "",
                 "remove one of the two");
-    check_error(world.load("users: [{name: u}, {name: u}]"), file + " has the user 'u' twice", "",
+    check_error(world.load("users: [{name: u}, {name: u}]"), file + " defines the user 'u' twice", "",
                 "remove one of the two");
-    check_error(world.load("contexts: [{name: x}, {name: x}]"), file + " has the context 'x' twice", "",
+    check_error(world.load("contexts: [{name: x}, {name: x}]"), file + " defines the context 'x' twice", "",
                 "remove one of the two");
 }
 

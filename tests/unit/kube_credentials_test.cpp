@@ -359,7 +359,7 @@ TEST_CASE("a plugin that says too much or takes too long is ended") {
     REQUIRE(!credential);
     CHECK(credential.error().code == ErrorCode::unauthenticated);
     CHECK(credential.error().message == "credential plugin " + sleeper.dir.path("plugin") + " timed out");
-    CHECK(credential.error().cause == "it was stopped");
+    CHECK(credential.error().cause == "the plugin process was terminated");
 }
 
 TEST_CASE("a signal ends the wait for a plugin and the plugin, also one that ignores SIGTERM") {

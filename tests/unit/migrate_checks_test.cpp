@@ -41,7 +41,7 @@ TEST_CASE("A migration deletes the keys of its target only with --replace-all") 
 TEST_CASE("The target of a migration is a master with enough databases") {
     MigrationCase one;
     one.world.node("redis-1").settings->values["databases"] = "4";
-    CHECK(one.check("databases") == "block: 4, the source has 16");
+    CHECK(one.check("databases") == "block: 4; the source has 16");
     one.world.view("redis-1").role = redis::Role::replica;
     CHECK(one.check("target-master") == "block: replica");
 }

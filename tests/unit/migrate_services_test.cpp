@@ -43,7 +43,7 @@ TEST_CASE_FIXTURE(Shop, "A Service stays where its clients would not reach the n
     facts.nodes.emplace_back().view->master_host = "redis.shop.svc";
     CHECK(stays_for("replicas use it"));
     service().meta.owners.emplace_back().controller = true;
-    CHECK(stays_for("a controller owns it"));
+    CHECK(stays_for("it is owned by a controller"));
 }
 
 TEST_CASE_FIXTURE(Shop, "A Service gets its own selector back, behind the hand-over where that selects no pod before") {

@@ -103,7 +103,7 @@ TEST_CASE("a long reply is decoded from many pieces") {
 }
 
 TEST_CASE("sizes that the peer announces are refused before anything is kept") {
-    const std::string hint = "check that the address is that of a Redis or Sentinel";
+    const std::string hint = "check that the address points to a Redis server or Sentinel";
     CHECK(error_of("*2000000000\r\n") ==
           "REPLY_TOO_LARGE: the reply is too large: it announces an array of 2000000000 elements | the limit is "
           "1000000 elements | " +
@@ -132,10 +132,9 @@ TEST_CASE("nesting has a limit") {
     std::string deepest;
     for (size_t i = 0; i < Decoder::max_depth; ++i) deepest += "*1\r\n";
     check_decode(deepest + ":1\r\n", {std::string(64, '[') + ":1" + std::string(64, ']'), "…"});
-    CHECK(
-        error_of(deepest + "*1\r\n") ==
-        "REPLY_TOO_LARGE: the reply is nested too deeply | the limit is 64 levels | check that the address is that of "
-        "a Redis or Sentinel");
+    CHECK(error_of(deepest + "*1\r\n") ==
+          "REPLY_TOO_LARGE: the reply is nested too deeply | the limit is 64 levels | check that the address points to "
+          "a Redis server or Sentinel");
     CHECK(error_of("+OK\r\n" + deepest + "*1\r\n").ends_with("HSCAN, LRANGE or GETRANGE"));
 }
 
@@ -148,7 +147,7 @@ TEST_CASE("the elements of all levels together have a limit") {
     REQUIRE(shown.size() == 1);
     CHECK(shown[0] ==
           "REPLY_TOO_LARGE: the reply has too many elements | the limit is 1000000 elements | check that the address "
-          "is that of a Redis or Sentinel");
+          "points to a Redis server or Sentinel");
 }
 
 TEST_CASE("a reply that never ends is refused") {
@@ -161,7 +160,7 @@ TEST_CASE("a reply that never ends is refused") {
         REQUIRE(!reply);
         CHECK(show(reply.error()) ==
               "REPLY_TOO_LARGE: the reply has a line that is too long | the limit is 65536 bytes | check that the "
-              "address is that of a Redis or Sentinel");
+              "address points to a Redis server or Sentinel");
     }
     SUBCASE("an array of strings") {
         decoder.feed("*1000\r\n");
@@ -173,8 +172,8 @@ TEST_CASE("a reply that never ends is refused") {
         }
         REQUIRE(!reply);
         CHECK(show(reply.error()) ==
-              "REPLY_TOO_LARGE: the reply is too large | the limit is 67108864 bytes | check that the address is that "
-              "of a Redis or Sentinel");
+              "REPLY_TOO_LARGE: the reply is too large | the limit is 67108864 bytes | check that the address points "
+              "to a Redis server or Sentinel");
     }
 }
 

@@ -249,7 +249,8 @@ TEST_CASE("without ROLE the view stands, without INFO it does not") {
           "NOPERM: the node does not allow this user to run INFO | NOPERM User u has no permissions to run the 'info' "
           "command");
     CHECK(show(with(2, error("ERR unknown command 'INFO'"))) ==
-          "UNKNOWN_COMMAND: the node does not know INFO: it is renamed or disabled | ERR unknown command 'INFO'");
+          "UNKNOWN_COMMAND: the node does not recognize INFO: the command is renamed or disabled | ERR unknown command "
+          "'INFO'");
 }
 
 TEST_CASE("what is no INFO is a protocol error") {

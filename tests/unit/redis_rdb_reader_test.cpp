@@ -180,11 +180,11 @@ TEST_CASE("every changed byte is seen") {
 TEST_CASE("what is no RDB, and what stands behind its end, are errors that say where") {
     CHECK(read("-NOAUTH Authentication required.\r\n").error().message == "this is not an RDB");
     const auto behind = read(sealed(in_db_0 + key) + "x");
-    CHECK(behind.error().message == "the RDB is broken at byte 23");
-    CHECK(behind.error().cause == "there is more data after its end");
+    CHECK(behind.error().message == "the RDB is corrupt at byte 23");
+    CHECK(behind.error().cause == "there is extra data after the end of the RDB");
     // redis-cli --rdb - writes the mark too that ends the transfer.
     CHECK(read(sealed(in_db_0 + key) + std::string(40, 'a')));
     CHECK_FALSE(read(sealed(in_db_0 + key) + std::string(41, 'a')));
     CHECK(read("\x1f\x8b compressed"s).error().cause == "it is compressed");
-    CHECK(read(in_db_0 + "\0\xc9"s).error().message == "the RDB is broken at byte 12");
+    CHECK(read(in_db_0 + "\0\xc9"s).error().message == "the RDB is corrupt at byte 12");
 }

@@ -33,14 +33,12 @@ TEST_CASE("passwords: each way to be turned away has its own sentence") {
           "UNAUTHENTICATED WRONGPASS: the node rejected the password | ERR invalid password | " + hint);
     CHECK(show("ERR Client sent AUTH, but no password is set", "AUTH") ==
           "UNAUTHENTICATED NO_PASSWORD_SET: a password was given, but the node has no password set | ERR Client sent "
-          "AUTH, "
-          "but no password is set | leave out the password");
-    CHECK(
-        show("ERR AUTH <password> called without any password configured for the default user. Are you sure your "
-             "configuration is correct?",
-             "AUTH") ==
-        "UNAUTHENTICATED NO_PASSWORD_SET: a password was given, but the node has no password set | ERR AUTH <password> "
-        "called without any password configured for the default user | leave out the password");
+          "AUTH, but no password is set | omit the password");
+    CHECK(show("ERR AUTH <password> called without any password configured for the default user. Are you sure your "
+               "configuration is correct?",
+               "AUTH") ==
+          "UNAUTHENTICATED NO_PASSWORD_SET: a password was given, but the node has no password set | ERR AUTH "
+          "<password> called without any password configured for the default user | omit the password");
 }
 
 TEST_CASE("permissions: the command is named, and the rule that would allow it") {
@@ -60,11 +58,13 @@ TEST_CASE("permissions: the command is named, and the rule that would allow it")
           "protected mode because protected mode is enabled and no password is set for the default user | set a "
           "password on the node, or connect from its own host: --via port-forward");
     CHECK(show("ERR unknown command `INFO`, with args beginning with: `server`, ") ==
-          "SERVER_ERROR UNKNOWN_COMMAND: the node does not know INFO: it is renamed or disabled | ERR unknown command "
-          "`INFO` | check rename-command in the node's configuration");
+          "SERVER_ERROR UNKNOWN_COMMAND: the node does not recognize INFO: the command is renamed or disabled | ERR "
+          "unknown "
+          "command `INFO` | check rename-command in the node's configuration");
     CHECK(show("ERR unknown command 'ROLE'", "ROLE") ==
-          "SERVER_ERROR UNKNOWN_COMMAND: the node does not know ROLE: it is renamed or disabled | ERR unknown command "
-          "'ROLE' | check rename-command in the node's configuration");
+          "SERVER_ERROR UNKNOWN_COMMAND: the node does not recognize ROLE: the command is renamed or disabled | ERR "
+          "unknown "
+          "command 'ROLE' | check rename-command in the node's configuration");
 }
 
 TEST_CASE("states of the node: what it does now, not what it is called") {
@@ -111,14 +111,15 @@ TEST_CASE("states of the node: what it does now, not what it is called") {
 }
 
 TEST_CASE("an error that is not known is passed on, with its word") {
-    CHECK(show("ERR syntax error") == "SERVER_ERROR : the node answered INFO with an error | ERR syntax error | ");
+    CHECK(show("ERR syntax error") == "SERVER_ERROR : the node returned an error for INFO | ERR syntax error | ");
     CHECK(show("BUSYKEY Target key name already exists.", "RESTORE") ==
-          "SERVER_ERROR BUSYKEY: the node answered RESTORE with an error | BUSYKEY Target key name already exists | ");
-    CHECK(show("Something odd") == "SERVER_ERROR : the node answered INFO with an error | Something odd | ");
-    CHECK(show("") == "SERVER_ERROR : the node answered INFO with an error |  | ");
-    CHECK(show("ERR \x1b[31mred") == "SERVER_ERROR : the node answered INFO with an error | ERR \\x1b[31mred | ");
+          "SERVER_ERROR BUSYKEY: the node returned an error for RESTORE | BUSYKEY Target key name "
+          "already exists | ");
+    CHECK(show("Something odd") == "SERVER_ERROR : the node returned an error for INFO | Something odd | ");
+    CHECK(show("") == "SERVER_ERROR : the node returned an error for INFO |  | ");
+    CHECK(show("ERR \x1b[31mred") == "SERVER_ERROR : the node returned an error for INFO | ERR \\x1b[31mred | ");
     CHECK(show("ERR " + std::string(300, 'x')) ==
-          "SERVER_ERROR : the node answered INFO with an error | ERR " + std::string(196, 'x') + "… | ");
+          "SERVER_ERROR : the node returned an error for INFO | ERR " + std::string(196, 'x') + "… | ");
 }
 
 TEST_CASE("what the client sent is not repeated: it may be a secret") {
@@ -135,5 +136,6 @@ TEST_CASE("what the client sent is not repeated: it may be a secret") {
         CHECK(shown.find("hunter2") == std::string::npos);
     }
     CHECK(show("ERR wrong number of arguments for 'auth' command", "AUTH") ==
-          "SERVER_ERROR : the node answered AUTH with an error | ERR wrong number of arguments for 'auth' command | ");
+          "SERVER_ERROR : the node returned an error for AUTH | ERR wrong number of arguments for 'auth' "
+          "command | ");
 }

@@ -143,7 +143,7 @@ TEST_CASE("what is no Sentinel, or does not answer as one, is an error") {
     CHECK(show(parse_sentinel_view({server, sentinel, array({text("x")})})) ==
           "PROTOCOL: the reply contains a string instead of an array |  | ");
     CHECK(show(parse_sentinel_view({server, sentinel, array({array({})})})) ==
-          "PROTOCOL: the reply to SENTINEL MASTERS has a master without a name |  | ");
+          "PROTOCOL: the reply to SENTINEL MASTERS contains a master without a name |  | ");
     CHECK(show(parse_sentinel_view({server, sentinel, array({array({Value{}, text("x")})})})) ==
           "PROTOCOL: the reply contains nil instead of text |  | ");
     CHECK(show(parse_sentinel_view({server})) == "PROTOCOL: the Sentinel sent 1 replies to 3 requests |  | ");

@@ -54,11 +54,10 @@ TEST_CASE("A planned switch says how long writes stopped, that nothing was lost,
                       {"proof", {{"finalOffset", 1234}}},
                       {"resyncs", {{"redis-0", "partial"}, {"redis-2", "unknown"}, {"redis-3", "none"}}}};
     CHECK(cost_text(result) ==
-          "writes stopped for 9 ms\n"
-          "no acknowledged write was lost: redis-1 had all 1234 bytes\n"
-          "redis-0 follows redis-1 (partial resync)\n"
-          "redis-2 follows redis-1 (resync type unknown)\n"
-          "redis-3 does not follow redis-1\n");
+          "writes stopped for 9 ms\nno acknowledged write was lost: redis-1 had all 1234 bytes\nredis-0 replicates "
+          "from redis-1 "
+          "(partial resync)\nredis-2 replicates from redis-1 (resync type unknown)\nredis-3 does not replicate from "
+          "redis-1\n");
 }
 
 TEST_CASE("What an emergency may have lost is never called nothing") {

@@ -97,8 +97,8 @@ TEST_CASE("what is remembered is here, silent, gone, elsewhere or another instan
     told.push_back({"10.0.77.1", 26379, "gone", "s_down,sentinel,disconnected", 720'000, {}});
     CHECK(standing() == Standing::ghost);
     CHECK(sitting.message("SENTINEL_GHOSTS") ==
-          "the Sentinels still list nodes that are gone: Sentinel 10.0.77.1:26379 (no answer for 12 min); stale "
-          "Sentinels still count toward the majority");
+          "the Sentinels still list nodes that no longer exist: Sentinel 10.0.77.1:26379 (no response for 12 min); "
+          "stale Sentinels still count toward the majority");
     told.back().flags = "sentinel";
     told.back().silent_ms = 300;
     CHECK(standing() == Standing::elsewhere);
@@ -227,8 +227,8 @@ TEST_CASE("each difference between Sentinels has its finding") {
         {[](auto& s) { s.world.sentinel(1).masters[0].config_epoch = 4; },
          {"SENTINEL_EPOCHS"},
          "SENTINEL_EPOCHS",
-         "the Sentinels have different configuration epochs (0 on redis-sentinel-5c-a, redis-sentinel-5c-c; "
-         "4 on redis-sentinel-5c-b); they agree within seconds if they can reach each other"},
+         "the Sentinels have different configuration epochs (0 on redis-sentinel-5c-a, redis-sentinel-5c-c; 4 on "
+         "redis-sentinel-5c-b); the epochs converge within seconds if the Sentinels can reach each other"},
         {[](auto& s) { s.world.sentinel(0).masters[0].flags = "master,failover_in_progress"; },
          {"SENTINEL_FAILOVER"},
          "SENTINEL_FAILOVER",
@@ -246,8 +246,8 @@ TEST_CASE("each difference between Sentinels has its finding") {
          },
          {"SENTINEL_SAME_ID"},
          "SENTINEL_SAME_ID",
-         "redis-sentinel-5c-b, redis-sentinel-5c-c have the same id: the other Sentinels count them as one, and they "
-         "do not see each other"},
+         "redis-sentinel-5c-b, redis-sentinel-5c-c have the same ID: they cannot discover each other, and the other "
+         "Sentinels count them as one"},
         {[](auto& s) {
              s.memory(2).quorum_ok = false;
              s.memory(2).quorum_words = "NOQUORUM 1 usable Sentinels.";

@@ -21,7 +21,7 @@ TEST_CASE("At the same offset one missing key is a certain difference") {
     CHECK(!compare_keys(summary_at(500, 100), summary_at(500, 100)));
     const auto missing = compare_keys(summary_at(500, 100), summary_at(500, 99));
     REQUIRE(missing);
-    CHECK(missing->text == "db0 has 99 keys, but 100 on the master");
+    CHECK(missing->text == "db0 has 99 keys, but the master has 100");
     CHECK((missing->is_certain && missing->lacks_keys));
     CHECK(!compare_keys(summary_at(500, 0), summary_at(500, 1))->lacks_keys);
 }

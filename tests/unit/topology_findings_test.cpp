@@ -60,9 +60,8 @@ TEST_CASE("Each trouble with a node has its finding") {
                        {ErrorCode::unauthenticated, "redis-2 refused the password", "WRONGPASS", "x", "WRONGPASS"});
          },
          {"NODE_DENIED", Severity::critical, "redis-2",
-          "redis-2 refused the password (WRONGPASS); the other nodes accept this login, so this node's requirepass or "
-          "ACL user "
-          "differs",
+          "redis-2 refused the password (WRONGPASS); the other nodes accept these credentials, so this node's "
+          "requirepass or ACL user differs",
           "x\nto give it the same password as the other nodes: redisctl password sync --to-password-file FILE" +
               at_redis},
          Health::critical},
@@ -117,7 +116,7 @@ TEST_CASE("Each trouble with a node has its finding") {
           "redis-1 is a replica that accepts writes (replica-read-only no): they are never replicated and are lost at "
           "its next full resync",
           "redisctl config set replica-read-only yes --node redis-1" + at_redis +
-              "\nthen discard what was written to it: redisctl resync-replica redis-1 --full" + at_redis},
+              "\nthen discard the writes made on the replica: redisctl resync-replica redis-1 --full" + at_redis},
          Health::degraded},
         {[](auto& w) { w.view("redis-1").master_host = "10.9.9.9"; },
          {"ORPHAN", Severity::critical, "redis-1",
@@ -266,9 +265,8 @@ TEST_CASE("A chart's master that is not at home is drift") {
     world.follow("redis-2", "redis-1");
     auto picture = world.look();
     check(picture, {"HOME_DRIFT", Severity::critical, "redis-1",
-                    "redis-1 is the master, but it is not the pod that the chart starts as master: restarting any pod "
-                    "can undo the "
-                    "failover and lose all writes since then",
+                    "redis-1 is the master, but not the chart's initial master pod: restarting any pod can undo the "
+                    "failover and lose all writes made since then",
                     "redisctl return-home" + at_redis});
     check(picture,
           {"SERVICE_ROUTES_TO_REPLICA", Severity::critical, "", "Service redis routes to redis-0, which refuses writes",

@@ -62,7 +62,8 @@ TEST_CASE("Too few pods, two masters, and a resource that is gone or not to be r
     few.add();
     REQUIRE(few.codes() == Lines{"OPERATOR_COUNT"});
     CHECK(few.picture.findings.front().message ==
-          "the RedisFailover specifies 5 Redis pods, but there are 3: until they match, the operator repairs nothing");
+          "the RedisFailover specifies 5 Redis pods, but there are 3: the operator makes no repairs until the counts "
+          "match");
     CHECK(few.picture.health == topology::Health::degraded);
 
     Operated two;
@@ -94,8 +95,8 @@ TEST_CASE("Whether the operator runs is known only where its Deployment is found
     topology::add_operator(down.picture, std::vector{deployment});
     REQUIRE(down.codes() == Lines{"OPERATOR_NOT_READY"});
     CHECK(down.picture.findings.front().message ==
-          "the operator is down (0 of 1 pods of Deployment redis-operator/redis-operator are ready): nothing is "
-          "repaired, and no label is set");
+          "the operator is down (0 of 1 pods of Deployment redis-operator/redis-operator are ready), so it makes no "
+          "repairs and sets no labels");
 
     Operated outside;
     topology::add_operator(outside.picture, std::vector<kube::Deployment>{});

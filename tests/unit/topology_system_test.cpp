@@ -136,8 +136,8 @@ TEST_CASE("Masters behind one Service that never followed one another are unrela
     CHECK(picture.master == "");
     CHECK(codes(picture) == Texts{"UNRELATED_MASTERS"});
     CHECK(picture.findings[0].message ==
-          "redis-0, redis-1, redis-2 are masters without replicas behind one Service: each client reads and writes one "
-          "of them at random");
+          "redis-0, redis-1, redis-2 are independent masters behind one Service: each client is routed to one of them "
+          "at random");
     CHECK(picture.health == topology::Health::critical);
 
     SUBCASE("a common history means that they have split") {

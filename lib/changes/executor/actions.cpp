@@ -182,7 +182,7 @@ class Performer {
         }
         return fail(ErrorCode::timeout,
                     fmt::format("{} did not catch up within {} ms", catch_up.replica, catch_up.timeout_ms),
-                    gap ? fmt::format("{} bytes are missing", *gap) : "one of the two nodes does not respond",
+                    gap ? fmt::format("it is {} bytes behind", *gap) : "one of the two nodes does not respond",
                     Hint("replica-lag"));
     }
 
@@ -251,9 +251,10 @@ class Performer {
             if (answer && !answer->front().is_error()) {
                 if (readings_.window_opened && !readings_.first_write) readings_.first_write = SteadyClock::now();
                 if (probe.replicas == 0 || (*answer)[1].integer >= probe.replicas) return {};
-                error = {ErrorCode::timeout, fmt::format("a write on {} did not reach a replica", probe.node),
-                         fmt::format("only {} of {} replicas acknowledged it", (*answer)[1].integer, probe.replicas),
-                         Hint("replica-lag"), ""};
+                error = {
+                    ErrorCode::timeout, fmt::format("a write on {} did not reach a replica", probe.node),
+                    fmt::format("only {} of {} replicas acknowledged the write", (*answer)[1].integer, probe.replicas),
+                    Hint("replica-lag"), ""};
             } else if (answer) {
                 error = redis::reply_error(answer->front(), "SET");
                 // A master that refuses all writes has none to lose, and is a common reason for a switch.

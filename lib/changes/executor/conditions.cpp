@@ -55,7 +55,7 @@ struct ConditionInputs {
 
 std::string role_of(const std::string& node, const NodeView& view) {
     if (view.role != Role::replica) return fmt::format("{} is {}", node, redis::role_name(view.role));
-    return fmt::format("{} is a replica of {}:{}, its link is {}", node, view.master_host, view.master_port.value_or(0),
+    return fmt::format("{} is a replica of {}:{}, link {}", node, view.master_host, view.master_port.value_or(0),
                        view.link_up.value_or(false) ? "up" : "down");
 }
 

@@ -43,7 +43,7 @@ Millis write_outage_limit(const Plan& plan) {
 Error unmet_condition_error(const Step& step, const Holds& holds, std::string_view when) {
     const ErrorCode code = holds.truth == Truth::no ? ErrorCode::conflict : ErrorCode::timeout;
     return Error{code, fmt::format("{}: {}", step.id, holds.found),
-                 fmt::format("the state is not what the plan expects {} the step", when), Hint("status"),
+                 fmt::format("the state {} the step does not match the plan", when), Hint("status"),
                  holds.truth == Truth::no ? "" : std::string(uncertain)};
 }
 
@@ -202,10 +202,10 @@ class PlanExecution {
             const std::vector<std::string> nodes = client_.nodes_with_abandoned_changes();
             if (nodes.empty()) return {};
             if (end.passed() || !client_.pause(Millis(100)))
-                return fail(Error{ErrorCode::timeout,
-                                  fmt::format("a command that timed out may still run on {}", fmt::join(nodes, ", ")),
-                                  "its connection could not be closed on the server", Hint("abort"),
-                                  std::string(uncertain)});
+                return fail(
+                    Error{ErrorCode::timeout,
+                          fmt::format("a command that timed out may still be executed on {}", fmt::join(nodes, ", ")),
+                          "its connection could not be closed on the server", Hint("abort"), std::string(uncertain)});
         }
     }
 

@@ -188,8 +188,9 @@ class HandOverSupervisor {
     }
 
     Error promotion_unknown() const {
-        return uncertain_error(fmt::format("it is unknown whether {} was promoted", over_.to),
-                               fmt::format("it does not respond; until it responds, {} accepts no writes", over_.from));
+        return uncertain_error(
+            fmt::format("it is unknown whether {} was promoted", over_.to),
+            fmt::format("that node does not respond; until it does, {} accepts no writes", over_.from));
     }
 
     // The server has no time limit for its handshake. Writes stay paused until the target confirms that it is still a

@@ -26,7 +26,7 @@ Result<Send> with_password(InstanceClient& client, const SendPassword& send) {
     if (is_given(send.spared)) {
         TRY_ASSIGN(const Secret spared, client.password(send.spared));
         if (spared == password)
-            return fail(Error{ErrorCode::refused, "redisctl logs in with the password that is to be removed", "",
+            return fail(Error{ErrorCode::refused, "redisctl itself logs in with the password being removed", "",
                               "log in with the other password: --password-file FILE", "PASSWORD_IN_USE"});
     }
     Send filled{send.to};

@@ -114,10 +114,10 @@ Result<bool> was_promoted(InstanceClient& client, const Plan& plan, const std::f
         const std::string& why = promoted.error().message;
         return fail(Error{
             ErrorCode::timeout, fmt::format("it is unknown whether {} was promoted", plan.to),
-            relaxed
-                ? fmt::format("{}; until that is known, {} accepts writes only while all its replicas are connected",
-                              why, plan.from)
-                : fmt::format("{}; until that is known, {} accepts no writes", why, plan.from),
+            relaxed ? fmt::format(
+                          "{}; until the outcome is known, {} accepts writes only while all its replicas are connected",
+                          why, plan.from)
+                    : fmt::format("{}; until the outcome is known, {} accepts no writes", why, plan.from),
             Hint("resume"), std::string(uncertain)});
     }
 }

@@ -107,7 +107,7 @@ struct Reader {
         const std::string word = from.get<std::string>();
         for (size_t i = 0; i < N; i++)
             if (words[i] == word) return i;
-        throw std::invalid_argument("unknown word " + word);
+        throw std::invalid_argument("unknown value " + word);
     }
     template <class V, size_t I = 0>
     static V alternative(const Json& from) {

@@ -48,7 +48,7 @@ std::vector<std::string> lines_of_hand_over(const HandOver& over) {
     std::vector<std::string> lines;
     if (over.pause_ms > 0) {
         lines.push_back(command_line(over.from, pause_writes(Millis(over.pause_ms))));
-        lines.push_back(fmt::format("{}> CLIENT KILL ID of each client in a blocking command", over.from));
+        lines.push_back(fmt::format("{}> CLIENT KILL ID for each client blocked in a command", over.from));
     }
     lines.push_back(command_line(over.from, {"FAILOVER", "TO", over.host, std::to_string(over.port), "TIMEOUT",
                                              std::to_string(over.timeout_ms)}));
@@ -155,7 +155,7 @@ std::vector<std::string> lines_of(const Action& action) {
             },
             [](const HandOver& over) { return lines_of_hand_over(over); },
             [](const CloseClients& close) {
-                return Lines{fmt::format("after {} ms: {}> CLIENT KILL ID of each application client", close.after_ms,
+                return Lines{fmt::format("after {} ms: {}> CLIENT KILL ID for each application client", close.after_ms,
                                          close.node)};
             },
             [](const TakeBack& back) {
@@ -221,8 +221,8 @@ std::vector<std::string> lines_of(const Action& action) {
                 if (save.all)
                     return Lines{fmt::format("{}> PSYNC: save all its data as an RDB in {}", save.node,
                                              save.file.substr(0, save.file.rfind('/')))};
-                return Lines{fmt::format("{}> PSYNC: save the writes that are missing on {} to {}", save.node,
-                                         save.versus, save.file)};
+                return Lines{
+                    fmt::format("{}> PSYNC: save the writes that {} lacks in {}", save.node, save.versus, save.file)};
             },
             [](const Monitor& monitor) { return lines_of_monitor(monitor); },
             [](const LogInAs& login) {
@@ -317,7 +317,7 @@ std::string sentence_of(const Condition& condition) {
                                        : fmt::format("Service {} has the annotation {}={}", c.service, c.key, c.value);
             },
             [](const SentinelsName& c) {
-                return fmt::format("{} of the Sentinels {} report {} as the master", c.needed,
+                return fmt::format("{} of the Sentinels ({}) report {} as the master", c.needed,
                                    fmt::join(c.sentinels, ", "), c.node);
             },
             [](const SentinelSees& c) {
@@ -328,7 +328,9 @@ std::string sentence_of(const Condition& condition) {
             },
             [](const PodGone& c) { return fmt::format("pod {} is gone (uid {})", c.pod, c.uid); },
             [](const SentinelInFailover& c) { return fmt::format("{} is running a failover of {}", c.node, c.master); },
-            [](const SentinelIdle& c) { return fmt::format("{}: no TILT, no failover of {}", c.node, c.master); },
+            [](const SentinelIdle& c) {
+                return fmt::format("{} is not in TILT mode and is not running a failover of {}", c.node, c.master);
+            },
             [](const SentinelKnows& c) {
                 std::string text = fmt::format("{} is connected to ", c.node);
                 if (!c.replicas.empty()) text += fmt::format("the replicas {}", list_of(c.replicas));

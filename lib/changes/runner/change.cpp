@@ -122,7 +122,7 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         is_over = ended.is_over;
         if (held.watchdog && ended.needs_watchdog) {
             held.watchdog->take_over();
-            context_.messages().note("the watchdog continues this change in the background: " + Hint("history"));
+            context_.messages().note("the watchdog is continuing this change in the background: " + Hint("history"));
         }
     } else {
         const std::vector<Error> warnings = std::move(result_.report.warnings);
@@ -233,7 +233,7 @@ void Change::check_findings(const Plan& plan, const Proposal& proposal) {
 }
 
 Error refused_by(const Context& context, std::string_view what, const std::vector<Check>& checks) {
-    Error error{ErrorCode::refused, fmt::format("{} is refused by preflight checks: ", what), "", "", "CHECK_FAILED"};
+    Error error{ErrorCode::refused, fmt::format("{} was refused by preflight checks: ", what), "", "", "CHECK_FAILED"};
     std::set<std::string> named;
     bool overridable = true;
     std::vector<std::string> overrides;
@@ -273,7 +273,7 @@ Result<void> none_unfinished(const Environment& environment, const Plan& plan, c
             recorded.last_step.empty() ? "the first step" : std::string_view(recorded.last_step);
         if (recorded.running)
             return fail(Error{ErrorCode::refused, fmt::format("another change to {} is in progress", plan.instance),
-                              fmt::format("operation {} is running, at {}", recorded.operation, at), Hint("history"),
+                              fmt::format("operation {} is running (at {})", recorded.operation, at), Hint("history"),
                               reasons::locked});
         if (recorded.unreadable)
             return fail(

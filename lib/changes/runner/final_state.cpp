@@ -67,20 +67,21 @@ Observation observe_once(InstanceClient& client, const Plan& plan, const std::st
         std::ranges::stable_partition(masters, [&](const std::string& node) { return node == plan.from; });
         return {Truth::no,
                 {ErrorCode::conflict, fmt::format("{} are both masters", fmt::join(masters, " and ")),
-                 "the old master was restarted as a master, or something else promoted a node", Hint("heal"),
-                 "TWO_MASTERS"}};
+                 "the old master was restarted as a master, or a node was promoted outside this operation",
+                 Hint("heal"), "TWO_MASTERS"}};
     }
     if (const auto& view = views.at(expected); !view && masters.empty())
         return {Truth::unknown,
                 {ErrorCode::timeout, fmt::format("it is unknown whether {} is the master", expected),
                  view.error().message, Hint("status"), std::string(uncertain)}};
     if (masters.empty() || masters.front() != expected)
-        return {
-            Truth::no,
-            {ErrorCode::conflict,
-             masters.empty() ? "no node is a master" : fmt::format("{} is the master", masters.front()),
-             fmt::format("{} should be the master, but it was restarted, or something else changed its role", expected),
-             Hint(masters.empty() ? "heal" : "status"), "NO_MASTER"}};
+        return {Truth::no,
+                {ErrorCode::conflict,
+                 masters.empty() ? "no node is a master" : fmt::format("{} is the master", masters.front()),
+                 fmt::format(
+                     "{} should be the master, but it was restarted, or its role was changed outside this operation",
+                     expected),
+                 Hint(masters.empty() ? "heal" : "status"), "NO_MASTER"}};
     const Holds routes = all_hold(client, plan, routes_to(plan, expected), Deadline::after(final_probe_timeout));
     if (routes.truth == Truth::yes) return {};
     if (routes.truth == Truth::no)

@@ -76,7 +76,7 @@ Result<std::vector<Finding>> await_new_findings(Context& context, const topology
         std::vector<Finding> found = new_critical_findings(before, after, expected);
         std::erase_if(found, [&](const Finding& finding) { return is_intended(plan, finding); });
         if (found.empty() || end.passed()) return found;
-        context.messages().progress("waiting for this to clear: " + found.front().message);
+        context.messages().progress("waiting for a finding to clear: " + found.front().message);
         if (!context.loop().pause(Deadline::after(poll_interval))) return found;
     }
 }

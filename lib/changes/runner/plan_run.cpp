@@ -65,7 +65,7 @@ std::string describe_saved_writes(const DivergentWrites& one) {
     const std::string kept = one.file.empty() ? "not saved: " + one.reason
                              : saved_all(one) ? "saved as part of that node's full dataset in " + one.file
                                               : "saved in " + one.file;
-    return fmt::format("{} that only {} had, {}", amount_of(one), one.node, kept);
+    return fmt::format("{} that existed only on {}, {}", amount_of(one), one.node, kept);
 }
 
 // Without a switch, the loss is the divergent writes of the demoted masters, read after they were fenced.
@@ -128,12 +128,12 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
                                  : fmt::format("could not confirm that {} is the master for all clients", plan.to);
     }
     if (emergency && result.proof->resyncs[plan.from] == Resync::none)
-        result.report.warnings.push_back(
-            Error{ErrorCode::refused, fmt::format("{} may be a second master when it comes back", plan.from),
-                  plan.sentinels.empty()
-                      ? "its own configuration determines its role, and two masters must not both accept writes"
-                      : "the Sentinels demote it after about 10 s, and writes that it accepts until then are lost",
-                  plan.sentinels.empty() ? heal_with_all_nodes(plan) : Hint("status"), reasons::old_master_away});
+        result.report.warnings.push_back(Error{
+            ErrorCode::refused, fmt::format("{} may come back as a second master", plan.from),
+            plan.sentinels.empty()
+                ? "its role depends on its own configuration, and two masters must never accept writes at the same time"
+                : "the Sentinels will demote it after about 10 s, and any writes it accepts until then will be lost",
+            plan.sentinels.empty() ? heal_with_all_nodes(plan) : Hint("status"), reasons::old_master_away});
 }
 
 std::vector<std::string> achieved_by(const Plan& plan, const Report& report) {

@@ -119,7 +119,7 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
     recorded.plan = std::move(noted->plan);
     if (recorded.plan.steps.empty())
         return fail(ErrorCode::refused, fmt::format("a {} cannot be resumed", recorded.plan.command),
-                    "run the command again: it overwrites what the interrupted run wrote, and continues",
+                    "run the command again: it overwrites the interrupted run's changes and continues",
                     Hint(recorded.plan.command) + " …");
     for (const Step& step : recorded.plan.steps)
         if (is_changing(step.action)) recorded.intended.insert(step.id);
@@ -184,7 +184,7 @@ bool fenced_by_us(InstanceClient& client, const Recorded& recorded) {
 std::string unfinished_elsewhere(const Context& context) {
     std::vector<Recorded> all = read_open_journals(context.environment());
     std::erase_if(all, [](const Recorded& one) { return !one.continue_command.empty(); });
-    return all.empty() ? "" : "unfinished in other instances: " + list_operations(all);
+    return all.empty() ? "" : "unfinished operations on other instances: " + list_operations(all);
 }
 
 // The restore with this ID that the target's master has a record of, whichever machine ran it.
@@ -277,8 +277,8 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
                              answers_as_master(one.facts.picture, plan.to);
     if (two_masters && !fenced_by_us(client, *recorded))
         return change.refuse(Error{ErrorCode::refused, fmt::format("{} and {} are both masters", plan.from, plan.to),
-                                   "one of them was restarted, or promoted by something else; redisctl heal decides "
-                                   "which one stays the master",
+                                   "one of them was restarted, or promoted outside this operation; redisctl heal "
+                                   "decides which one stays the master",
                                    Hint("heal"), reasons::two_masters});
     // The pause may have expired after the old master's offset was read. With two masters, fenced_by_us() has ruled
     // that out.

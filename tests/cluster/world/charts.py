@@ -67,7 +67,7 @@ class Switching(Asking):
         refused = redis.change("return-home", XDG_STATE_HOME=self.state)
         self.check_result(refused, 6, "refused", False)
         error = self.only(refused.result["errors"], "error")
-        self.assertEqual((error["message"], error["cause"]), (f"{redis.instance} has no pod that always starts as master", f"its system is {system}, in which no pod always starts as master"), refused)
+        self.assertEqual((error["message"], error["cause"]), (f"{redis.instance} has no pod that always starts as master", f"its deployment type is {system}, which has no fixed master pod"), refused)
         self.assertEqual(redis.roles(), roles)
 
 
