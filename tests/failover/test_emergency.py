@@ -154,7 +154,7 @@ class Emergency(Changing):
         best.stop()
         running.go_on()
         change = self.finished(running, 8, "rolled-back")
-        self.assert_says(change, "UNREACHABLE", f"no connection to {best.address}")
+        self.assert_says(change, "UNREACHABLE", f"cannot connect to {best.address}")
         other = next(node for node in nodes[1:] if node is not best)
         self.assert_says(self.emergency(nodes, code=6, outcome="refused"), "CHECK_FAILED", "refused by preflight checks: other-nodes", "1 of 3 respond")
         again = self.emergency(nodes, "--override", "other-nodes")

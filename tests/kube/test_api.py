@@ -146,7 +146,7 @@ class Api(Looking):
             free.bind(("127.0.0.1", 0))
             api = self.fake()
             answer = self.look(api, code=4, config=api.kubeconfig(server=f"http://127.0.0.1:{free.getsockname()[1]}"), verify=False)
-        self.assertIn("no connection to 127.0.0.1", answer.err)
+        self.assertIn("cannot connect to 127.0.0.1", answer.err)
 
     def test_a_server_that_never_answers(self):
         with socket.socket() as silent:
@@ -227,7 +227,7 @@ echo '{{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","
         with socket.socket() as free:
             free.bind(("127.0.0.1", 0))
             answer = self.look(api, code=4, config=api.kubeconfig({**self.ca, "proxy-url": f"http://127.0.0.1:{free.getsockname()[1]}"}), verify=False)
-        self.assertIn("no connection", answer.err)
+        self.assertIn("cannot connect", answer.err)
         self.assertEqual(api.asked, [])
 
     def test_skipping_verification_is_asked_for(self):

@@ -86,7 +86,7 @@ class Changes(Calling):
         with socket.create_server(("127.0.0.1", 0)) as taken:
             port = taken.getsockname()[1]
         said = self.call(*PATCH, code=1, config=self.api.kubeconfig(server=f"http://127.0.0.1:{port}"))
-        self.assertEqual(said.lines[:3], ["error UNREACHABLE ", f"no connection to 127.0.0.1:{port}", "Connection refused"])
+        self.assertEqual(said.lines[:3], ["error UNREACHABLE ", f"cannot connect to 127.0.0.1:{port}", "Connection refused"])
         self.assertGreaterEqual(said.seconds, 0.15)  # twice again, after at least 50 and 100 ms
         self.assertEqual(self.api.asked, [])
 

@@ -121,7 +121,7 @@ class Doctor(Looking):
         self.cluster.change("pods", THIRD, stuck)
         found = self.examined(code=1)
         self.assertEqual(found["INIT_CONTAINER_FAILED"]["message"], f"init container setup-replication of {THIRD} failed (CrashLoopBackOff), exit code 1, so "
-                                                                    "the containers after it do not start")
+                                                                    "the remaining containers cannot start")
         self.assertRegex(found["INIT_CONTAINER_FAILED"]["hint"], rf"^kubectl --kubeconfig \S+ logs {THIRD} -c setup-replication --tail=50 -n default$")
         words = "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims."
         self.cluster.change("pods", THIRD, lambda pod: pod["status"].update(initContainerStatuses=[], conditions=[
@@ -170,7 +170,7 @@ class Doctor(Looking):
         found = self.examined()
         self.assertIn(f"{FIRST}, {SECOND}, {THIRD} write an AOF that is not loaded on restart", found["AOF_NOT_LOADED"]["message"])
         self.assertIn("(by customConfig)", found["AOF_NOT_LOADED"]["message"])
-        self.assertIn(f"maxclients 10000 on {FIRST} instead of 123", found["OPERATOR_CONFIG_DIFFERS"]["message"])
+        self.assertIn(f"maxclients is 10000 on {FIRST} instead of 123", found["OPERATOR_CONFIG_DIFFERS"]["message"])
 
     def test_what_may_not_be_read_is_said(self):
         self.cluster.on("GET", "/networkpolicies", refused(403, "Forbidden"), for_ever=True)

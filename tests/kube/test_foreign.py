@@ -54,7 +54,7 @@ class UnknownChart(Looking):
 
     @classmethod
     def setUpClass(cls):
-        cls.master = cls.enterClassContext(Server(password=PASSWORD))
+        cls.master = cls.enterClassContext(Server(f"masterauth {PASSWORD}", password=PASSWORD))
         cls.replica = cls.enterClassContext(Server(f"masterauth {PASSWORD}", password=PASSWORD, replica_of=cls.master)).wait_linked()
 
     def setUp(self):
@@ -82,7 +82,7 @@ class UnknownChart(Looking):
 
     def test_a_selector_that_excludes_the_master(self):
         replica = (*DIRECT, "-l", f"{POD_NAME}={NAME}-1")
-        findings = self.look(self.cluster, *replica, "--json", command="status", code=7).document["findings"]
+        findings = self.look(self.cluster, *replica, "--json", command="status").document["findings"]
         self.assertEqual([one["code"] for one in findings], ["MASTER_NOT_SELECTED"])
         self.assertIn(f"{NAME}-0", findings[0]["message"])
         for command, *flags in (("heal",), ("failover", "--accept-data-loss", "--confirm", NAME)):
