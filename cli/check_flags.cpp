@@ -50,7 +50,7 @@ Result<void> check_password(const PasswordFlags& password, std::string_view pref
     auto parts = split(password.secret, ':');
     if (!password.secret.empty() && (parts.size() != 2 || parts[0].empty() || parts[1].empty()))
         return fail(ErrorCode::usage,
-                    fmt::format("{}: '{}' is not a valid key of a Secret", secret, printable(password.secret)), {},
+                    fmt::format("{}: '{}' is not a valid Secret reference", secret, printable(password.secret)), {},
                     fmt::format("write it as NAME:KEY: {} redis:redis-password", secret));
     return {};
 }
@@ -125,10 +125,10 @@ Result<void> check_together(const TypedFlags& typed) {
     std::string format = "-o " + typed.format;
     TRY(at_most_one({{typed.json, "--json"}, {!typed.format.empty() && typed.format != "json", format}},
                     "only one output format is possible"));
-    TRY(at_most_one({{typed.quiet, "-q"}, {typed.verbose, "-v"}}, "-q prints less, -v prints more"));
+    TRY(at_most_one({{typed.quiet, "-q"}, {typed.verbose, "-v"}}, "quiet and verbose output are mutually exclusive"));
     TRY(at_most_one(
         {{typed.redis.from_stdin, "--password-stdin"}, {typed.sentinel.from_stdin, "--sentinel-password-stdin"}},
-        "stdin can hold only one password"));
+        "only one password can be read from stdin"));
     TRY(check_password(typed.redis, ""));
     TRY(check_password(typed.sentinel, "sentinel-"));
     TRY(needs({!typed.cert.empty(), "--cert"}, {!typed.key.empty(), "--key"}));
@@ -136,7 +136,7 @@ Result<void> check_together(const TypedFlags& typed) {
     TRY(needs({!typed.as_groups.empty(), "--as-group"}, {!typed.as.empty(), "--as"}));
     if (!typed.ns.empty() && !is_label(typed.ns))
         return fail(ErrorCode::usage, fmt::format("invalid namespace '{}'", printable(typed.ns)),
-                    "a namespace has only lower-case letters, digits and '-'", "kubectl get namespaces");
+                    "a namespace name may contain only lowercase letters, digits and '-'", "kubectl get namespaces");
     return {};
 }
 
@@ -149,7 +149,7 @@ Result<std::vector<std::string>> finding_codes_of(const std::vector<std::string>
         if (std::ranges::find(codes, code) == codes.end()) {
             const auto meant = nearest(code, codes);
             return fail(ErrorCode::usage,
-                        fmt::format("--ignore: there is no finding code '{}'{}", printable(word),
+                        fmt::format("--ignore: unknown finding code '{}'{}", printable(word),
                                     meant ? fmt::format("; did you mean '{}'?", *meant) : std::string()),
                         {}, "to list all codes: redisctl explain");
         }
@@ -201,7 +201,7 @@ Result<CheckedFlags> check(const TypedFlags& typed) {
         if (!duration) return of_flag("--timeout", std::move(duration).error());
         if (*duration <= Millis(0) || *duration > std::chrono::hours(24 * 365))
             return fail(ErrorCode::usage, fmt::format("--timeout: '{}' is out of range", printable(typed.timeout)),
-                        "it must be more than 0 and at most a year", "--timeout 10s");
+                        "it must be greater than 0 and at most one year", "--timeout 10s");
         globals.timeout = *duration;
     }
     globals.config_file = typed.config;

@@ -26,7 +26,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
                &typed.all_namespaces},
               {"-l,--selector", "SELECTOR", "Select pods by labels, as in kubectl: key=value,key2!=value",
                &typed.selector},
-              {"--instance", "INSTANCE", "Select this instance or named system; with --host, give it this name",
+              {"--instance", "INSTANCE", "Select this instance or named system; with --host, set the instance's name",
                &typed.instance},
               {"--node", "NODE", "Select this node (repeatable)", &typed.nodes},
               {"--host", "HOST[:PORT]", "Redis server or Unix socket (repeatable); discovers its master and replicas",
@@ -47,7 +47,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
               {"--as", "USER", "User to impersonate", &typed.as},
               {"--as-group", "GROUP", "Group to impersonate, with --as (repeatable)", &typed.as_groups},
               {"--request-timeout", "DURATION",
-               "Timeout of one API request (default: 10s); a bare number is seconds, 0 is no limit",
+               "Timeout per API request (default: 10s); plain numbers are seconds, 0 disables it",
                &typed.request_timeout},
               {"--tls-server-name", "NAME", "Name to verify in the API server's certificate", &typed.tls_server_name},
               {"--insecure-skip-tls-verify", "", "Do not verify the API server's certificate",
@@ -90,7 +90,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
                           &typed.format,
                           {"table", "wide", "json", "yaml", "name", "jsonpath=", "custom-columns="}});
         answer.push_back({"--json", "", "Same as -o json", &typed.json});
-        answer.push_back({"--no-headers", "", "Print rows only: no titles, findings go to stderr", &typed.no_headers});
+        answer.push_back({"--no-headers", "", "Print rows without headers; findings go to stderr", &typed.no_headers});
     }
     if (group == Group::judge)
         answer.push_back({"--fail-on",

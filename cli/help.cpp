@@ -92,8 +92,8 @@ std::string all_commands_help(const Commands& commands, size_t width) {
     }
     return out + '\n' +
            wrapped(
-               "Each make target works as a command too: redisctl redis-status. For details, run redisctl COMMAND "
-               "--help, or redisctl help with flags, systems or exit-codes.",
+               "Each make target also works as a command, such as redisctl redis-status. For details, run redisctl "
+               "COMMAND --help, or redisctl help TOPIC (flags, systems or exit-codes).",
                0, width);
 }
 

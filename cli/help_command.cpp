@@ -52,7 +52,7 @@ Result<ExitCode> run(Context& context, const HelpOptions& options) {
 void bind_help(Spec& spec) {
     auto options = std::make_shared<HelpOptions>();
     spec.positionals = {
-        {"TOPIC", "A command, or one of all, exit-codes, flags, systems", &options->about, false, true}};
+        {"TOPIC", "A command, or a topic: all, exit-codes, flags, systems", &options->about, false, true}};
     spec.examples = {"redisctl help all", "redisctl help status", "redisctl help exit-codes"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }

@@ -113,7 +113,8 @@ Result<std::optional<FromMake>> from_make(std::span<const char* const> args, con
             const std::string name = word.substr(0, equals);
             if (name == "REDIS_PASSWORD")
                 return fail(ErrorCode::usage, "a password on the command line is not accepted",
-                            "other users of this machine can read it there; redisctl reads it from the pod's Secret",
+                            "other users of this machine can read command-line arguments; redisctl reads the password "
+                            "from the pod's Secret",
                             fmt::format("redisctl {} --password-file FILE", command->name));
             TRY_ASSIGN(taken, places.take(name, word.substr(equals + 1), words, rest));
         }

@@ -34,7 +34,7 @@ class ConfigReader {
         if (root.IsNull()) return file_;
         const YAML::Node systems = root.IsMap() ? root["systems"] : YAML::Node();
         if (!systems.IsDefined() || !systems.IsMap())
-            return invalid(root, "the configuration file has no 'systems'",
+            return invalid(root, "the configuration file has no 'systems' key",
                            "for example: systems: {orders: {host: db1:6379}}");
         for (const auto& entry : systems) {
             if (file_.find(entry.first.Scalar()) != nullptr)

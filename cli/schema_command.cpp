@@ -40,7 +40,7 @@ Result<ExitCode> run(Context& context, const SchemaOptions& options) {
 void bind_schema(Spec& spec) {
     auto options = std::make_shared<SchemaOptions>();
     spec.positionals = {
-        {"KIND", "Kind of document, as in its field \"kind\" (default: list the kinds)", &options->kind}};
+        {"KIND", "Document kind, as shown in the \"kind\" field (default: list all kinds)", &options->kind}};
     spec.examples = {"redisctl schema", "redisctl schema ReplicationInfo"};
     spec.run = [options](Context& context) { return run(context, *options); };
 }

@@ -14,12 +14,12 @@ std::span<const Setting> environment_settings() {
         {"REDISCTL_READ_ONLY",
          "If set to anything but 0, redisctl makes no changes; dry runs still work. --read-only does the same for one "
          "run."},
-        {"NO_COLOR", "If it is set and not empty, colors are off, except with --color always."},
+        {"NO_COLOR", "If set to a non-empty value, disables colors unless --color always is given."},
         {"HTTPS_PROXY", "Proxy for the API server (HTTP_PROXY for http://), if the kubeconfig names none."},
         {"NO_PROXY", "Hosts that are reached without a proxy, separated by commas."},
-        {"XDG_CONFIG_HOME", "Directory of redisctl/config.yaml; ~/.config by default."},
+        {"XDG_CONFIG_HOME", "Directory that contains redisctl/config.yaml; ~/.config by default."},
         {"XDG_STATE_HOME",
-         "Directory of the journals and locks; ~/.local/state by default. In a container it needs a volume."},
+         "Directory for journals and locks; ~/.local/state by default. In a container, mount a volume here."},
         {"XDG_CACHE_HOME", "Directory of the shell completion cache; ~/.cache by default."},
         {"TMPDIR", "Directory for the private copy of the backup during a restore; /tmp by default."},
         {"AWS_PROFILE",
@@ -42,8 +42,9 @@ std::span<const Setting> files() {
         {"~/.local/state/redisctl/journal-index",
          "Index of the finished journals, rebuilt if it is missing. Each change deletes journals older than 90 days, "
          "except the newest 100, those with saved data, and those of `migrate` and `password`."},
-        {"~/.local/state/redisctl/locks", "Locks of changes on plain hosts. In Kubernetes a Lease is the lock."},
-        {"~/.local/state/redisctl/drills", "Reports of drills."},
+        {"~/.local/state/redisctl/locks",
+         "Lock files for changes on plain hosts. In Kubernetes, a Lease is used instead."},
+        {"~/.local/state/redisctl/drills", "Drill reports."},
         {"~/.cache/redisctl/names", "Names cached for shell completion, kept for ten seconds."},
     }};
     return all;

@@ -18,9 +18,10 @@ Result<int64_t> number_flag(std::string_view flag, const std::string& text, int6
     if (text.empty()) return otherwise;
     const auto number = parse_int(text);
     if (!number || *number < least)
-        return fail(ErrorCode::usage,
-                    fmt::format("{}: '{}' is not a number of at least {}", flag, printable(text), least), {},
-                    Hint::again(flag, std::to_string(otherwise)));
+        return fail(
+            ErrorCode::usage,
+            fmt::format("{}: '{}' must be an integer greater than or equal to {}", flag, printable(text), least), {},
+            Hint::again(flag, std::to_string(otherwise)));
     return *number;
 }
 
@@ -66,7 +67,7 @@ Option override_option(std::vector<std::string>& checks) {
 
 std::vector<Option> other_system_options(fleet::OtherSystem& system) {
     return {
-        {"--to-host", "HOST:PORT", "A server of the new instance (repeatable)", &system.hosts},
+        {"--to-host", "HOST:PORT", "Address of a node in the new instance (repeatable)", &system.hosts},
         {"--to-namespace", "NAMESPACE", "Namespace of the new instance (default: same as the old instance)",
          &system.ns},
         {"--to-instance", "INSTANCE", "Name of the new instance, if its namespace has several", &system.instance},

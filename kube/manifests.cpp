@@ -84,7 +84,7 @@ bool is_brought(const std::vector<Manifest>& manifests, const Manifest& wanted) 
 
 Error unknown_kind(const Manifest& manifest) {
     return {ErrorCode::not_found,
-            fmt::format("the cluster has no kind {} in API version {}", printable(manifest.kind),
+            fmt::format("the cluster does not recognize kind {} in API version {}", printable(manifest.kind),
                         printable(manifest.api_version)),
             "its CustomResourceDefinition is not installed, or this version of Kubernetes no longer serves it",
             Hint::kubectl("api-resources"),
@@ -111,8 +111,8 @@ Result<std::vector<Manifest>> read_manifests(std::string_view text, const std::s
         if (object.is_null()) continue;
         if (!object.is_object() || text_at(object, "kind").empty() || text_at(object, "apiVersion").empty())
             return fail(ErrorCode::usage,
-                        fmt::format("{} has no valid manifest at line {}", printable(file), document.line),
-                        object.is_object() ? "it has no kind or no apiVersion" : "it is not valid YAML",
+                        fmt::format("{} has an invalid manifest at line {}", printable(file), document.line),
+                        object.is_object() ? "it is missing kind or apiVersion" : "it is not valid YAML",
                         Hint::kubectl("apply", "--dry-run=client", "-f", file));
         add(object, std::string(document.text), manifests);
     }

@@ -105,7 +105,8 @@ void PodLog::take_body() {
 void PodLog::on_end() {
     if (const Result<void>& moved = transfer_->result(); !moved) {
         Error error = moved.error();
-        if (begun_) error.message = fmt::format("the log of pod {} was interrupted: {}", question_.pod, error.message);
+        if (begun_)
+            error.message = fmt::format("the log stream of pod {} was interrupted: {}", question_.pod, error.message);
         return finish(std::move(error));
     }
     const int status = transfer_->status();

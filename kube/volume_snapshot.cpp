@@ -61,7 +61,7 @@ Error snapshot_api_error(Error error) {
     if (error.reason != reasons::not_kubernetes && error.cause != "the server could not find the requested resource")
         return error;
     return {ErrorCode::refused, "this cluster does not support VolumeSnapshots",
-            "its API has no group snapshot.storage.k8s.io: the custom resources and the snapshot controller of "
+            "the API group snapshot.storage.k8s.io is missing: the CRDs and the snapshot controller from "
             "kubernetes-csi/external-snapshotter are not installed",
             "to back up without a snapshot: " + Hint("backup rdb"), "NO_SNAPSHOT_API"};
 }

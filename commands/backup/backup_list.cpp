@@ -57,7 +57,7 @@ Result<ExitCode> run(Context& context, const BackupListOptions& options) {
         if (storage::is_unfinished(name))
             document.add_finding({"BACKUP_UNFINISHED", Severity::info, "", "",
                                   fmt::format("{} belongs to a backup that is still running or was killed", name),
-                                  "if no backup is running, it can be deleted"});
+                                  "if no backup is running, you can delete the file"});
     document.set_if_empty(fmt::format("{} has no backup{}", printable(catalog.directory),
                                       options.instance.empty() ? "" : " of " + printable(options.instance)));
     TRY(context.output().print(document));

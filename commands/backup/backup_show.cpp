@@ -87,7 +87,7 @@ Result<void> show_part(Context& context, const BackupShowOptions& options) {
         TRY_ASSIGN(text, moved(text, found, options.into));
     }
     for (const std::string& object : redacted_objects(text))
-        context.output().note(object + " is incomplete: its passwords were left out; fill them in before you apply it");
+        context.output().note(object + " is incomplete: its passwords were omitted; fill them in before you apply it");
     return context.output().write(text);
 }
 
@@ -107,9 +107,9 @@ void bind_backup_show(Spec& spec) {
     spec.options = {
         backup_folder_option(options->dir),
         decrypt_option(options->passphrase_file),
-        {"--into", "NAMESPACE", "Rewrite the objects and their host names for this namespace", &options->into}};
+        {"--into", "NAMESPACE", "Rewrite the objects and their host names to use this namespace", &options->into}};
     spec.positionals = {
-        {"BACKUP", "ID or manifest of a backup, latest, an RDB file, or - for stdin", &options->backup, true},
+        {"BACKUP", "Backup ID or manifest, 'latest', an RDB file, or - for stdin", &options->backup, true},
         {"PART", "Node, object kind or data file to print: redis-0, secrets, rdb, incr", &options->part, true}};
     spec.examples = {"redisctl backup show 20261122T033000Z-1a2b3c4d redis-0 --dir /var/backups/redis",
                      "redisctl backup show 20261122T033000Z-1a2b3c4d secrets --passphrase-file passphrase",

@@ -116,7 +116,7 @@ void bind_backup_verify(Spec& spec) {
     auto options = std::make_shared<BackupVerifyOptions>();
     spec.options = {backup_folder_option(options->dir), decrypt_option(options->passphrase_file),
                     server_option(options->server)};
-    spec.positionals = {{"BACKUP", "ID, latest, RDB file, manifest, directory, or - for stdin (default: all in --dir)",
+    spec.positionals = {{"BACKUP", "ID, 'latest', RDB, manifest, directory, or - for stdin (default: all in --dir)",
                          &options->what, false, true}};
     spec.examples = {"redisctl backup verify dump.rdb", "redisctl backup verify --dir s3://backups/redis",
                      "redisctl backup verify 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --json"};

@@ -210,7 +210,8 @@ void bind_restore_all(Spec& spec) {
     spec.options.push_back({"--rewrite", "",
                             "Also write the settings to the servers' configuration files (CONFIG REWRITE)",
                             &options->rewrite});
-    spec.positionals = {{"BACKUP", "ID or manifest of a `backup all`, or latest", &options->what, true}};
+    spec.positionals = {
+        {"BACKUP", "ID or manifest of a backup created by `backup all`, or 'latest'", &options->what, true}};
     spec.examples = {"redisctl restore all 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore all 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --replace-all",
                      "redisctl restore all 20261122T033000Z-1a2b3c4d --instance redis --confirm redis --json"};

@@ -163,11 +163,12 @@ class RestoreAof {
     std::string note_of(const AofSet& set) const {
         std::string text = fmt::format("{} loaded {}", loading_.program.full_name(), printable(set.path));
         if (left_out_from_)
-            return fmt::format("{} up to {}; the writes from {} on are left out", text, rfc3339(*until_),
+            return fmt::format("{} up to {}; writes made at or after {} are skipped", text, rfc3339(*until_),
                                rfc3339(*left_out_from_));
         if (until_) text += " in full: the AOF ends before the --until time, so any later writes are missing";
         if (set.manifest && set.manifest->aof)
-            text += fmt::format(", with the writes after its base file, up to {}", printable(set.manifest->aof->time));
+            text += fmt::format(", including the writes made after its base file, up to {}",
+                                printable(set.manifest->aof->time));
         return text;
     }
 
@@ -194,7 +195,7 @@ void bind_restore_aof(Spec& spec) {
         {"--replay", "", "Replay the divergent writes saved by `heal`", &options->replay}};
     spec.options.insert(spec.options.end(), own.begin(), own.end());
     spec.positionals = {
-        {"BACKUP", "Backup ID, latest, an AOF file or directory, or - for stdin", &options->what, true}};
+        {"BACKUP", "Backup ID, 'latest', an AOF file or directory, or - for stdin", &options->what, true}};
     spec.examples = {"redisctl restore aof 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore aof /srv/redis/appendonlydir --until 2026-11-22T09:14:59Z --replace-all",
                      "redisctl restore aof appendonly.aof --server /opt/redis/bin/redis-server --confirm redis --json"};

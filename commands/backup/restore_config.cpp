@@ -58,8 +58,8 @@ constexpr std::array<std::string_view, 25> kOfTheNode{"aclfile",
 // To watch another address a Sentinel has to forget what it does not tell: auth-pass, renamed commands.
 std::string sentinels_not_restored() {
     return fmt::format(
-        "the Sentinels' settings in the backup are not restored; to give all Sentinels the same settings: {}; to print "
-        "what was saved: {}",
+        "the Sentinel settings in the backup are not restored; to give all Sentinels the same settings: {}; to print "
+        "the saved settings: {}",
         Hint("sentinel sync"), Hint("backup show"));
 }
 
@@ -193,7 +193,7 @@ class RestoreConfig {
                 fmt::format("  {} ({})  {}  {} -> {}\n", printable(change.node->name), redis::role_name(change.role),
                             printable(change.parameter), shown(change, change.before), shown(change, change.value));
         if (!left_alone_.empty())
-            text += fmt::format("  differs, but is restored only if you name it explicitly: {}\n",
+            text += fmt::format("  settings that differ but are restored only if you name them: {}\n",
                                 fmt::join(left_alone_, ", "));
         for (const std::string& note : notes_) text += "  " + printable(note) + '\n';
         return text;
@@ -270,7 +270,7 @@ void bind_restore_config(Spec& spec) {
         decrypt_option(options->passphrase_file),
         {"--rewrite", "", "Also write the settings to the configuration files (CONFIG REWRITE)", &options->rewrite}};
     spec.positionals = {
-        {"BACKUP", "ID or manifest of a backup, or latest", &options->backup, true},
+        {"BACKUP", "Backup ID or manifest, or 'latest'", &options->backup, true},
         {"PARAMETER", "Parameters to restore (default: all that differ)", &options->parameters, false, true}};
     spec.examples = {"redisctl restore config 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --dry-run",
                      "redisctl restore config 20261122T033000Z-1a2b3c4d maxmemory maxmemory-policy --node redis-0",

@@ -7,7 +7,7 @@ namespace redisctl {
 std::vector<Option> restore_options(RestoreOptions& options) {
     return {{"--merge", "", "Overwrite keys that are in the backup, and keep all other keys", &options.merge},
             {"--replace-all", "", "Delete all current keys and functions first", &options.replace_all},
-            {"--dir", "DIR", "Directory or s3:// URL of the backup; the safety backup goes there too", &options.dir},
+            {"--dir", "DIR", "Backup directory or s3:// URL; the safety backup is also saved there", &options.dir},
             {"--no-safety-backup", "", "Do not back up the current data first", &options.no_safety_backup},
             {"--override", "CHECK", "Ignore this failed check (allowed: memory)", &options.overrides},
             decrypt_option(options.passphrase_file),

@@ -29,7 +29,7 @@ void bind_restore_rdb(Spec& spec) {
     spec.options = restore_options(options->restore);
     spec.options.push_back(resume_option(options->restore));
     spec.positionals = {
-        {"BACKUP", "ID of a backup, latest, an RDB file or its manifest, or - for stdin", &options->what, true}};
+        {"BACKUP", "Backup ID, 'latest', an RDB file or its manifest, or - for stdin", &options->what, true}};
     spec.examples = {"redisctl restore rdb dump.rdb --dry-run",
                      "redisctl restore rdb 20261122T033000Z-1a2b3c4d --dir /var/backups/redis --replace-all",
                      "redisctl restore rdb latest --dir s3://backups/redis --passphrase-file passphrase",

@@ -52,7 +52,7 @@ std::vector<Option> save_options(SaveFlags& flags) {
             {"--encrypt", "", "Encrypt the whole backup except its manifest; needs --passphrase-file", &flags.encrypt},
             {"--passphrase-file", "FILE", "Read the passphrase for encryption from a file", &flags.passphrase_file},
             {"--retain", "N", "Keep the newest N good backups, and delete older ones", &flags.retain},
-            {"--retain-for", "DURATION", "Delete backups older than this (30d), unless --retain keeps them",
+            {"--retain-for", "DURATION", "Delete backups older than this (e.g. 30d), unless --retain keeps them",
              &flags.retain_for},
             {"--dry-run", "", "Show the plan, and change nothing", &flags.dry_run}};
 }
@@ -64,7 +64,7 @@ Option idle_timeout_option(SaveFlags& flags) {
 Result<SaveSettings> save_settings(Context& context, const SaveFlags& flags) {
     SaveSettings settings{.dry_run = flags.dry_run};
     if (flags.dir == storage::standard_stream)
-        return fail(ErrorCode::usage, "--dir needs a directory, not -", {},
+        return fail(ErrorCode::usage, "--dir must be a directory, not '-'", {},
                     "to write the data to stdout: " + Hint("backup rdb", "--stdout"));
     if (!flags.dir.empty()) settings.dir = flags.dir;
     TRY(backup::open_storage(context, settings.dir));

@@ -133,9 +133,9 @@ Result<ExitCode> run(Context& context, const SnapshotCreateOptions& options) {
 void bind_snapshot_create(Spec& spec) {
     auto options = std::make_shared<SnapshotCreateOptions>();
     spec.options = {
-        {"--class", "NAME", "VolumeSnapshotClass (default: the default class of the volume's driver, or its only one)",
+        {"--class", "NAME", "VolumeSnapshotClass (default: the volume driver's default class, or its only class)",
          &options->snapshot_class},
-        {"--wait", "DURATION", "Timeout for the save, and separately for the snapshot to be ready (default: 5m)",
+        {"--wait", "DURATION", "Timeout for each phase: the save, then snapshot readiness (default: 5m)",
          &options->wait}};
     spec.positionals = {
         {"NODE", "Node whose volume is copied (default: the freshest replica, or the master if no replica is usable)",

@@ -34,7 +34,7 @@ void bind_snapshot_restore(Spec& spec) {
                             "Timeout for the temporary server to load the data (default: --wait, or 10m)",
                             &options->load_wait});
     spec.options.push_back({"--storage-class", "NAME",
-                            "StorageClass of the temporary volume (default: that of the snapshot's volume)",
+                            "StorageClass of the temporary volume (default: same as the source volume)",
                             &options->options.storage_class});
     spec.positionals = {{"SNAPSHOT", "VolumeSnapshot in the instance's namespace", &options->what, true}};
     spec.examples = {"redisctl snapshot restore data-redis-1-20261122t033000z-1a2b3c4d --dry-run",

@@ -77,7 +77,7 @@ class ConfigSet {
             return {};
         }
         if (options_.value_stdin && (context_.globals().redis.from_stdin || context_.globals().sentinel.from_stdin))
-            return fail(ErrorCode::usage, "stdin cannot hold both the value and a password", {},
+            return fail(ErrorCode::usage, "the value and a password cannot both be read from stdin", {},
                         Hint::again("--value-file", "FILE"));
         TRY_ASSIGN(std::string text, options_.value_stdin ? text_of_stdin() : text_of_file(options_.value_file));
         value_ = without_line_end(std::move(text));

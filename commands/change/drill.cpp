@@ -179,21 +179,21 @@ void bind_fault(Spec& spec) {
     spec.options = {
         {"--expect", "LIMIT", "Exit 1 unless this limit is met: 'away<=10s', 'readsAway<1s' (default: lost=0)",
          &flags->expected},
-        {"--add-client,--client", "NAME=HOST:PORT", "Add a client at this address, such as HAProxy's (repeatable)",
-         &flags->clients},
+        {"--add-client,--client", "NAME=HOST:PORT",
+         "Add a client that connects to this address, e.g. HAProxy (repeatable)", &flags->clients},
         {"--baseline", "DURATION", "Time to observe before the fault (default: 10s)", &flags->baseline},
         {"--observe,--settle", "DURATION", "Time to observe after the fault (default: 15s)", &flags->settle},
         override_option(flags->options.overrides)};
     if (fault != drill::Fault::switchover)
         spec.options.push_back({"--duration,--hold", "DURATION",
-                                "Duration of the fault (default: the failover time plus 15s)", &flags->hold});
+                                "Duration of the fault (default: down-after-milliseconds plus 15s)", &flags->hold});
     if (fault != drill::Fault::switchover && fault != drill::Fault::hang) {
         spec.options.push_back({"--fault-command", "COMMAND", "Command that injects the fault on plain hosts",
                                 &flags->options.fault_command});
         spec.options.push_back({"--undo-command", "COMMAND", "Command that ends the fault; runs even if redisctl dies",
                                 &flags->options.undo_command});
         spec.options.push_back({"--wait,--give-up", "DURATION",
-                                "Time to wait for a new master (default: the failover time plus 60s)",
+                                "Time to wait for a new master (default: down-after-milliseconds plus 60s)",
                                 &flags->give_up});
     }
     if (fault == drill::Fault::kill || fault == drill::Fault::stop)

@@ -117,7 +117,7 @@ Result<ExitCode> run(Context& context, const FlushOptions& options) {
     if (options.all == !options.database.empty())
         return fail(ErrorCode::usage,
                     options.all ? "--all and --db cannot be used together" : "either --db or --all is required",
-                    "flush deletes one database or all of them", Hint("flush", "--db", "0"));
+                    "flush deletes the keys of either one database or all databases", Hint("flush", "--db", "0"));
     TRY_ASSIGN(const std::optional<int64_t> database, database_flag("--db", options.database));
     FlushPlan plan;
     DocumentConsole console(context, [&] { return plan_text(context, plan); });

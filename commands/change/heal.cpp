@@ -47,7 +47,7 @@ void bind_heal(Spec& spec) {
         {"--keep", "NODE", "Node to keep as master if the masters have diverged", &flags->request.keep},
         {"--discard,--give-up", "NODE", "Continue if this node's divergent writes cannot be saved (repeatable)",
          &flags->request.options.give_up},
-        {"--max-saved", "SIZE", "Save divergent writes as commands up to this size, else as an RDB (default: 64MiB)",
+        {"--max-saved", "SIZE", "Save divergent writes as an RDB if they exceed this size (default: 64MiB)",
          &flags->max_saved},
         {"--read-timeout", "DURATION", "Timeout for reading divergent writes (default: 60s)", &flags->read_timeout},
         {"--wait", "DURATION", "Timeout for the replicas to sync (default: 60s)", &flags->wait},

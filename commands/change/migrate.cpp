@@ -132,7 +132,7 @@ void bind_migrate_start(Spec& spec) {
                             &flags->options.copy_settings});
     spec.options.push_back({"--replace-all", "", "Delete the new instance's keys first", &flags->options.replace_all});
     spec.options.push_back(
-        {"--link", "LINK", "Replicate directly, or through `migrate relay`", &flags->link, {"direct", "relay"}});
+        {"--link", "LINK", "Replication route: direct, or through `migrate relay`", &flags->link, {"direct", "relay"}});
     spec.options.push_back(override_option(flags->options.of_switch.overrides));
     spec.options.push_back({"--wait", "DURATION", "Time to wait for the full resync (default: 24h)", &flags->wait});
     spec.examples = {"redisctl migrate start --host old:6379 --to-host new:6379 --dry-run",

@@ -43,7 +43,7 @@ void bind_password_rotate(Spec& spec) {
     spec.run = [flags](Context& context) -> Result<ExitCode> {
         if (!flags->finish && !flags->trial.empty())
             return fail(ErrorCode::usage, "--trial needs --finish",
-                        "the trial runs only when the old password is removed");
+                        "the trial period applies only when the old password is removed");
         TRY(read_duration(flags->trial, flags->options.trial));
         const auto change = flags->finish ? password::finish_rotation : password::rotate_password;
         Console console(context);

@@ -31,7 +31,7 @@ void bind_continuation(Spec& spec) {
         spec.options.push_back(
             {"--forget", "", "Close a change that can be neither finished nor rolled back", &flags->forget});
     spec.positionals = {
-        {"OPERATION", "ID from `redisctl history` (default: the only unfinished one)", &flags->operation}};
+        {"OPERATION", "ID from `redisctl history` (default: the only unfinished change)", &flags->operation}};
     const std::string name = how == changes::Continue::forward ? "resume" : "abort";
     spec.examples = {"redisctl " + name, "redisctl " + name + " 3f9c1a02b7d4 --yes"};
     spec.uses_default_system = false;

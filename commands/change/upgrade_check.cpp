@@ -131,7 +131,8 @@ void bind_upgrade_check(Spec& spec) {
 void bind_upgrade_verify(Spec& spec) {
     auto options = std::make_shared<UpgradeOptions>();
     spec.options = {lag_option(*options),
-                    {"--fewer-keys", "PERCENT", "Maximum percentage of keys lost (default: 5)", &options->fewer_keys}};
+                    {"--fewer-keys", "PERCENT", "Maximum allowed drop in key count, in percent (default: 5)",
+                     &options->fewer_keys}};
     auto before = std::make_shared<std::vector<std::string>>();
     spec.positionals = {{"FILE", "Output of `upgrade check --json` from before the upgrade", before.get(), true}};
     spec.examples = {"redisctl upgrade verify before.json --instance redis"};

@@ -104,7 +104,7 @@ migrate::NextLine migration_repair(const migrate::Progress& progress) {
         redis::can_load({old_side.server, old_side.version}, {new_side.server, new_side.version}) != false)
         return {Hint("resync-replica", sides.source, "--full", "--host", sides.target),
                 "replaces the old instance's data with the new instance's data"};
-    return {sides.line("status"), "the new instance has been promoted; no command copies its data back"};
+    return {sides.line("status"), "the new instance has been promoted; its data cannot be copied back automatically"};
 }
 
 std::optional<migrate::NextLine> next_command(const Scope& scope, const Comparison& comparison) {

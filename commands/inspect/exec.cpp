@@ -61,8 +61,8 @@ Result<void> check_words(const ExecOptions& options) {
                       "CHANGES_ROLES"});
         case Danger::session:
             return fail(Error{ErrorCode::refused, fmt::format("exec does not send {}{}", name, printable(subcommand)),
-                              "this command streams forever or only changes the connection's state; run it from the "
-                              "interactive prompt",
+                              "this command either streams indefinitely or only changes the connection's state; run it "
+                              "from the interactive prompt",
                               lower(name) == "select"    ? Hint("exec", "--db", "N", "--", "COMMAND").text()
                               : lower(name) == "monitor" ? Hint("monitor").text()
                                                          : "",
@@ -154,12 +154,12 @@ Result<void> allowed_on_sentinel(const redis::Request& command) {
     const std::string word = is_sentinel && command.size() > 1 ? lower(command[1]) : std::string();
     if (is_sentinel ? word == "slaves" || has(reading_sentinel, command, 1) : has(reading, command, 0)) return {};
     const std::optional<Hint> ours = command_replacing(word);
-    return fail(Error{
-        ErrorCode::refused,
-        fmt::format("{}{} cannot be sent to a Sentinel", printable(command.front()),
-                    word.empty() ? "" : ' ' + printable(command[1])),
-        ours ? "redisctl has its own command for this, with checks" : "only read-only commands are sent to Sentinels",
-        ours.value_or(Hint("sentinel")), "CHANGES_SENTINEL"});
+    return fail(Error{ErrorCode::refused,
+                      fmt::format("{}{} cannot be sent to a Sentinel", printable(command.front()),
+                                  word.empty() ? "" : ' ' + printable(command[1])),
+                      ours ? "use the equivalent redisctl command, which runs safety checks"
+                           : "only read-only commands are sent to Sentinels",
+                      ours.value_or(Hint("sentinel")), "CHANGES_SENTINEL"});
 }
 
 // By the node's own table of commands: what writes does not go to a replica, and nowhere when nothing may be changed.

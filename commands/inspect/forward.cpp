@@ -38,7 +38,7 @@ class Forwarding {
             const auto number = parse_int(options_.port.front());
             if (!number || *number < 0 || *number > 65535)
                 return fail(ErrorCode::usage, fmt::format("invalid port '{}'", printable(options_.port.front())), {},
-                            Hint("forward", 6380) + ", or 0 for a free one");
+                            Hint("forward", 6380) + ", or port 0 to pick a free port");
             wanted = static_cast<uint16_t>(*number);
         }
         Millis interval = kInterval;
@@ -111,8 +111,8 @@ void bind_forward(Spec& spec) {
         {"--interval", "DURATION", "Interval between checks for a new master (default: 1s)", &options->interval},
         {"--duration", "DURATION", "Stop after this long (default: until Ctrl-C)", &options->duration}};
     spec.positionals = {{"PORT",
-                         "Local port on 127.0.0.1; 0 picks a free one (default: 6379, or 26379 for a Sentinel; a free "
-                         "one if that is busy)",
+                         "Local port on 127.0.0.1; 0 picks a free port (default: 6379, or 26379 for a Sentinel, or a "
+                         "free port if in use)",
                          &options->port}};
     spec.examples = {"redisctl forward", "redisctl forward 6380 --node redis-1",
                      "redisctl forward --node redis-sentinel-0", "redisctl forward 0 --json"};

@@ -71,7 +71,7 @@ Result<ExitCode> run_info(Context& context, const std::vector<std::string>& sect
 
 void bind_info(Spec& spec) {
     auto section_names = std::make_shared<std::vector<std::string>>();
-    spec.positionals = {{"SECTION", "Sections of INFO: server, memory, replication … (default: as in INFO)",
+    spec.positionals = {{"SECTION", "INFO sections: server, memory, replication … (default: same as plain INFO)",
                          section_names.get(), false, true}};
     spec.examples = {"redisctl info memory", "redisctl info replication --node redis-0", "redisctl info --json"};
     spec.run = [section_names](Context& context) { return run_info(context, *section_names); };

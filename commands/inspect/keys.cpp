@@ -129,8 +129,8 @@ Result<ExitCode> run(Context& context, const KeysOptions& options) {
         TRY(printed);
         printer.end_instance(scanned);
         if (std::ssize(listed) > limit)
-            context.output().note(fmt::format("only the first {} keys of {} are listed; --limit 0 lists all", limit,
-                                              scanned.node_name()));
+            context.output().note(fmt::format("only the first {} keys on {} are listed; use --limit 0 to list all keys",
+                                              limit, scanned.node_name()));
     }
     return printer.finish(scan.pattern);
 }

@@ -183,8 +183,8 @@ Result<net::HostPort> address_of(const std::string& text) {
 // Each scrape is a look of its own: what Prometheus gets is what is, and nothing is asked while nobody wants to know.
 Result<ExitCode> serve(Context& context, const MetricsOptions& options) {
     if (output::is_document(context.output().settings().format))
-        return fail(ErrorCode::usage, "--serve cannot be used with -o", "it always serves the Prometheus format",
-                    "leave out -o");
+        return fail(ErrorCode::usage, "--serve cannot be used with -o",
+                    "the metrics are always served in Prometheus format", "leave out -o");
     TRY_ASSIGN(const net::HostPort address, address_of(options.serve));
     context.begin_operation("metrics");
     // What is wrong with the first look is wrong for good.
@@ -217,7 +217,7 @@ void bind_metrics(Spec& spec) {
     spec.options = {{"--serve", "[ADDRESS:]PORT",
                      "Serve the metrics at /metrics until Ctrl-C (default address: 127.0.0.1; port 0 picks a free one)",
                      &options->serve},
-                    {"--dir,--backups", "DIR", "Backup directory; adds the time of each instance's newest backup",
+                    {"--dir,--backups", "DIR", "Backup directory; adds a metric for each instance's last backup time",
                      &options->backups}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl metrics", "redisctl metrics --serve 9121",

@@ -50,8 +50,8 @@ Json rule(std::string_view alert, const std::string& expression, std::string_vie
           std::string_view summary, std::string_view next) {
     const std::string whom = "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.instance }}";
     const std::string target =
-        "{{ if $labels.namespace }} -n {{ $labels.namespace }} --instance {{ $labels.instance }}"
-        "{{ else }} with the --host or --sentinel flags of redisctl metrics{{ end }}";
+        "{{ if $labels.namespace }} -n {{ $labels.namespace }} --instance {{ $labels.instance }}{{ else }} with the "
+        "same --host or --sentinel flags as redisctl metrics{{ end }}";
     Json out{{"alert", alert}, {"expr", expression}, {"for", lasts}, {"labels", {{"severity", severity}}}};
     out["annotations"] = {{"summary", fmt::format("{} {}", whom, summary)},
                           {"description", fmt::format("redisctl {}{}", next, target)}};

@@ -75,7 +75,7 @@ class Shell {
                         "the output of the command is passed on unchanged",
                         Hint("shell", "--dry-run", "--json") + ", or " + Hint("shell", "--", "COMMAND"));
         if (globals.redis.from_stdin || globals.sentinel.from_stdin)
-            return fail(ErrorCode::usage, "stdin cannot hold both the password and the command's input", {},
+            return fail(ErrorCode::usage, "the password and the command's input cannot both be read from stdin", {},
                         Hint::again("--password-file", "FILE"));
         if (globals.nodes.size() + options_.node.size() > 1)
             return fail(ErrorCode::usage, "a shell can be opened in only one pod", "several nodes were given",

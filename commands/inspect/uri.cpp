@@ -55,7 +55,8 @@ Result<void> read_haproxy_flags(const UriOptions& options, clients::SettingsWish
         return fail(ErrorCode::usage, "--haproxy-tls needs --haproxy", {}, "add --haproxy HOST:PORT");
     }
     if (options.outside)
-        return fail(ErrorCode::usage, "--outside cannot be used with --haproxy", "clients use the address of HAProxy",
+        return fail(ErrorCode::usage, "--outside cannot be used with --haproxy",
+                    "with --haproxy, clients connect to HAProxy's address",
                     "omit --outside, and give --haproxy an address that works outside the cluster");
     const clients::HaproxyWish defaults;
     TRY_ASSIGN(wish.haproxy,
@@ -112,7 +113,7 @@ void bind_uri(Spec& spec) {
         {"--outside", "", "Show addresses that work outside the cluster: load balancers, node ports",
          &options->outside},
         {"--haproxy", "HOST[:PORT]",
-         "Connect through the HAProxy at this address (default port: 6379, with --reads 6380)", &options->haproxy},
+         "Connect through HAProxy at this address (default port: 6379, or 6380 with --reads)", &options->haproxy},
         {"--haproxy-tls", "", "Use TLS to HAProxy (for a haproxy.cfg generated with --bind-tls)",
          &options->haproxy_tls},
         {"--with-secrets", "", "Show passwords instead of the variables that hold them", &options->with_secrets}};

@@ -101,7 +101,7 @@ Result<ExitCode> run(Context& context, const DeleteOptions& options) {
     context.begin_operation("delete-check");
     TRY_ASSIGN(const Look seen, what == "instance" ? look_at_one(context) : look(context));
     const std::vector<fleet::Instance>& instances = seen.found.inventory.instances;
-    if (instances.empty()) return fail(ErrorCode::not_found, "no Redis was found", {}, Hint("status", "-A"));
+    if (instances.empty()) return fail(ErrorCode::not_found, "no Redis instance was found", {}, Hint("status", "-A"));
     const std::string& ns = instances.front().ns;
     if (what == "namespace" && std::ranges::any_of(instances, [&](const auto& one) { return one.ns != ns; }))
         return fail(ErrorCode::usage, "delete-check namespace works on one namespace at a time",

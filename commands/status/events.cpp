@@ -191,7 +191,7 @@ class Events {
 
 void bind_events(Spec& spec) {
     auto options = std::make_shared<EventsOptions>();
-    spec.options = {{"-f,--follow", "", "Show new events too, until Ctrl-C", &options->follow},
+    spec.options = {{"-f,--follow", "", "Keep streaming new events until Ctrl-C", &options->follow},
                     {"--warnings", "", "Show only events of type Warning", &options->warnings}};
     spec.positionals = {{"NODE", "Show only events of these nodes' pods and volumes", &options->nodes, false, true}};
     spec.examples = {"redisctl events", "redisctl events redis-1 --warnings", "redisctl events -f --json"};

@@ -140,7 +140,7 @@ class Logs {
 void bind_logs(Spec& spec) {
     auto options = std::make_shared<LogsOptions>();
     spec.options = {
-        {"-f,--follow", "", "Follow the logs, also across restarts, until Ctrl-C", &options->log.follow},
+        {"-f,--follow", "", "Follow the logs across restarts until Ctrl-C", &options->log.follow},
         {"--since", "DURATION", "Show only lines newer than this (5m, 1h)", &options->since},
         {"--tail", "N", "Show only the last N lines of each container", &options->tail},
         {"--previous", "", "Show the logs from before the last restart", &options->log.previous},

@@ -26,7 +26,7 @@ std::string password_sources(const Context& context, const fleet::Node& node) {
     for (const fleet::SecretRef& ref : node.other_secrets)
         others.insert(ref.key.empty() ? ref.name : ref.name + ":" + ref.key);
     if (others.empty() || first == "flag") return first;
-    return fmt::format("{}; if the login fails: Secret {}", first, fmt::join(others, ", "));
+    return fmt::format("{}; fallback if login fails: Secret {}", first, fmt::join(others, ", "));
 }
 
 Json node_json(const Context& context, const fleet::Node& node, const kube::Pod* pod) {

@@ -167,7 +167,8 @@ class ReachJob {
             const PodAnswer answer = read_pods(body);
             if (answer.ended) return lines_of(answer);
             if (deadline.passed())
-                return fail(Error{ErrorCode::timeout, fmt::format("the client in {} did not answer in time", wish_.ns),
+                return fail(Error{ErrorCode::timeout,
+                                  fmt::format("the test client in namespace {} timed out", wish_.ns),
                                   printable(answer.message),
                                   "wait longer with --wait 5m, or try another image: --image redis:7", "NOT_STARTED"});
             context_.messages().progress(answer.message.empty() ? "the client is connecting"
@@ -182,7 +183,7 @@ class ReachJob {
         for (const std::string_view line : split(answer.message, '\n')) lines.emplace_back(trim(line));
         lines.resize(wish_.targets.size());
         if (answer.exit_code == 0) return lines;
-        return fail(ErrorCode::server, fmt::format("the client in {} failed", wish_.ns),
+        return fail(ErrorCode::server, fmt::format("the test client in namespace {} failed", wish_.ns),
                     fmt::format("exit code {}: {}", answer.exit_code, printable(answer.message)),
                     Hint::again("--image", "redis:7"));
     }

@@ -84,8 +84,8 @@ Finding over_limit(const topology::Picture& picture, const topology::NodePicture
             Severity::critical,
             picture.full_name(),
             node.name,
-            fmt::format("{} is behind by {}, {}; the limit is {}", node.name, told(node.lag_bytes, "bytes"),
-                        told(node.lag_seconds, "s"), asked),
+            fmt::format("{} is lagging (offset lag: {}, time lag: {}); the limit is {}", node.name,
+                        told(node.lag_bytes, "bytes"), told(node.lag_seconds, "s"), asked),
             Hint("info", "replication", "--node", node.name)};
 }
 

@@ -162,9 +162,10 @@ class WaitingFor {
         const std::vector<topology::Picture>& pictures = seen.look->pictures;
         for (const WaitCondition& condition : conditions_) {
             if (condition.kind == WaitCondition::Kind::master && pictures.size() > 1)
-                return fail(
-                    ErrorCode::not_found, fmt::format("{}: there are {} instances", condition.text, pictures.size()),
-                    "master=NODE can apply to only one instance", Hint::again("--instance", pictures.front().name));
+                return fail(ErrorCode::not_found,
+                            fmt::format("{} is ambiguous: there are {} instances", condition.text, pictures.size()),
+                            "master=NODE can apply to only one instance",
+                            Hint::again("--instance", pictures.front().name));
             for (const topology::Picture& picture : pictures)
                 if (const std::string lack = missing(condition, picture); !lack.empty())
                     seen.missing.push_back(fmt::format("{}: not {}: {}", picture.full_name(), condition.text, lack));
@@ -238,8 +239,8 @@ class WaitingFor {
 void bind_wait(Spec& spec) {
     auto options = std::make_shared<WaitOptions>();
     spec.options = {{"--for", "CONDITION",
-                     "One of healthy, master=NODE, replicas=N (at least N connected) or lag<=SIZE (of every replica); "
-                     "repeat it to require several at once",
+                     "Condition: healthy, master=NODE, replicas=N (at least N connected) or lag<=SIZE (on every "
+                     "replica); if repeated, all must be met",
                      &options->conditions},
                     {"--interval", "DURATION", "Interval between checks (default: 1s)", &options->interval}};
     spec.examples = {"redisctl wait --for healthy --timeout 2m",

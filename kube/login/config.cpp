@@ -80,7 +80,7 @@ Result<const Entry*> pick(const Entries<Entry>& entries, const std::string& name
     std::vector<std::string> there = names(entries);
     const auto near = nearest(name, there);
     return fail(ErrorCode::usage, fmt::format("{} does not exist", subject),
-                there.empty() ? "the kubeconfig has none" : "available: " + joined(there),
+                there.empty() ? "the kubeconfig defines no contexts" : "available: " + joined(there),
                 near ? fmt::format("did you mean {}{}?", flag, printable(*near)) : "");
 }
 
@@ -176,10 +176,10 @@ Result<ClusterConfig> load_config(const ConfigFlags& flags, const ConfigSources&
                                  "--context "));
     } else if (flags.cluster.empty()) {
         if (flags.kubeconfig.empty() && in_a_pod(sources)) return in_cluster_config(flags, sources);
-        return fail(
-            ErrorCode::usage, "no current context is set",
-            config.contexts.empty() ? "the kubeconfig has none" : "available: " + joined(names(config.contexts)),
-            "pass --context NAME, or run " + Hint::kubectl("config use-context", "NAME"));
+        return fail(ErrorCode::usage, "no current context is set",
+                    config.contexts.empty() ? "the kubeconfig defines no contexts"
+                                            : "available: " + joined(names(config.contexts)),
+                    "pass --context NAME, or run " + Hint::kubectl("config use-context", "NAME"));
     }
 
     const std::string& cluster_name = flags.cluster.empty() ? context->cluster : flags.cluster;

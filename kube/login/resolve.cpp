@@ -58,7 +58,8 @@ Result<void> check_proxy(const std::string& url, const std::string& owner) {
     if (url.find("://") == std::string::npos || holds_control(url))
         return fail(ErrorCode::usage, fmt::format("proxy-url of {} is not a valid URL", owner));
     if (scheme != "http" && scheme != "https" && scheme != "socks5" && scheme != "socks5h")
-        return fail(ErrorCode::usage, fmt::format("proxy-url of {} has the scheme '{}'", owner, printable(scheme)), {},
+        return fail(ErrorCode::usage,
+                    fmt::format("proxy-url of {} has the unsupported scheme '{}'", owner, printable(scheme)), {},
                     "use http, https or socks5");
     return {};
 }

@@ -90,7 +90,7 @@ Result<AofSet> set_of_file(const std::string& path) {
     TRY_ASSIGN(const std::vector<std::string> lists, lists_in(fs::absolute(path).parent_path()));
     if (!lists.empty())
         return fail(
-            Error{ErrorCode::refused, fmt::format("{} is one of several files of an AOF", printable(path)),
+            Error{ErrorCode::refused, fmt::format("{} is only one file of a multi-part AOF", printable(path)),
                   fmt::format("the files are listed in {}", printable(fs::path(lists.front()).filename().string())),
                   Hint("restore aof", fs::absolute(path).parent_path().string()), "ONE_OF_SEVERAL"});
     AofSet set;

@@ -226,7 +226,7 @@ class Adding {
             &resource == &kube::resource::service_accounts || resource.group == "rbac.authorization.k8s.io";
         if (of_the_account && error.code == ErrorCode::forbidden) {
             context_.messages().note(
-                fmt::format("{} were not saved (pods that need them cannot start without them): {}; {}",
+                fmt::format("{} were not saved (pods that depend on them will not start without them): {}; {}",
                             resource.plural, error.message, error.hint));
             return {};
         }

@@ -66,7 +66,7 @@ Result<BackupSource> choose_source(const fleet::Instance& instance, const topolo
     if (!chosen)
         return fail(
             {ErrorCode::unreachable, fmt::format("no {} of {} can be backed up", role, picture.full_name()),
-             unfit.empty() ? "there is none" : unfit,
+             unfit.empty() ? "no such node exists" : unfit,
              from == BackupFrom::replica && !masters.empty() ? Hint::again("--source", "master") : Hint("status"),
              "NO_SOURCE"});
     const auto node = std::ranges::find(instance.nodes, chosen->name, &fleet::Node::name);

@@ -108,7 +108,7 @@ Result<void> check_part(const Named& backup, const Part& part, std::vector<Check
 
 std::string why_not_restorable(const redis::RdbFacts& facts) {
     if (facts.has_restore_record)
-        return "it contains only part of the data, because a restore of the instance was running or interrupted";
+        return "it contains only part of the data, because it was taken during an unfinished restore of the instance";
     if (facts.not_counted.empty()) return {};
     return fmt::format("redisctl cannot parse it ({}), so a restore needs a local server that can load it",
                        facts.not_counted);
@@ -122,7 +122,7 @@ Result<Checked> check_rdb(const Named& backup, redis::RdbVisitor* visitor, const
     Checked checked;
     if (!backup.manifest_error.empty()) {
         checked.checks.push_back({"manifest", changes::Verdict::block, "", backup.manifest_error, "",
-                                  "to use the backup's RDB anyway, copy the file to another directory"});
+                                  "to use the backup's RDB anyway, copy the RDB file to another directory"});
         return checked;
     }
     const std::optional<Manifest>& manifest = backup.manifest;

@@ -115,7 +115,7 @@ Result<void> wait_until_ready(Context& context, kube::VolumeSnapshot& snapshot, 
     Deadline outage_end = Deadline::never();
     while (!snapshot.ready) {
         const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - begin).count();
-        context.messages().progress(fmt::format("{}: not ready for {} s{}", meta.name, seconds,
+        context.messages().progress(fmt::format("{}: still not ready after {} s{}", meta.name, seconds,
                                                 snapshot.error.empty() ? "" : ": " + printable(snapshot.error)));
         const Result<void> paused = context.loop().pause(Deadline::after(snapshot_poll_interval).earlier(deadline));
         if (!paused) return interrupted(paused.error());

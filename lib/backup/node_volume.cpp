@@ -27,10 +27,9 @@ Result<NodeVolume> read_node_volume(kube::Client& client, const fleet::Instance&
     out.image = container->image;
     out.directory = directory.empty() ? "/data" : directory;
     while (out.directory.size() > 1 && out.directory.ends_with('/')) out.directory.pop_back();
-    out.why =
-        directory.empty()
-            ? "the default directory, because the node does not report its data directory (CONFIG is renamed or denied)"
-            : "as reported by CONFIG GET dir";
+    out.why = directory.empty() ? "assuming the default directory, because the node does not report its data directory "
+                                  "(CONFIG is renamed or denied)"
+                                : "as reported by CONFIG GET dir";
     const kube::VolumeMount* mount = mount_of(*container, out.directory);
     if (mount == nullptr)
         return fail(Error{

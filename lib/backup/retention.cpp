@@ -43,15 +43,15 @@ bool is_young(const Manifest& backup, const Manifest& newest, std::optional<Mill
 }
 
 Finding shrunk_finding(const Manifest& newest, const CatalogEntry& full) {
-    return {"BACKUP_SHRUNK",
-            Severity::warning,
-            newest.full_name(),
-            "",
-            fmt::format(
-                "the newer backups have less than half as much data as {} ({}, down from {}), so that backup is kept",
-                printable(full.path), counted(static_cast<int64_t>(newest.total_keys()), "key"),
-                full.manifest.total_keys()),
-            "if the data was removed on purpose, delete the files of that backup"};
+    return {
+        "BACKUP_SHRUNK",
+        Severity::warning,
+        newest.full_name(),
+        "",
+        fmt::format("backup {} was kept, because the newer backups have less than half as much data ({}, down from {})",
+                    printable(full.path), counted(static_cast<int64_t>(newest.total_keys()), "key"),
+                    full.manifest.total_keys()),
+        "if the data was removed on purpose, delete the files of that backup"};
 }
 
 }  // namespace
@@ -88,7 +88,7 @@ Pruning plan_pruning(const Catalog& catalog, const Manifest& newest, const Reten
     if (namesakes > 0)
         pruning.findings.push_back(
             {"BACKUP_OF_NAMESAKE", Severity::info, newest.full_name(), "",
-             fmt::format("kept {} with the same instance name, possibly from a different instance",
+             fmt::format("kept {} with the same instance name that may belong to a different instance",
                          counted(namesakes, "backup")),
              Hint("backup list")});
     return pruning;

@@ -90,7 +90,7 @@ Result<Millis> parse_duration(std::string_view text) {
         {{"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}}};
     auto bad = [&] {
         return fail(ErrorCode::usage, fmt::format("invalid duration '{}'", printable(text)),
-                    "it needs a number and a unit", "examples: 500ms, 5s, 1m30s, 2h");
+                    "expected a number and a unit", "examples: 500ms, 5s, 1m30s, 2h");
     };
     constexpr uint64_t limit = static_cast<uint64_t>(std::numeric_limits<int64_t>::max());
     uint64_t total = 0;
@@ -132,7 +132,7 @@ Result<uint64_t> parse_bytes(std::string_view text) {
     auto value = known ? scaled(text.substr(0, end), factor) : std::nullopt;
     if (!value)
         return fail(ErrorCode::usage, fmt::format("invalid size '{}'", printable(text)),
-                    "it needs a number of bytes, or a number and a unit", "examples: 64KiB, 1MiB, 2GiB");
+                    "expected a number of bytes, or a number and a unit", "examples: 64KiB, 1MiB, 2GiB");
     return *value;
 }
 

@@ -129,8 +129,8 @@ class Judge {
         const char* cause = backend_.redis_check ? "option redis-check sends PING, which every replica answers"
                             : backend_.tcp_check && backend_.steps.empty()
                                 ? "option tcp-check without send and expect rules only checks that the port is open"
-                            : backend_.tcp_check  ? "its check does not look for role:master"
-                            : backend_.http_check ? "its check uses another protocol"
+                            : backend_.tcp_check  ? "its health check does not look for role:master"
+                            : backend_.http_check ? "its health check does not use the Redis protocol"
                                                   : "without option tcp-check the role is not checked";
         add("HAPROXY_NO_ROLE_CHECK", Severity::critical, option != 0 ? option : backend_.line,
             fmt::format("{} sends clients to any of its {} servers, but only one of them accepts writes", title(),
@@ -153,8 +153,8 @@ class Judge {
                 add("HAPROXY_NOT_CHECKED", Severity::critical, server.line,
                     fmt::format("the health check of server {} in {} reads the role of a different process",
                                 server.name, title()),
-                    fmt::format("its check goes to port {}", *server.check_port), "remove `port` from the server line",
-                    server.name);
+                    fmt::format("the check connects to port {}", *server.check_port),
+                    "remove `port` from the server line", server.name);
     }
 
     void password() {
@@ -246,7 +246,7 @@ class Judge {
         if (waits)
             add("HAPROXY_SLOW_CHECK", Severity::warning, rejection().line,
                 fmt::format(
-                    "the health check of {} must wait for a timeout to detect that a server is no longer the {} ({})",
+                    "the health check of {} must wait for a timeout to detect that a server is no longer a {} ({})",
                     title(), judged_.lets == Lets::master ? "master" : "replica",
                     backend_.check_timeout ? "timeout check " + seconds(backend_.check_timeout->time)
                                            : std::string("the check interval, because `timeout check` is not set")),
@@ -276,7 +276,7 @@ class Judge {
             const bool pod = contains(server.host, ".svc") || (upstream_ && upstream_->in_kubernetes());
             if (server.resolvers.empty()) {
                 add("HAPROXY_NO_RESOLVERS", pod ? Severity::critical : Severity::warning, server.line,
-                    fmt::format("{} resolves {} only once, when it starts", title(), server.host),
+                    fmt::format("{} resolves {} only once, at startup", title(), server.host),
                     pod ? "a pod gets a new IP when it is recreated, and HAProxy does not start if it cannot resolve a "
                           "name"
                         : "HAProxy picks up an address change only after a reload",
@@ -320,7 +320,7 @@ class Judge {
         for (const UpstreamNode& node : upstream_->nodes)
             if (!there.contains(node.name))
                 add("HAPROXY_MISSING_NODE", writes() ? Severity::critical : Severity::warning, backend_.line,
-                    fmt::format("{} has no server for {}", title(), node.name),
+                    fmt::format("{} has no server line for {}", title(), node.name),
                     writes() ? "if that node becomes the master, every write fails" : "that node receives no reads",
                     fmt::format("server {} {}:{} check", node.name, node.address.host, node.address.port));
     }
@@ -389,7 +389,7 @@ HaproxyVerdict check_haproxy(const std::vector<HaproxyBackend>& backends, const 
     if (verdict.backends.empty())
         verdict.problems.push_back(
             {"HAPROXY_NO_BACKEND", Severity::critical, backends.empty() ? 1 : backends.front().line, "", "",
-             "the file has no Redis backend", "no backend has a server on a Redis port, or a Redis health check",
+             "the file has no Redis backend", "no backend has either a server on a Redis port or a Redis health check",
              Hint("haproxy generate")});
     std::ranges::stable_sort(verdict.problems, {}, &HaproxyProblem::line);
     return verdict;

@@ -76,8 +76,9 @@ class ModelServer {
         const std::optional<bool> found = finds(step);
         if (step.negated && found != true) {
             if (!waits) return std::nullopt;
-            return CheckFailure{step.line, "a negated expect waits until the server closes the connection: send QUIT",
-                                true};
+            return CheckFailure{
+                step.line,
+                "a negated expect rule waits until the server closes the connection; send QUIT before the rule", true};
         }
         if (!step.negated && found != false) return std::nullopt;
         return CheckFailure{step.line, failure_cause(step), waits && !step.negated};

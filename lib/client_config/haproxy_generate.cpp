@@ -90,16 +90,16 @@ class Writer {
         std::string names;
         for (const UpstreamNode& node : upstream_.nodes) names += (names.empty() ? "" : ", ") + printable(node.name);
         line(R"(# HAProxy in front of Redis {0}, written by redisctl haproxy generate.
-# Nodes: {1}. Generate it again when one is added or removed.
-# The checks below ask {2} times a second which of them is the master.
+# Nodes: {1}. Regenerate this file when a node is added or removed.
+# The health checks query each node's role {2} times per second.
 #
 #   port {3}: writes, and reads that must see them: only the master
 #   port {4}: reads: the replicas whose link to the master is up
 # HAProxy does not read the commands, so it needs two ports to tell writes from reads.
 #
-# Run at least two HAProxys, because clients lose their connections if the only one fails. Clients must reconnect and
+# Run at least two HAProxy instances: clients lose their connections if the only one fails. Clients must reconnect and
 # retry when a connection ends or a write gets READONLY: this happens during a switch.
-# For client settings that do: redisctl uri --haproxy HOST:{3} --library NAME)",
+# To generate such client settings: redisctl uri --haproxy HOST:{3} --library NAME)",
              printable(upstream_.full_name()), names,
              std::max<int64_t>(1, 1000 / std::max<int64_t>(1, options_.interval.count())), options_.write_port,
              options_.read_port);
@@ -112,7 +112,7 @@ class Writer {
         line("#");
         line("# The password is not in this file: HAProxy reads it from the environment variable {}.",
              options_.password_variable);
-        line("# redisctl took it from: {}.", printable(upstream_.redis.source));
+        line("# Password source: {}.", printable(upstream_.redis.source));
         if (upstream_.in_kubernetes())
             line("# In the Deployment, set env {} from the same Secret with valueFrom.secretKeyRef.",
                  options_.password_variable);
@@ -274,7 +274,8 @@ std::vector<Finding> findings_of(const Upstream& upstream, const HaproxyWish& wi
                 "give the StatefulSet a headless Service and name it in spec.serviceName");
     if (upstream.redis.login && !upstream.redis.read)
         add("HAPROXY_PASSWORD_UNREAD", "",
-            fmt::format("the password could not be read ({}), so it was not verified", upstream.redis.source),
+            fmt::format("the password was not verified because it could not be read (source: {})",
+                        upstream.redis.source),
             Hint("ping"));
     if (upstream.passwords_differ)
         add("HAPROXY_PASSWORDS_DIFFER", "", "the nodes have different passwords, but the checks send only one",

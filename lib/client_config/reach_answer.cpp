@@ -76,7 +76,7 @@ Reached judge_reach(const ReachTarget& target, std::string_view said) {
     std::string master(said.substr(0, arrow));
     if (const size_t blank = master.find(' '); blank != master.npos) master[blank] = ':';
     Reached reached = judge_role("writes", said.substr(arrow + then.size()));
-    reached.says = fmt::format("it reports the master {}: {}", printable(master),
+    reached.says = fmt::format("it reports {} as the master: {}", printable(master),
                                reached.failed.empty() ? "reached" : reached.says);
     return reached;
 }

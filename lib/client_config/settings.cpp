@@ -238,13 +238,14 @@ class Findings {
                 fmt::format("run SENTINEL SET {} auth-pass PASSWORD on every Sentinel", access.master_name));
         if (!upstream_.sentinel_service && upstream_.known_sentinels > static_cast<int64_t>(access.sentinels.size()))
             add(Severity::warning, "CLIENTS_FEW_SENTINELS",
-                fmt::format("only {1} of {0} Sentinels are listed: clients cannot find the master if those are down",
+                fmt::format("only {1} of {0} Sentinels are listed: clients cannot find the master if the listed "
+                            "Sentinels are down",
                             upstream_.known_sentinels, access.sentinels.size()),
                 "specify the remaining Sentinels with --sentinel HOST:PORT");
         if (!upstream_.sentinel_service && !std::ranges::all_of(upstream_.sentinels, &UpstreamNode::stays))
             add(Severity::warning, "CLIENTS_POD_IP",
                 "the Sentinels have no Service, and the IPs of their pods change when the pods are recreated",
-                "create a Service for port 26379 of the Sentinels");
+                "create a Service for the Sentinels on port 26379");
     }
 
     const Upstream& upstream_;

@@ -97,7 +97,7 @@ bool take_back(Context& context, SettingChange& change) {
     if (now) change.after = *now;
     if (!change.undone && !change.error)
         change.error = Error{ErrorCode::server, fmt::format("{} still has the new value", change.node->name),
-                             now ? "it did not accept the previous value" : now.error().message,
+                             now ? "the node did not accept the previous value" : now.error().message,
                              Hint("config get", change.parameter), "NOT_UNDONE"};
     return change.undone;
 }

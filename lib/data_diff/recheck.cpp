@@ -24,9 +24,9 @@ bool check_link(const Pair& pair, const redis::InfoFields& source, const redis::
     if (pair.failed()) return false;
     const char* cause = redis::text_of(source, "role") != "master"             ? "the source is no longer a master"
                         : redis::text_of(target, "role") == "master"           ? "the target is itself a master"
-                        : redis::text_of(target, "master_link_status") != "up" ? "its replication link is down"
+                        : redis::text_of(target, "master_link_status") != "up" ? "the target's replication link is down"
                         : redis::text_of(target, "master_replid") != redis::text_of(source, "master_replid")
-                            ? "it has a different replication ID"
+                            ? "the target has a different replication ID"
                             : nullptr;
     if (cause == nullptr) return true;
     pair.target.set_error({ErrorCode::conflict,

@@ -49,7 +49,7 @@ std::vector<std::string> names_of(const GuardFacts& facts) {
 std::string allowance_text(const Allowance& allowance) {
     if (allowance.is == Allowance::Is::none) return "no";
     if (allowance.is == Allowance::Is::of_another) return "drills were allowed for a different instance";
-    if (allowance.is == Allowance::Is::too_long) return "the permission for drills lasts longer than 7 days";
+    if (allowance.is == Allowance::Is::too_long) return "drills were allowed for more than 7 days";
     return "for " + counted(std::chrono::ceil<std::chrono::minutes>(allowance.left).count(), "more minute");
 }
 
@@ -85,17 +85,17 @@ void guard_steady_state(const GuardFacts& facts, Checks& out) {
     const topology::Picture& picture = facts.system->picture;
     const auto bad =
         std::ranges::find_if(picture.findings, [](const Finding& one) { return one.severity != Severity::info; });
-    Verdicts(out, "healthy", {}, "no warnings: results from an unhealthy instance are misleading", Hint("status"))
+    Verdicts(out, "healthy", {}, "no warnings (an unhealthy instance gives misleading results)", Hint("status"))
         .good_if(bad == picture.findings.end(), bad == picture.findings.end() ? "healthy" : bad->message);
     const auto replicas = std::ranges::count_if(picture.nodes, [](const topology::NodePicture& node) {
         return node.view && node.view->role == redis::Role::replica && node.view->link_up == true;
     });
     Verdicts(out, "replicas", {}, "at least 1 in sync").good_if(replicas > 0, counted(replicas, "replica"));
     if (const int64_t needed = facts.lasts.count() * bytes_a_millisecond; facts.free_memory)
-        Verdicts(
-            out, "memory", picture.master,
-            fmt::format("at least {} free below maxmemory: evicted keys would count as lost", failover::bytes(needed)),
-            Hint("memory"))
+        Verdicts(out, "memory", picture.master,
+                 fmt::format("at least {} free below maxmemory (evicted keys would count as lost writes)",
+                             failover::bytes(needed)),
+                 Hint("memory"))
             .good_if(*facts.free_memory >= needed, failover::bytes(*facts.free_memory));
     if (!facts.system->kubernetes) return;
     failover::check_rollout(*facts.system, out);

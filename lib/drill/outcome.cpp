@@ -35,7 +35,7 @@ std::vector<Error> troubles(const topology::Picture& before, const Result<Look>&
 
 Result<Look> await_as_before(Context& context, const topology::Picture& before) {
     for (const Deadline end = Deadline::after(as_before_in);;) {
-        if (interrupt::wanted()) return fail(ErrorCode::interrupted, "it was interrupted twice");
+        if (interrupt::wanted()) return fail(ErrorCode::interrupted, "the drill was interrupted twice");
         Result<Look> now = look_at_subject(context);
         const std::vector<Error> left = troubles(before, now);
         if (left.empty() || end.passed()) return now;

@@ -46,7 +46,7 @@ Result<Times> times_of(const Options& options, const topology::Picture& picture)
     // Each by itself first: their sum may not fit.
     if (std::max({times.baseline, times.hold, times.settle}) > longest_drill || times.whole() > longest_drill)
         return fail(ErrorCode::usage, "--baseline, --duration and --observe must add up to at most 30 minutes",
-                    "the drill's keys expire after an hour and would count as lost");
+                    "the drill's keys expire after an hour, and expired keys would count as lost writes");
     return times;
 }
 
@@ -59,7 +59,8 @@ Result<void> check_commands(const Options& options, bool in_kubernetes) {
                     "start redis'");
     if (options.fault == Fault::stop && !in_kubernetes && options.undo_command.empty())
         return fail(ErrorCode::usage, "--undo-command is missing", "the master would not be restarted",
-                    "--undo-command 'ssh db1 systemctl start redis', or --undo-command true where systemd restarts it");
+                    "--undo-command 'ssh db1 systemctl start redis', or --undo-command true if systemd restarts Redis "
+                    "automatically");
     if (options.fault == Fault::isolate && !in_kubernetes && options.fault_command.empty())
         return fail(
             ErrorCode::usage, "isolating a plain host requires --fault-command", {},

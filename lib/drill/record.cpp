@@ -187,12 +187,13 @@ void compare(Report& now, const std::vector<Report>& before) {
         if (felt.lost && then->lost &&
             ((*felt.lost == 0) != (*then->lost == 0) || differs(*felt.lost, *then->lost, chance_writes)))
             (*felt.lost > *then->lost ? now.worse : now.better)
-                .push_back(fmt::format("{}: {} writes lost, was {}", felt.client, *felt.lost, *then->lost));
+                .push_back(fmt::format("{}: {} writes lost (previously {})", felt.client, *felt.lost, *then->lost));
         if (!felt.writes_away_ms || !then->writes_away_ms) continue;
         const int64_t away = *felt.writes_away_ms, was = *then->writes_away_ms;
         if (differs(away, was, chance_ms))
             (away > was ? now.worse : now.better)
-                .push_back(fmt::format("{}: write downtime {}, was {}", felt.client, seconds(away), seconds(was)));
+                .push_back(
+                    fmt::format("{}: write downtime {} (previously {})", felt.client, seconds(away), seconds(was)));
     }
 }
 

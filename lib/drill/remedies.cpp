@@ -19,8 +19,8 @@ namespace {
 constexpr int64_t fence_lag = 3;
 // No fence helps here: another replica stays with the old master for a second more.
 constexpr const char* pause_writes =
-    "its preStop script forces a failover while clients write: make the script send CLIENT PAUSE 30000 WRITE first, or "
-    "move the master before its pod is deleted:\n";
+    "the master's preStop script forces a failover while clients are writing: make the script send CLIENT PAUSE 30000 "
+    "WRITE first, or switch over before the master's pod is deleted:\n";
 
 // Names the instance even if the user did not: remedies are pasted on another day, or from the log of a Job.
 Hint with_target(const Subject& subject, const Hint& hint) {

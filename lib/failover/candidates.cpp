@@ -157,7 +157,7 @@ class Scores {
             list.push_back(fmt::format("the master lists it as {}", line->state));
         const NodeView* master = facts_.view_of(facts_.master);
         if (master != nullptr && master->server == view.server && at_least(view.version, master->version) == false)
-            list.push_back(fmt::format("its version {} is older than the master's", view.version));
+            list.push_back(fmt::format("its version ({}) is older than the master's", view.version));
     }
 
     static void give(Score& score, int64_t points, const std::string& why) {

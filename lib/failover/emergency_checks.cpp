@@ -103,13 +103,14 @@ Evidence of_sentinel(const Facts& facts, const topology::SentinelPicture& sentin
         return Evidence{sentinel.name, says, std::move(sentence)};
     };
     if (sentinel.error) return say(SaysDead::unknown, sentinel.error->message);
-    if (!sentinel.master) return say(SaysDead::unknown, "it monitors no master of this instance");
+    if (!sentinel.master) return say(SaysDead::unknown, "it is not monitoring this instance's master");
     if (!sentinel.master_node.empty() && sentinel.master_node != facts.master)
         return say(SaysDead::unknown, fmt::format("it reports {} as the master", sentinel.master_node));
     const std::string& flags = sentinel.master->flags;
     if (flags.find("_down") != flags.npos) return say(SaysDead::yes, fmt::format("it reports the flags {}", flags));
     if (facts.lost_role)
-        return say(SaysDead::unknown, fmt::format("it can reach the node, but the node is not a master: {}", flags));
+        return say(SaysDead::unknown,
+                   fmt::format("it can reach the node, but the node is not a master (flags: {})", flags));
     if (const NodeView* master = facts.view_of(facts.master); master != nullptr && master->loading == true)
         return say(SaysDead::unknown, "it treats LOADING as a valid reply");
     if (redis::has_flag(flags, "disconnected"))
@@ -120,7 +121,7 @@ Evidence of_sentinel(const Facts& facts, const topology::SentinelPicture& sentin
         return say(SaysDead::unknown,
                    fmt::format("it reports the flags {}, but has had no response from the master for {} s", flags,
                                *silent / 1'000));
-    return say(SaysDead::no, fmt::format("it reports no problem: {}", flags));
+    return say(SaysDead::no, fmt::format("it reports no problem (flags: {})", flags));
 }
 
 // What Kubernetes tells is as old as the kubelet's last report: it can say that a pod is gone, never that it lives.
@@ -140,12 +141,11 @@ std::vector<Evidence> of_kubernetes(const Facts& facts) {
     const auto machine = facts.kubernetes->k8s_nodes.find(place.k8s_node);
     if (machine == facts.kubernetes->k8s_nodes.end()) return evidence;
     const std::string witness = "k8s-node/" + place.k8s_node;
-    evidence.push_back(
-        {witness, SaysDead::unknown,
-         !machine->second ? machine->second.error().message
-         : machine->second->ready == "True"
-             ? "it is Ready: its kubelet is posting status"
-             : "it is not Ready: its kubelet stopped posting status, so its processes may still be running"});
+    evidence.push_back({witness, SaysDead::unknown,
+                        !machine->second ? machine->second.error().message
+                        : machine->second->ready == "True"
+                            ? "it is Ready: its kubelet is posting status"
+                            : "it is not Ready, but its containers may still be running"});
     return evidence;
 }
 
@@ -160,7 +160,7 @@ void judge_evidence(const Facts& facts, Checks& out) {
     else if (master != nullptr && master->view && master->view->loading != true)
         answers.block(fmt::format("it responds as a {}", redis::role_name(master->view->role)));
     else
-        answers.good_if(true, "no response, or it does not serve clients");
+        answers.good_if(true, "the master is unreachable or is not serving clients");
 
     std::vector<std::string> alive, dead;
     for (const Evidence& one : hear_evidence(facts)) {
@@ -184,7 +184,7 @@ void judge_evidence(const Facts& facts, Checks& out) {
 
 void check_history(const Facts& facts, const SwitchOptions& options, const std::string& target, Checks& out) {
     Verdicts history(out, "history", target, "same replication history as the master",
-                     "choose the node whose data to keep: --promote NODE");
+                     "choose the node whose data should be kept: --promote NODE");
     const NodeView* view = facts.view_of(target);
     if (view == nullptr) return history.unknown("it does not respond");
     const History wanted = history_of(facts);
@@ -202,7 +202,7 @@ void check_link_age(const SwitchOptions& options, const std::string& target, con
     const int64_t limit =
         std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - *options.linked_since).count();
     Verdicts age(out, "target-link-age", target, fmt::format("connected to the master within the last {} s", limit),
-                 "to promote it with its current data: " + Hint("failover", "--accept-data-loss"));
+                 "to promote the replica with its current data: " + Hint("failover", "--accept-data-loss"));
     if (node.view->link_up == true) return age.good_if(true, "up");
     const std::optional<int64_t> down = node.view->link_down_seconds;
     if (!down || *down < 0) return age.unknown("it has not connected to the master since it started");
@@ -250,8 +250,9 @@ void check_min_replicas(const Facts& facts, const std::string& target, const Nod
 void check_old_pod(const Facts& facts, const SwitchOptions& options, Checks& out) {
     if (!options.delete_old_pod) return;
     const auto i = facts.index_of(facts.master);
-    Verdicts machine(out, "old-pod", facts.master, "it can be deleted: its Kubernetes node is Ready",
-                     "make sure that its machine is off, then: " + Hint("failover", "--accept-data-loss"));
+    Verdicts machine(
+        out, "old-pod", facts.master, "the pod's Kubernetes node is Ready, so the pod can be deleted",
+        "make sure that the pod's Kubernetes node is powered off, then run: " + Hint("failover", "--accept-data-loss"));
     if (!i) {
         const std::vector<std::string>& leaving = facts.kubernetes->terminating;
         return machine.good_if(leaving.empty(), leaving.empty()

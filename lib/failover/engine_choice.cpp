@@ -79,7 +79,7 @@ std::string why_no_coordination(const Facts& facts, std::string_view target,
         return fmt::format("{} does not report the Sentinels' permissions", facts.master);
     const std::string rules = missing_sentinel_rights(facts);
     if (rules.empty()) return {};
-    return fmt::format("the Sentinels lack {} on {}, as user {}", rules, facts.master,
+    return fmt::format("the Sentinels lack the ACL permissions {} on {} (user {})", rules, facts.master,
                        fmt::join(master.company->sentinel_users, ", "));
 }
 

@@ -36,7 +36,7 @@ void check_address(const Facts& facts, const std::string& node, Checks& out) {
         address_for_others(facts, *index, followed))
         return;
     Verdicts(out, "address", node, "an address that the other servers can reach",
-             "pass that address with --host, or run on the node: CONFIG SET replica-announce-ip ADDRESS")
+             "pass a reachable address with --host, or run this on the node: CONFIG SET replica-announce-ip ADDRESS")
         .block(fmt::format("the only known address is {}, which refers to a different server on each machine",
                            followed.host));
 }

@@ -80,7 +80,7 @@ void check_drift(const Pair& pair, Checks& out) {
                    Hint("return-home"));
     // An annotation can be older than the truth.
     if (away.empty() || is_home(pair.master_name()))
-        drift.good_if(true, "on the chart's initial master pod");
+        drift.good_if(true, "the master is on the chart's initial master pod");
     else
         drift.good_if(is_home(pair.target_name), fmt::format("{}", fmt::join(away, "; ")));
 }
@@ -142,7 +142,7 @@ void check_terminating(const Facts& facts, Checks& out) {
 
 void check_lock(const Facts& facts, Checks& out) {
     Verdicts lock(out, "lock", {}, "free",
-                  "another operation is running, or was killed less than 30 s ago: " + Hint("history"));
+                  "another operation is running, or its process was killed less than 30 s ago: " + Hint("history"));
     const auto& holder = facts.kubernetes->lock_holder;
     if (!holder) return lock.unknown(holder.error());
     lock.good_if(holder->empty(), holder->empty() ? "free" : fmt::format("held by {}", printable(*holder)));

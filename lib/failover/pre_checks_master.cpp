@@ -49,10 +49,10 @@ void check_process(const std::string& name, const std::string& node, const Pair&
 void check_saving(const Pair& pair, Checks& out) {
     const redis::InfoFields& info = pair.master.info;
     Verdicts running(out, "background-save", pair.master_name(), "none running",
-                     "wait until it ends: " + Hint("info", "persistence"));
+                     "wait until the background save finishes: " + Hint("info", "persistence"));
     const auto rdb = flag_of(info, "rdb_bgsave_in_progress"), aof = flag_of(info, "aof_rewrite_in_progress");
     if (!rdb || !aof)
-        running.unknown("INFO persistence does not report it");
+        running.unknown("not reported by INFO persistence");
     else
         running.good_if(!*rdb && !*aof, *rdb   ? "a snapshot is being saved"
                                         : *aof ? "the AOF is being rewritten"
@@ -62,7 +62,7 @@ void check_saving(const Pair& pair, Checks& out) {
     const std::string snapshot = text_of(info, "rdb_last_bgsave_status"),
                       append = text_of(info, "aof_last_write_status");
     if (snapshot.empty() || append.empty())
-        last.unknown("INFO persistence does not report it");
+        last.unknown("not reported by INFO persistence");
     else
         last.good_if(snapshot == "ok" && append == "ok", fmt::format("snapshot {}, AOF {}", snapshot, append));
 }
@@ -72,9 +72,9 @@ void check_state(const Pair& pair, Checks& out) {
     Verdicts failover(out, "failover-state", pair.master_name(), "no-failover",
                       "a failover is running on the master: wait, or use " + Hint("resume"));
     if (view.failover_state.empty() && at_least(view.version, "6.2") == false)
-        failover.good_if(true, "none (FAILOVER exists since 6.2)");
+        failover.good_if(true, "none (FAILOVER was added in 6.2)");
     else if (view.failover_state.empty())
-        failover.unknown("INFO replication does not report it");
+        failover.unknown("not reported by INFO replication");
     else
         failover.good_if(view.failover_state == "no-failover", view.failover_state);
 
@@ -105,7 +105,7 @@ void check_latency(const Pair& pair, Checks& out) {
     for (const NodeFacts& node : pair.facts.nodes)
         if (node.latency) way = std::min(way, node.latency->fastest);
     const Micros more = pair.master.latency->p95 - way;
-    latency.good_if(more <= slowest_answer, fmt::format("{} above the network latency of {}, p95 of {} PINGs",
+    latency.good_if(more <= slowest_answer, fmt::format("{} above the network latency of {} (p95 of {} PINGs)",
                                                         millis(more), millis(way), pair.master.latency->count));
 }
 
@@ -113,8 +113,8 @@ void check_engine(const Pair& pair, Checks& out) {
     const bool ahead = pair.options.engine == engines::sentinel_ahead;
     const bool coordinated = pair.options.engine == engines::sentinel_coordinated;
     const bool by_command = ahead || coordinated || pair.options.engine == engines::failover_command;
-    Verdicts modules(out, "modules", pair.master_name(), "none that may write in the background",
-                     "--engine fenced is used, because this module can crash the server during CLIENT PAUSE");
+    Verdicts modules(out, "modules", pair.master_name(), "no modules that may write in the background",
+                     "this module can crash the server during CLIENT PAUSE; --engine fenced avoids the pause");
     if (!pair.master.modules)
         modules.unknown(pair.master.modules.error());
     else if (by_command || pair.options.hold)

@@ -110,13 +110,13 @@ void check_memory(const Pair& pair, Checks& out) {
 
 void check_tls(const Pair& pair, Checks& out) {
     Verdicts tls(out, check_names::tls_replication, pair.target_name, "same as on the master",
-                 "otherwise the old master cannot replicate from the new master: " +
+                 "if the settings differ, the old master cannot replicate from the new master: " +
                      Hint("config set", "tls-replication", "yes"));
     if (!pair.master.view || !pair.master.settings || !pair.target.view || !pair.target.settings)
         return tls.unknown(why_not_compared(pair));
     const std::string master = tls_replication(pair.master), target = tls_replication(pair.target);
     if (lacks_tls_to_follow(pair.master, pair.target))
-        return tls.good_if(true, "yes, and it will be set to yes on the master");
+        return tls.good_if(true, "yes (the master will also be set to yes)");
     tls.good_if(master == target, master == target ? target : fmt::format("{}, but the master has {}", target, master));
 }
 
@@ -156,7 +156,8 @@ void check_capacity(const Pair& pair, Checks& out) {
 
 void check_settings(const Pair& pair, Checks& out) {
     Verdicts same(out, check_names::settings, pair.target_name, "same as on the master",
-                  "the target's settings will apply to clients: if that is not intended, run CONFIG SET on the target");
+                  "after the failover, the target's settings will apply to clients; to change them, run CONFIG SET on "
+                  "the target");
     std::vector<const char*> names = health::noticed_settings();
     std::erase_if(names, [&](const char* name) { return !setting(pair.master, name) || !setting(pair.target, name); });
     const auto found = names.empty() ? std::nullopt : differences(pair, names);

@@ -91,7 +91,7 @@ void check_quorum(const Facts& facts, Checks& out) {
 void check_calm(const Facts& facts, Checks& out) {
     Verdicts calm(out, check_names::sentinel_calm, {},
                   "no failover in progress, no master marked as down, no TILT mode",
-                  "wait until it ends: " + Hint("status"));
+                  "wait until the Sentinels return to normal: " + Hint("status"));
     std::vector<std::string> troubles;
     for (const SentinelFacts& sentinel : facts.sentinels) {
         if (!sentinel.word) continue;
@@ -120,7 +120,8 @@ void check_ghosts(const Facts& facts, Checks& out) {
 void check_reachable(const Facts& facts, Checks& out) {
     const std::string refusal = why_no_hello(facts);
     Verdicts reachable(
-        out, check_names::sentinel_peers, {}, "each accepts a hello message, and has discovered all the others",
+        out, check_names::sentinel_peers, {},
+        "every Sentinel accepts a hello message and has discovered all other Sentinels",
         refusal.empty() ? Hint("sentinel check").text() : "omit --engine to let a Sentinel perform the failover");
     if (!refusal.empty()) return reachable.block(refusal);
     std::map<std::string, std::string> names;  // by id
@@ -165,15 +166,15 @@ void check_promotable(const Pair& pair, Checks& out) {
             return target && book.find(one.host, one.port.value_or(0), facts.instance.sentinels[i]) == target;
         });
         if (known == replicas.end()) {
-            troubles.push_back(fmt::format("{} has not discovered it", sentinel.name));
+            troubles.push_back(fmt::format("{} has not discovered this replica", sentinel.name));
             continue;
         }
         for (const char* flag : {"s_down", "o_down", "disconnected"})
             if (redis::has_flag(known->flags, flag))
-                troubles.push_back(fmt::format("{} reports it as {}", sentinel.name, flag));
+                troubles.push_back(fmt::format("{} reports this replica as {}", sentinel.name, flag));
         if (known->info_age_ms.value_or(0) > info_at_most_ms)
-            troubles.push_back(
-                fmt::format("{} has had no INFO reply from it for {} s", sentinel.name, *known->info_age_ms / 1000));
+            troubles.push_back(fmt::format("{} has had no INFO reply from this replica for {} s", sentinel.name,
+                                           *known->info_age_ms / 1000));
     }
     promotable.block_if_any(troubles, "all");
 }
@@ -182,7 +183,7 @@ void check_promotable(const Pair& pair, Checks& out) {
 void check_orders(const Pair& pair, Checks& out) {
     const auto say = [&](const std::string& name, const NodeFacts& node) {
         Verdicts orders(
-            out, "sentinel-rights", name, "it accepts the Sentinels' commands",
+            out, "sentinel-rights", name, "the node accepts the Sentinels' commands",
             "on every node, grant the permission or undo the rename-command; then run " + Hint("sentinel check"));
         if (!node.view) return orders.unknown(node.view.error());
         const std::string why = why_no_orders(node);
@@ -214,11 +215,11 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
             .hint(
                 "omit --hold: FAILOVER already pauses writes, and the fenced engine refuses writes for only "
                 "milliseconds")
-            .block("no reachable Sentinel monitors it");
+            .block("no reachable Sentinel monitors the master");
     if (!engine.empty() && engine != engines::sentinel)
         return hold
             .hint(engine == engines::fenced ? "omit --engine and --hold" : "omit --hold: writes are already paused")
-            .block(fmt::format("--hold works only with engine sentinel, not {}", engine));
+            .block(fmt::format("--hold works only with --engine sentinel, not {}", engine));
     if (!pair.master.view) return hold.unknown(pair.master.view.error());
     if (at_least(pair.master.view->version, "6.2") != true)
         return hold.block(fmt::format("{} has version {}, but CLIENT PAUSE … WRITE needs 6.2", pair.master_name(),
@@ -239,7 +240,7 @@ void check_hold(const Pair& pair, bool watched, Checks& out) {
 void check_no_sentinels(const Facts& facts, Checks& out, std::string hint) {
     for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
         if (sentinel.error && sentinel.error->code == ErrorCode::unauthenticated) hint = sentinel.error->hint;
-    Verdicts watching(out, check_names::sentinels, {}, "no Sentinel monitors it", std::move(hint));
+    Verdicts watching(out, check_names::sentinels, {}, "no Sentinel monitors the master", std::move(hint));
     const Watchers watchers = watchers_of(facts);
     const auto& found = watchers.found;
     if (found.empty() && !watchers.unread.empty()) return watching.unknown(watchers.unread);
@@ -253,7 +254,7 @@ void check_sentinels(const Pair& pair, Checks& out) {
     if (!watched && engine.starts_with("sentinel"))
         return Verdicts(out, check_names::sentinels, {}, "the Sentinels perform the failover",
                         "omit --engine, or specify a Sentinel: --sentinel HOST:PORT")
-            .block("no reachable Sentinel monitors it");
+            .block("no reachable Sentinel monitors the master");
     if (!watched) return check_no_sentinels(pair.facts, out, "specify a reachable Sentinel: --sentinel HOST:PORT");
     Verdicts(out, check_names::sentinels, {}, "the Sentinels perform the failover",
              "omit --engine: the Sentinels would revert a failover that they did not perform, and may promote another "

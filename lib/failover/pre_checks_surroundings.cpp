@@ -13,15 +13,15 @@ namespace {
 
 // What the chart does with a switch that it did not make.
 void check_system(const Facts& facts, Checks& out) {
-    Verdicts(
-        out, "system", {}, "a setup that keeps the new master after a restart",
-        "this chart makes the same pod the master at every restart and upgrade, unless it is installed with Sentinel")
+    Verdicts(out, "system", {}, "a setup that keeps the new master after a restart",
+             "unless it is installed with Sentinel, this chart makes its initial master pod the master again at every "
+             "restart and upgrade")
         .warn_unless(facts.picture.traits().home != topology::Home::master_component, facts.picture.system);
 }
 
 void check_other_nodes(const Pair& pair, Checks& out) {
     Verdicts others(out, "other-nodes", {}, "all respond",
-                    "a node that does not respond may be a master too: fix or remove it first");
+                    "an unresponsive node could be a second master: fix or remove it first");
     std::vector<std::string> silent;
     bool remembered = true;  // all of the silent ones: they may have been taken away long ago
     for (size_t i = 0; i < pair.facts.nodes.size(); i++) {

@@ -112,7 +112,8 @@ void check_target(const Pair& pair, Checks& out) {
     check_line(pair, out);
     check_gap(pair, out);
     Verdicts(out, "target-read-only", pair.target_name, "read-only",
-             "it may have local writes: compare its keys with the master's, and run CONFIG SET replica-read-only yes")
+             "the target may have local writes: compare its keys with the master's, and run CONFIG SET "
+             "replica-read-only yes")
         .good_if(view.read_only, shown(view.read_only, "read-only", "writable"));
     check_priority(pair.target_name, pair.target, out);
     Verdicts(out, "backlog", pair.target_name, "active",

@@ -17,10 +17,9 @@ void add_saving_of_replica(Plan& plan, const SwitchNode& replica, const redis::N
     for (Words& words : fence(replica)) alone.push_back(std::move(words));
     alone.push_back({"REPLICAOF", "NO", "ONE"});
     alone.push_back({"EXEC"});
-    Step& detach =
-        add_step(plan, "detach-" + node,
-                 fmt::format("Make {} a master that refuses writes, because only a master can send its data.", node),
-                 node, send_to(node, std::move(alone)));
+    Step& detach = add_step(plan, "detach-" + node,
+                            fmt::format("Make {} a master so that it can send its data, and block writes on it.", node),
+                            node, send_to(node, std::move(alone)));
     detach.before = {SameProcess{node, replica.run_id}};
     detach.after = {RoleIs{node, "master"}, WritesRefused{node}};
     detach.undo = {

@@ -137,11 +137,10 @@ class SentinelPlanner : SwitchSteps {
     void prefer() {
         const std::vector<Borrowed> changed = borrowed();
         if (changed.empty()) return;
-        Step& step = add_step(
-            plan_, "prefer",
-            fmt::format("Set replica-priority so that the Sentinel can promote only {}; it is restored afterwards.",
-                        cast_.target.name),
-            "", keep(changed));
+        Step& step = add_step(plan_, "prefer",
+                              fmt::format("Temporarily set replica-priority so that the Sentinel can promote only {}.",
+                                          cast_.target.name),
+                              "", keep(changed));
         for (const Borrowed& one : changed) {
             step.after.push_back(SettingIs{one.node->name, priority_setting, one.now});
             step.undone.push_back(SettingIs{one.node->name, priority_setting, one.before});

@@ -251,8 +251,8 @@ std::vector<MovedService> services_to_move(const Facts& facts, const std::string
         if (const auto owner = std::ranges::find_if(service->meta.owners, &kube::OwnerReference::controller);
             owner != service->meta.owners.end()) {
             notes.push_back(
-                fmt::format("Service {0} is not changed, because {1} {2} controls it: writes through it fail until its "
-                            "controller selects {3}; if that does not happen, edit {1} {2}",
+                fmt::format("Service {0} will not be updated, because {1} {2} controls it: writes through the Service "
+                            "fail until the controller points it at {3}; if that does not happen, edit {1} {2}",
                             picture.name, owner->kind, owner->name, new_pod));
             continue;
         }
@@ -278,7 +278,8 @@ SwitchInput switch_input_for(const Facts& facts, const std::string& target_name)
         else if (facts.nodes[i].view)
             input.others.push_back(switch_node_for(facts, i));
         else
-            input.notes.push_back(fmt::format("{} does not respond and is not changed", facts.instance.nodes[i].name));
+            input.notes.push_back(
+                fmt::format("{} does not respond and will not be reconfigured", facts.instance.nodes[i].name));
     }
     input.baseline = baseline_of(facts, target_name);
     if (const redis::NodeView* view = facts.view_of(target_name)) input.baseline.replid = view->replid;

@@ -113,14 +113,14 @@ void SwitchSteps::ready_to_follow() {
                            replicate_over_tls);
     if (!cast_.old.exits_as_replica) return;
     Step& step = add_enable_setting(plan_, "outlive-disk",
-                                    fmt::format("Keep {} running once it is a replica: it cannot write to its disk, "
+                                    fmt::format("Keep {} running after it becomes a replica: its disk is not writable, "
                                                 "and by default a replica exits on a disk write error.",
                                                 old),
                                     old, ignore_disk_errors);
     step.achieved = fmt::format("when the disk of {} is writable again, run: {}", old,
                                 Hint("config set", ignore_disk_errors, "no", "--node", old));
-    plan_.notes.push_back(
-        fmt::format("{} of {} is set to yes: revert it when its disk is writable again", ignore_disk_errors, old));
+    plan_.notes.push_back(fmt::format("{} on {} is set to yes: revert the setting when the disk is writable again",
+                                      ignore_disk_errors, old));
 }
 
 void SwitchSteps::route_selectors(bool before_promotion) {
@@ -170,12 +170,11 @@ Condition SwitchSteps::nearly_caught_up() const {
 void SwitchSteps::known_as_replica() {
     if (!cast_.watch || cast_.watch->mistaken.empty()) return;
     const std::string& target = cast_.target.name;
-    Step& known = add_step(
-        plan_, "known-as-replica",
-        fmt::format(
-            "Wait until all Sentinels list {} as a replica: it was recently a master, and they could demote it again.",
-            target),
-        "", Wait{});
+    Step& known = add_step(plan_, "known-as-replica",
+                           fmt::format("Wait until all Sentinels list {} as a replica: it was recently a master, so "
+                                       "they could otherwise demote it again.",
+                                       target),
+                           "", Wait{});
     known.after = {SentinelsSeeReplica{cast_.watch->mistaken, cast_.watch->master, target}};
     known.already = {RoleIs{target, "master"}};
     known.timeout_ms = seen_within_ms;
@@ -510,9 +509,10 @@ void SwitchSteps::detach_old_master() {
     park.already = park.after = {detached};
     park.undo = {send_to(old, {{"REPLICAOF", "NO", "ONE"}})};
     park.undone = {RoleIs{old, "master"}};
-    add_step(plan_, "drain",
-             fmt::format("Wait until {} has applied the final offset; no new writes can arrive.", target), target,
-             CatchUp{old, target, options_.timeout.count()});
+    add_step(
+        plan_, "drain",
+        fmt::format("Wait until {} has applied all writes up to the final offset; no new writes can arrive.", target),
+        target, CatchUp{old, target, options_.timeout.count()});
 }
 
 void SwitchSteps::demote() {

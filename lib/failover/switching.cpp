@@ -112,9 +112,11 @@ class Switch {
         const bool is_good = options_.promote == facts.master || options_.emergency_only;
         if (is_good && result_.mode == Mode::planned) return change_.nothing_to_do();
         if (result_.mode == Mode::emergency && options_.planned_only)
-            return change_.refuse({ErrorCode::refused, fmt::format("{} does not respond as a master", facts.master),
-                                   "a planned failover needs a running master",
-                                   "if it is really down: " + Hint("failover", "--accept-data-loss"), "MASTER_DEAD"});
+            return change_.refuse(
+                {ErrorCode::refused,
+                 fmt::format("{} is unreachable, is loading its data, or is no longer a master", facts.master),
+                 "a planned failover needs a running master",
+                 "if it is really down: " + Hint("failover", "--accept-data-loss"), "MASTER_DEAD"});
         if (facts.lost_role && options_.promote == facts.master)
             return change_.refuse(
                 {ErrorCode::refused,
@@ -258,8 +260,9 @@ class Switch {
         if (result_.mode == Mode::emergency && options_.hold)
             return change_.refuse(
                 {ErrorCode::refused, "--hold needs a running master",
-                 fmt::format("{} does not respond as a master, so it cannot pause writes", facts.master), "omit --hold",
-                 "HOLD"});
+                 fmt::format("{} cannot pause writes: it is unreachable, is loading its data, or is no longer a master",
+                             facts.master),
+                 "omit --hold", "HOLD"});
         if (result_.mode == Mode::planned) pick_engine(facts);
         TRY_ASSIGN(std::vector<changes::Check> checks, result_.mode == Mode::planned
                                                            ? failover::pre_checks(facts, options_, result_.to)

@@ -25,8 +25,8 @@ Error unfinished(const Result<void>& run, const Link* link, const Node& node) {
     };
     if (!link)
         return timed_out(fmt::format("{} was not queried before the timeout", address),
-                         "querying the previous nodes took too long");
-    if (!link->connected()) return timed_out(fmt::format("no connection to {} before the timeout", address), {});
+                         "querying the other nodes took too long");
+    if (!link->connected()) return timed_out(fmt::format("could not connect to {} before the timeout", address), {});
     if (link->awaits_password())
         return timed_out(fmt::format("the password of {} was not read before the timeout", address),
                          "the API server has not returned the Secret: it is slow, or is throttling requests (429)");

@@ -63,7 +63,7 @@ std::optional<SecretRef> from_file(const kube::Pod& pod, const kube::Container& 
         if (file.empty()) continue;
         if (auto found = behind_file(pod, container, file))
             return SecretRef{found->name, found->key,
-                             "the file named in env " + variable + " of container " + container.name};
+                             "the file named in environment variable " + variable + " of container " + container.name};
     }
     return std::nullopt;
 }

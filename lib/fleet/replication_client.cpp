@@ -38,8 +38,8 @@ Result<ReplicationAnswers> read_replication_answers(const std::vector<redis::Val
     if (!wanted)
         answers.not_harmless = fmt::format("{} is set, but its value is unknown", setting);
     else if (*view.good_replicas + 1 == *wanted)
-        answers.not_harmless =
-            fmt::format("it has too few replicas ({} {}) and would count redisctl as a replica", setting, *wanted);
+        answers.not_harmless = fmt::format(
+            "it has fewer replicas than required ({} {}) and would count redisctl as one of them", setting, *wanted);
     return answers;
 }
 

@@ -105,9 +105,10 @@ Result<changes::Continue> GuardFailover::resume_direction(const Plan& plan) {
     if (!pod || pod->meta.uid != deleted->uid) return changes::Continue::forward;
     if (!pod->meta.terminating) return changes::Continue::backward;
     return fail(Error{
-        ErrorCode::conflict, fmt::format("{} is not replaced yet: its pod is still terminating", deleted->pod),
+        ErrorCode::conflict, fmt::format("{} has not been replaced yet: its pod is still terminating", deleted->pod),
         "its kubelet has not confirmed that the process has exited, so the process may still accept writes",
-        "make sure that the machine is off, then: " + Hint::kubectl("delete pod", "-n", ns_, deleted->pod, "--force"),
+        "make sure that the pod's Kubernetes node is powered off, then run: " +
+            Hint::kubectl("delete pod", "-n", ns_, deleted->pod, "--force"),
         "NOT_GONE"});
 }
 

@@ -142,7 +142,7 @@ class GuardLoop {
         auto lease = LeaseLock::acquire(*context_.client(), ns_, guard_name(), holder(), takeover);
         if (!lease && lease.error().reason == reasons::locked)
             return fail(Error{ErrorCode::refused, fmt::format("another guard is already running for {}", name_),
-                              lease.error().cause, "one guard is enough", reasons::locked});
+                              lease.error().cause, "run only one guard per instance", reasons::locked});
         TRY(lease);
         lease_ = std::move(*lease);
         if (before && !before->holder.empty()) release_lock_of(before->holder);

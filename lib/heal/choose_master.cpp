@@ -58,7 +58,8 @@ class MasterChooser {
                 if (may_hold_writes(one)) losses.push_back(describe_loss(one, master));
         }
         if (safe.empty())
-            return block("keep", fmt::format("{}", fmt::join(losses, "; ")), "a master that has all writes",
+            return block("keep", fmt::format("{}", fmt::join(losses, "; ")),
+                         "a master that has all the writes of the other masters",
                          Hint::again("--keep", most_trusted(masters).first), input_.divergent_writes);
         const auto [best, evidence] = most_trusted(safe);
         settle(best, safe.size() == 1 ? "it has all the writes of the other masters" : evidence);
@@ -82,7 +83,8 @@ class MasterChooser {
         const std::vector<DivergentWrites> lost = lost_without(best);
         const auto other = std::ranges::find_if(lost, may_hold_writes);
         if (other == lost.end()) return settle(best, "no other node has more data");
-        block("keep", describe_loss(*other, best), "a replica that has all writes", Hint::again("--keep", best), lost);
+        block("keep", describe_loss(*other, best), "a replica that has all the writes of the other nodes",
+              Hint::again("--keep", best), lost);
     }
 
     void block(std::string name, std::string value, std::string limit, std::string hint,

@@ -112,6 +112,7 @@ class Diagnoser {
                   facts_.picture.traits().roles_by == topology::RolesBy::chance ? topology::way_to_one_master(system)
                                                                                 : Hint("status").text());
         check_selection(facts_.picture, result_.checks);
+        if (!facts_.picture.unselected_master.empty()) add_problem("the master was not checked");
         for (const Recorded& recorded : input_.journals)
             if (!recorded.ended && recorded.continue_command.empty()) {
                 std::string where = fmt::format("{} stopped at {}", recorded.operation,
@@ -155,7 +156,7 @@ class Diagnoser {
             const std::string address = printable(record.to.addresses.front());
             block("operation", "",
                   fmt::format("failover {} may have promoted {}, which was not examined", record.operation(), address),
-                  "the target of an interrupted failover is known", fmt::format("add --host {}", address));
+                  "the target of an interrupted failover must be known", fmt::format("add --host {}", address));
         }
         result_.save_roles =
             facts_.picture.config_stays() && masters.size() == 1 && was_promoted_by_record(masters.front());
@@ -176,8 +177,10 @@ class Diagnoser {
         if (result_.problems.empty()) return;
         const std::string all = fmt::format("{}", fmt::join(sentinels_, ", "));
         if (!watched_by_sentinels(facts_))
-            return block("watchers", "", all, "a reachable Sentinel",
-                         "specify a Sentinel: --sentinel HOST:PORT; or let the Sentinels fix it: " + Hint("status"));
+            return block(
+                "watchers", "", all, "a reachable Sentinel",
+                "specify a Sentinel: --sentinel HOST:PORT; or wait for the Sentinels to repair the instance: " +
+                    Hint("status"));
         // If every node answers as a replica, the Sentinels are slow to notice, so heal may promote the one with all
         // data.
         const bool may_fail_over = facts_.picture.traits().has_operator() ||
@@ -190,7 +193,7 @@ class Diagnoser {
                 return node.view && node.view->link_up == true;
             });
         if (masters.empty() && (result_.survivor.empty() || may_fail_over || master_was_lost))
-            return block("watchers", "", all, "a master (the Sentinels elect one)",
+            return block("watchers", "", all, "a master must exist (the Sentinels are responsible for electing it)",
                          Hint("failover", "--accept-data-loss"));
         if (masters.empty()) result_.notify_sentinels = !settled_on(facts_, result_.survivor);
         bool named = false;
@@ -254,7 +257,7 @@ class Diagnoser {
         for (size_t i = 0; i < facts_.nodes.size(); i++) {
             const Result<NodeView>& view = facts_.nodes[i].view;
             if (!view) {
-                result_.notes.push_back(fmt::format("{} does not respond and is not changed", name_of(i)));
+                result_.notes.push_back(fmt::format("{} does not respond and will not be changed", name_of(i)));
                 continue;
             }
             if (view->role != Role::replica || i == survivor || graph_.first[i] != i) continue;
@@ -296,8 +299,7 @@ class Diagnoser {
         Hint with_all_hosts("heal", "--host", other);
         for (const fleet::Node& node : facts_.instance.nodes) with_all_hosts = with_all_hosts.with("--host", node.name);
         block("whose-replica", name_of(i), fmt::format("it replicates from {}", other),
-              fmt::format("no ambiguity about which instance {} belongs to: use --host to add it to this instance",
-                          other),
+              fmt::format("{} must belong to a known instance: use --host to add it to this one", other),
               emptied && facts_.instance.ns.empty() ? with_all_hosts : Hint::again("--keep", survivor));
     }
 
@@ -316,7 +318,7 @@ class Diagnoser {
     void block_unreachable_master(size_t i, size_t master) {
         add_problem("{} replicates from {}, which redisctl cannot reach", name_of(i), name_of(master));
         block("silent-master", name_of(master), fmt::format("{} is still connected to it", name_of(i)), "reachable",
-              "it is up, but not reachable from this machine: try another route with --via");
+              "the master is up, but not reachable from this machine: try another route with --via");
     }
 
     void check_leftovers() {
@@ -339,7 +341,7 @@ class Diagnoser {
             }
         }
         result_.paused = input_.paused;
-        for (const std::string& name : input_.paused) add_problem("{} pauses all writes (CLIENT PAUSE)", name);
+        for (const std::string& name : input_.paused) add_problem("writes are paused on {} (CLIENT PAUSE)", name);
     }
 
     const Facts& facts_;
@@ -436,7 +438,7 @@ void check_saving(const Facts& facts, Diagnosis& diagnosis, const std::vector<st
                 {"save", Verdict::block, loser,
                  can == Ability::denied ? fmt::format("{} is denied on this node", command)
                                         : fmt::format("{} is renamed or disabled on this node", command),
-                 "its divergent writes can be saved",
+                 "the node's divergent writes can be saved",
                  fmt::format("allow the command; or discard those writes: --discard {}", loser)});
             break;
         }

@@ -49,7 +49,7 @@ class Heal {
         }
         change_.result().to = diagnosis.survivor;
         if (diagnosis.healthy() && !request_.keep.empty() && request_.keep != diagnosis.survivor)
-            return fail(ErrorCode::refused, fmt::format("--keep {}: it is not the master", request_.keep),
+            return fail(ErrorCode::refused, fmt::format("--keep {}: this node is not the master", request_.keep),
                         "nothing needs to be fixed, and heal does not change the master of a healthy instance",
                         Hint("failover", "--promote", request_.keep));
         if (diagnosis.healthy()) return Healed{change_.nothing_to_do(), {}};

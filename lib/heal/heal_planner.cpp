@@ -123,7 +123,7 @@ class HealPlanner {
         if (diagnosis_.losers.empty()) return;
         Send send, back;
         Step& step = add_step_on(diagnosis_.losers, "fence",
-                                 fmt::format("Block all writes on {}, so that its saved data is complete.",
+                                 fmt::format("Block all writes on {}, so that no write is missing from the saved data.",
                                              fmt::join(diagnosis_.losers, ", ")));
         for (const std::string& loser : diagnosis_.losers) {
             const SwitchNode& node = nodes_.at(loser);

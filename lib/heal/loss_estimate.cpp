@@ -27,8 +27,9 @@ std::string most_frequent(const std::map<std::string, int64_t>& counts) {
 
 std::string loss_text(const DivergentWrites& one) {
     if (!one.bytes)
-        return fmt::format("cannot determine which of its writes are missing on {}: {}", one.versus, one.reason);
-    if (*one.bytes == 0 || one.writes == 0) return fmt::format("{} has all its writes", one.versus);
+        return fmt::format("cannot determine which of this node's writes are missing on {}: {}", one.versus,
+                           one.reason);
+    if (*one.bytes == 0 || one.writes == 0) return fmt::format("{} has all of this node's writes", one.versus);
     if (!one.writes)
         return fmt::format("{} is missing {} bytes of this node's writes, and those writes cannot be read: {}",
                            one.versus, *one.bytes, one.reason);

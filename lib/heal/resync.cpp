@@ -85,7 +85,7 @@ void check_master_has_data(const ReplicaState& state, Checks& out) {
     const std::string& master = state.facts.master;
     const int64_t master_keys = redis::count_keys(state.master.info), replica_keys = redis::count_keys(state.node.info);
     Verdicts data(
-        out, "master-data", master, "not empty if the replica has data",
+        out, "master-data", master, "the master must not be empty if the replica has data",
         fmt::format(
             "the master lost its data, and a resync would erase the replica too: use {}, or restore the master first",
             Hint("failover")));
@@ -133,7 +133,7 @@ Result<void> find_only_master(Facts& facts, const std::string& replica) {
     const std::string to_one_master = topology::way_to_one_master(facts.picture.system);
     if (std::ranges::count(masters, replica) > 0)
         return fail({ErrorCode::refused, fmt::format("{} is a master", replica),
-                     "as a replica it would lose its own data",
+                     "making it a replica would discard its data",
                      masters.size() > 1         ? to_one_master
                      : facts.names().size() > 1 ? Hint("failover").text()
                                                 : "",
@@ -141,7 +141,7 @@ Result<void> find_only_master(Facts& facts, const std::string& replica) {
     if (masters.size() != 1)
         return fail({ErrorCode::refused,
                      fmt::format("cannot determine which node of {} is the master", facts.picture.name),
-                     masters.empty() ? "no node that responds is a master"
+                     masters.empty() ? "none of the reachable nodes is a master"
                                      : fmt::format("several nodes are masters: {}", fmt::join(masters, ", ")),
                      to_one_master, "NO_MASTER"});
     facts.master = masters.front();
@@ -187,7 +187,7 @@ std::vector<Check> resync_checks(const Facts& facts, const ResyncOptions& option
     const int64_t sub_replicas = node.view->connected_replicas.value_or(0);
     if (sub_replicas > 0)
         Verdicts(out, "replicas-of-its-own", options.node, "none", "to attach them to the master: " + Hint("heal"))
-            .warn(fmt::format("{}: they will need a full resync too", sub_replicas));
+            .warn(fmt::format("{} (these replicas will also need a full resync)", sub_replicas));
     return out;
 }
 

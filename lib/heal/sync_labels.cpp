@@ -62,7 +62,7 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
 
     for (const NodePicture& node : picture.nodes)
         if (!node.view) silent.push_back(node.name);
-    Verdicts(checks, "nodes-answer", {}, "all nodes respond, because an unresponsive node may also be a master",
+    Verdicts(checks, "nodes-answer", {}, "all nodes must respond (an unresponsive node could be a second master)",
              Hint("ping"))
         .good_if(silent.empty(), silent.empty() ? "all" : fmt::format("not responding: {}", fmt::join(silent, ", ")));
     checks.back().overridable = true;
@@ -80,7 +80,7 @@ Result<std::vector<Check>> label_checks(const Picture& picture, const std::vecto
 Plan plan_label_sync(const fleet::Instance& instance, const Picture& picture, std::vector<WrongLabel> wrong) {
     Plan plan = plan_about(picture, "label sync");
     plan.loss_bound = 0;
-    plan.expected_outage = "writes are not interrupted, because no role changes";
+    plan.expected_outage = "writes are not interrupted, because all nodes keep their roles";
     for (const NodePicture& node : picture.nodes) plan.addresses[node.name] = {node.address};
 
     std::ranges::stable_partition(wrong, [](const WrongLabel& one) { return !one.is_master; });
@@ -89,7 +89,7 @@ Plan plan_label_sync(const fleet::Instance& instance, const Picture& picture, st
         const auto node = std::ranges::find(picture.nodes, one.node, &NodePicture::name);
         Step& step = add_label_step(
             plan, fmt::format("label-{}-{}", one.key, one.pod),
-            fmt::format("Change the label on {} ({}): {} from {} to {}.", one.node,
+            fmt::format("On {} ({}), change the label {} from {} to {}.", one.node,
                         one.is_master ? "master" : "replica", one.key, shown_value(one.from), shown_value(one.to)),
             {one.pod, one.key, one.from, one.to}, true);
         step.before = {RoleIs{one.node, one.is_master ? "master" : "replica"},
@@ -113,7 +113,7 @@ Plan plan_label_sync(const fleet::Instance& instance, const Picture& picture, st
 Result<Ended> sync_labels(Context& context, const std::vector<std::string>& overrides, ChangeObserver& observer) {
     if (context.globals().without_kubernetes())
         return fail(ErrorCode::not_found, "plain hosts have no labels",
-                    "labels exist only in Kubernetes, which --host and --sentinel do not use",
+                    "labels exist only in Kubernetes, and --host and --sentinel bypass Kubernetes",
                     Hint("label sync", "-n", "NAMESPACE"));
     Change change(context, "label sync", observer);
     TRY_ASSIGN(const Look seen, look_at_one(context));

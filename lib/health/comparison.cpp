@@ -96,10 +96,11 @@ class Comparison {
     void compare_commands() {
         const std::vector<std::string> writes = lacking_commands(*master_, *candidate_);
         if (!same_version() && !writes.empty())
-            found_.push_back({Kind::features, Harm::likely,
-                              printable(fmt::format("its version does not support {}, which the master has run",
-                                                    upper(topology::some_of(writes)))),
-                              "upgrade it to the master's version"});
+            found_.push_back(
+                {Kind::features, Harm::likely,
+                 printable(fmt::format("its version does not support {}, which clients have used on the master",
+                                       upper(topology::some_of(writes)))),
+                 "upgrade it to the master's version"});
         if (!same_version()) return;
         for (const auto& [command, entry] : master_->commands) {
             const CommandEntry* there = candidate_->command(command);

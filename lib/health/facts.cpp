@@ -319,8 +319,8 @@ std::string why_no_orders(const NodeFacts& node) {
             fmt::join(missing, ", "));
     if (denied.empty()) return {};
     const std::string users = fmt::format("{}", fmt::join(node.company->sentinel_users, ", "));
-    return fmt::format("the Sentinels log in to this server as {}, which may not run {} (ACL SETUSER {} +{})", users,
-                       fmt::join(denied, ", "), users, fmt::join(denied, " +"));
+    return fmt::format("the Sentinels log in to this server as {}, which is not allowed to run {} (ACL SETUSER {} +{})",
+                       users, fmt::join(denied, ", "), users, fmt::join(denied, " +"));
 }
 
 }  // namespace redisctl::failover

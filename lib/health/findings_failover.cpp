@@ -49,11 +49,11 @@ void about_different_settings(topology::Findings& out, const failover::Facts& fa
         words.reserve(values.size());
         for (const auto& [value, nodes] : values)
             words.push_back(fmt::format("\"{}\" on {}", printable(value), topology::some_of(nodes)));
-        out.add(
-            Severity::warning, "SETTINGS_DIFFER", "",
-            fmt::format("{} differs between the nodes, so a failover changes it: {}", setting, fmt::join(words, ", ")),
-            setting == "databases" ? set_in_file(facts, odd_node, {"databases " + preferred})
-                                   : out.command("config set", setting, preferred).text());
+        out.add(Severity::warning, "SETTINGS_DIFFER", "",
+                fmt::format("{} differs between the nodes, so a failover can change the value in effect: {}", setting,
+                            fmt::join(words, ", ")),
+                setting == "databases" ? set_in_file(facts, odd_node, {"databases " + preferred})
+                                       : out.command("config set", setting, preferred).text());
     }
 }
 
@@ -68,7 +68,7 @@ void about_required_replicas(topology::Findings& out, const failover::Facts& fac
     if (required <= left) return;
     out.add(
         Severity::warning, "CANDIDATE_DIFFERS", candidate,
-        fmt::format("after a failover {} would refuse writes: it has min-replicas-to-write {}, and {} would be left",
+        fmt::format("after a failover, {} would refuse writes: its min-replicas-to-write is {}, but it would have {}",
                     candidate, required, counted(left, "replica")),
         on_master <= left ? out.command("config set", "min-replicas-to-write", on_master, "--node", candidate).text()
         : left > 0        ? "add a replica; or, if fewer copies of each write are acceptable: " +
@@ -129,8 +129,8 @@ void about_config_file(topology::Findings& out, const failover::Facts& facts, co
     if (path.empty() || failed == 0 || !facts.picture.config_stays()) return;
     const bool never = failed == redis::statistic_of(found.info, "cmdstat_config|rewrite", "calls");
     out.add(never ? Severity::warning : Severity::info, "CONFIG_NOT_SAVED", node.name,
-            fmt::format("CONFIG REWRITE has failed {} on {}: a restart undoes a failover that is not saved in its "
-                        "configuration file",
+            fmt::format("CONFIG REWRITE has failed {} on {}: a role change from a failover is lost on restart unless "
+                        "it is saved in the configuration file",
                         counted(failed, "time"), node.name),
             fmt::format("make {} writable on {} (including its directory), then run: {}", path, node.name,
                         out.command("exec", "--node", node.name, "--", "CONFIG", "REWRITE")));
@@ -222,10 +222,11 @@ void about_users_of_sentinels(topology::Findings& out, const failover::Facts& fa
         // Versions spell the same rules differently.
         if (others.empty() || (user_on(others.front()) != nullptr && version_of(others.front()) != version_of(like)))
             continue;
-        out.add(Severity::warning, "SENTINEL_DRIFT", others.front(),
-                printable(fmt::format("the ACL user {} on {} differs from the same user on {}, where its rules are {}",
-                                      name, topology::some_of(others), like, user_on(like)->rules)),
-                copy_user(out, name, like));
+        out.add(
+            Severity::warning, "SENTINEL_DRIFT", others.front(),
+            printable(fmt::format("the ACL user {} on {} differs from the same user on {}, which has these rules: {}",
+                                  name, topology::some_of(others), like, user_on(like)->rules)),
+            copy_user(out, name, like));
     }
 }
 

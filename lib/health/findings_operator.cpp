@@ -55,9 +55,9 @@ void about_aof(topology::Findings& out, const Facts& facts, const Wished& for_re
     const auto wanted = for_redis.find("appendonly");
     const std::string_view by = wanted == for_redis.end() ? "manually"
                                 : wanted->second == "yes" ? "by customConfig"
-                                                          : "manually, and the operator disables it again";
+                                                          : "manually; the operator will disable it again";
     out.add(Severity::warning, "AOF_NOT_LOADED", "",
-            fmt::format("{} write an AOF that is not loaded on restart: AOF was enabled at run time ({}), not in the "
+            fmt::format("the AOF on {} is not loaded on restart: AOF was enabled at run time ({}), not in the "
                         "operator's redis.conf, so a restart loads the last dump.rdb",
                         topology::some_of(with), by),
             out.command("info", "persistence"));

@@ -85,11 +85,12 @@ void about_sidecars(topology::Findings& out, const kube::Pod& pod) {
             std::ranges::count(processes, status.name, [](auto& one) { return one.container->name; }) > 0;
         if (is_server || status.running) continue;
         out.add(Severity::warning, "SIDECAR_NOT_RUNNING", pod.meta.name,
-                fmt::format("container {} of {} is not running{}{}", status.name, pod.meta.name,
-                            status.waiting_reason.empty() ? "" : " (" + status.waiting_reason + ")",
-                            status.name == labeller
-                                ? ": it sets the role labels, so they are no longer updated when the master changes"
-                                : ""),
+                fmt::format(
+                    "container {} of {} is not running{}{}", status.name, pod.meta.name,
+                    status.waiting_reason.empty() ? "" : " (" + status.waiting_reason + ")",
+                    status.name == labeller
+                        ? ": this container sets the role labels, so they are no longer updated when the master changes"
+                        : ""),
                 out.kubectl("describe pod", pod.meta.name));
     }
 }

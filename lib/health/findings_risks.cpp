@@ -32,7 +32,7 @@ void about_lost_writes(topology::Findings& out, const Facts& facts) {
     const std::optional<int64_t> seconds = seconds_until_noticed(picture);
     out.add(Severity::info, "FAILOVER_CAN_LOSE_WRITES", facts.master,
             fmt::format("min-replicas-to-write is 0: if {} is cut off from its replicas, it keeps accepting writes, "
-                        "and a failover {}loses them",
+                        "which a failover {}then discards",
                         facts.master, seconds ? fmt::format("(after {} s) ", *seconds) : ""),
             out.command("config set", "min-replicas-to-write", "1"));
 }

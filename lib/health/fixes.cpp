@@ -76,7 +76,7 @@ std::string reload_certificate(const topology::Findings& hints, const fleet::Nod
     Hint load = hints.command("config set", "tls-cert-file", path, "--node", node.name);
     if (inspection.certificate && inspection.certificate->not_after < std::time(nullptr))
         load = load.with("--insecure");
-    return "renew the file, then load it: " + load;
+    return "renew the certificate file, then load it: " + load;
 }
 
 }  // namespace redisctl::health

@@ -113,7 +113,7 @@ std::optional<LinkFault> replica_login_fault(const InspectedLink& at) {
                              set_on(at.hints, *link.from.node, "masteruser", owner)};
         if (user == nullptr || !user->enabled)
             return LinkFault{Layer::login, link.to.name(), "user " + name,
-                             fmt::format("the ACL user {} {} on {}, but is the masteruser of {}", printable(name),
+                             fmt::format("the ACL user {} {} on {}, but {} uses it as its masteruser", printable(name),
                                          why_refused(user), link.to.name(), link.from.name()),
                              set_on(at.hints, *link.from.node, "masteruser", "NAME")};
     }
@@ -202,7 +202,7 @@ LinkFault shared_login_fault(const InspectedLink& at, const std::string& name, c
                         "the receiving side",
                         printable(name), why_refused(user)),
             at.hints.command("exec", nodes, "--", "ACL", "SETUSER", name, "on", ">PASSWORD", rules) +
-                "\nwith the same password: " +
+                "\nthen set sentinel-pass to the same password: " +
                 at.hints.command("exec", nodes, "--value-file", "FILE", "--", "SENTINEL", "CONFIG", "SET",
                                  "sentinel-pass")};
 }
@@ -286,7 +286,7 @@ std::optional<LinkFault> permission_fault(const InspectedLink& at) {
                 fmt::format("{} has {}{}", node, directive,
                             link.is_replication()
                                 ? ""
-                                : ", but Sentinels need that command, so they must have the same rename-command"),
+                                : ", but Sentinels use that command, so they need a matching rename-command"),
                 remove_from_file(at.facts, node, directive)};
         // A replica takes NOPERM as an answer to its PING.
         if (link.is_replication() && command == "ping") continue;

@@ -102,7 +102,8 @@ LinkFault unknown_fault(const InspectedLink& at) {
             const std::optional<std::string> usual = usual_value(at.facts, setting);
             if (!usual || !end->inspection->settings.contains(setting) || *usual == end->inspection->setting(setting))
                 continue;
-            fault.why += fmt::format("; {} of {} differs from the value on the other nodes", setting, end->name());
+            fault.why +=
+                fmt::format("; the {} setting of {} differs from that of the other nodes", setting, end->name());
             // From 7.0 on, CONFIG SET refuses to change where a server writes.
             fault.fix +=
                 "\nif the log confirms it: " +
@@ -120,10 +121,10 @@ std::optional<LinkFault> unreachable_target_fault(const failover::Facts& facts, 
         return std::nullopt;
     if (link.to.redis != nullptr && (!link.to.redis->error || !topology::is_gone(*link.to.redis->error)))
         return std::nullopt;
-    return LinkFault{
-        Layer::address, link.from.name(), "replicaof",
-        fmt::format("its replicaof is {} {}, but the master is {}", printable(link.host), link.port, master->name),
-        hints.cure_or("role")};
+    return LinkFault{Layer::address, link.from.name(), "replicaof",
+                     fmt::format("it is configured with replicaof {} {}, but the master is {}", printable(link.host),
+                                 link.port, master->name),
+                     hints.cure_or("role")};
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ std::string effect_of(const Link& link) {
             "{} cannot replicate from {}, so its link stays down, or will not recover after the next disconnection",
             from, to);
     if (link.is_in_trouble()) return fmt::format("Sentinel {} has no working link to {}", from, to);
-    return fmt::format("the link of Sentinel {} to {} would not work in a failover", from, to);
+    return fmt::format("Sentinel {} would be unable to connect to {} during a failover", from, to);
 }
 
 std::string code_of(const FaultyLink& one) {

@@ -28,9 +28,9 @@ std::optional<LinkFault> output_buffer_fault(const InspectedLink& at) {
     const int64_t larger = std::max({4 * rate * seconds, 2 * limit.hard, int64_t{256} << 20}) >> 20;
     return LinkFault{
         Layer::capacity, at.link.to.name(), "client-output-buffer-limit",
-        fmt::format(
-            "{} writes {}/s, so a full resync exceeds its client-output-buffer-limit for replicas ({}) and starts over",
-            at.link.to.name(), human_bytes(rate), human_bytes(limit.hard > 0 ? limit.hard : limit.soft)),
+        fmt::format("{} receives {}/s of writes, so a full resync exceeds its client-output-buffer-limit for replicas "
+                    "({}) and starts over",
+                    at.link.to.name(), human_bytes(rate), human_bytes(limit.hard > 0 ? limit.hard : limit.soft)),
         set_on(at.hints, *at.link.to.node, "client-output-buffer-limit",
                fmt::format("replica {0}mb {0}mb 60", larger))};
 }
@@ -111,8 +111,9 @@ std::optional<LinkFault> timing_fault(const InspectedLink& at) {
             fmt::format("rdb-key-save-delay makes a full resync from {} take {} s", at.link.to.name(),
                         micros / 1'000'000),
             // No command of Redis ends a save. After any other signal the server counts it as failed (MISCONF).
-            fmt::format("{}\na running save keeps the old delay, so send SIGUSR1 to the child process of {}",
-                        set_on(at.hints, *at.link.to.node, "rdb-key-save-delay", "0"), at.link.to.name())};
+            fmt::format(
+                "{}\na save in progress still uses the old delay; to abort it, send SIGUSR1 to the child process of {}",
+                set_on(at.hints, *at.link.to.node, "rdb-key-save-delay", "0"), at.link.to.name())};
     const auto timeout = at.from.number("repl-timeout"), period = at.to.number("repl-ping-replica-period");
     if (!timeout || !period || *timeout > *period) return std::nullopt;
     const bool period_is_long = *period > default_period && *timeout > default_period;

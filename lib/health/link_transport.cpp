@@ -61,8 +61,8 @@ std::optional<LinkFault> announce_fault(const InspectedLink& at) {
     if (link.state == LinkState::unknown_to && topology::is_host_name(ip) &&
         at.from.setting("resolve-hostnames") == "no")
         return LinkFault{Layer::address, link.from.name(), "resolve-hostnames",
-                         fmt::format("{} announces the name {} ({}), but {} has resolve-hostnames no", link.to.name(),
-                                     printable(ip), ip_setting, link.from.name()),
+                         fmt::format("{} announces the hostname {} ({}), but resolve-hostnames is disabled on {}",
+                                     link.to.name(), printable(ip), ip_setting, link.from.name()),
                          set_on(at.hints, *link.from.node, "resolve-hostnames", "yes")};
 
     const bool other_port = port != 0 && port != link.to.node->address.port;
@@ -156,17 +156,17 @@ std::optional<LinkFault> tls_fault(const InspectedLink& at) {
         if (link.from.redis->is_master() && at.facts.picture.sentinels.empty() && port != 0 && port == tls_port)
             uses_tls = true;
         if (port != 0 && port == (uses_tls ? plain_port : tls_port))
-            return LinkFault{
-                Layer::tls, link.from.name(), "tls-replication",
-                fmt::format("{} has tls-replication {}, but port {} of {} is {}", link.from.name(),
-                            uses_tls ? "yes" : "no", port, link.to.name(), uses_tls ? "without TLS" : "for TLS"),
-                set_on(at.hints, *link.from.node, "tls-replication", uses_tls ? "no" : "yes")};
+            return LinkFault{Layer::tls, link.from.name(), "tls-replication",
+                             fmt::format("{} has tls-replication {}, but port {} of {} is {}", link.from.name(),
+                                         uses_tls ? "yes" : "no", port, link.to.name(),
+                                         uses_tls ? "a plaintext port" : "a TLS port"),
+                             set_on(at.hints, *link.from.node, "tls-replication", uses_tls ? "no" : "yes")};
         const auto theirs = tls_protocols(at.to), ours = tls_protocols(at.from);
         if (uses_tls && std::ranges::find_first_of(ours, theirs) == ours.end())
-            return LinkFault{
-                Layer::tls, link.from.name(), "tls-protocols",
-                fmt::format("tls-protocols of {} and {} have no version in common", link.from.name(), link.to.name()),
-                at.hints.command("config set", "tls-protocols", "TLSv1.2 TLSv1.3")};
+            return LinkFault{Layer::tls, link.from.name(), "tls-protocols",
+                             fmt::format("{} and {} have no TLS version in common (tls-protocols)", link.from.name(),
+                                         link.to.name()),
+                             at.hints.command("config set", "tls-protocols", "TLSv1.2 TLSv1.3")};
     }
     if (!uses_tls) return std::nullopt;
     if (auto fault = certificate_fault(at, link.to)) return fault;

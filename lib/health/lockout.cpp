@@ -32,7 +32,7 @@ struct Refusal {
     LinkFault fault(Layer layer, std::string why, std::string fix) const {
         if (fix.ends_with("restart it") &&
             std::ranges::count(facts.picture.nodes, node.name, &topology::NodePicture::master_node) > 0)
-            fix += "\nit is a master: the restart loses its unsaved data";
+            fix += "\nthis node is a master: a restart loses its unsaved data";
         return {layer, node.name, {}, std::move(why), std::move(fix)};
     }
 };
@@ -56,8 +56,8 @@ std::optional<LinkFault> listener_lockout(const Refusal& at) {
         return std::nullopt;
     const net::HostPort& address = at.node.address;
     return at.fault(Layer::address,
-                    at.is_sentinel() ? "it is running: the other Sentinels have connections from it" : "",
-                    "if it does not listen at this address: " +
+                    at.is_sentinel() ? "the process is running: it has open connections to the other Sentinels" : "",
+                    "if it is not listening on this address: " +
                         at.set({"bind " + address.host + (topology::is_loopback(address.host) ? "" : " 127.0.0.1"),
                                 fmt::format("{} {}", at.peer != nullptr && at.peer->certificate ? "tls-port" : "port",
                                             address.port)}));

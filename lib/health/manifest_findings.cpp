@@ -114,7 +114,7 @@ class Judge {
             }
             if (next == nullptr && now != nullptr && node.name == picture.master && is_planned(node.ns, set_of(*now)))
                 add(Severity::critical, "MANIFEST_REMOVES_MASTER", running.full_name(), node.name,
-                    fmt::format("the pod of the master {} would be removed", node.name), Hint("failover"));
+                    fmt::format("the master's pod, {}, would be removed", node.name), Hint("failover"));
         }
         for (const topology::ServicePicture& service : picture.services)
             if (service.type == "master" && service.routes_to == "master")

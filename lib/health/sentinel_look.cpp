@@ -26,7 +26,8 @@ using Memories = std::vector<Result<redis::SentinelMemory>>;
 
 // One for each Sentinel of the instance.
 Memories memories_of(const topology::Picture& picture) {
-    const Error unrelated{ErrorCode::not_found, "it monitors no master of this instance", {}, {}, "WATCHES_NOTHING"};
+    const Error unrelated{
+        ErrorCode::not_found, "it is not monitoring this instance's master", {}, {}, "WATCHES_NOTHING"};
     Memories memories;
     for (const topology::SentinelPicture& sentinel : picture.sentinels)
         memories.push_back(!sentinel.master ? fail(sentinel.error.value_or(unrelated))

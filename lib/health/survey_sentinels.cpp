@@ -47,9 +47,10 @@ Result<void> survey_sentinels(fleet::Fleet& fleet, Facts& facts, Deadline deadli
         SentinelFacts& one = facts.sentinels.emplace_back();
         one.name = picture.name;
         if (!picture.master) {
-            one.word = picture.error ? fail(*picture.error)
-                                     : fail(ErrorCode::not_found,
-                                            fmt::format("{} monitors no node of this instance", picture.name));
+            one.word = picture.error
+                           ? fail(*picture.error)
+                           : fail(ErrorCode::not_found,
+                                  fmt::format("{} is not monitoring any node of this instance", picture.name));
             continue;
         }
         const std::string& name = picture.master->name;

@@ -36,7 +36,8 @@ std::string release(const NodeFacts& node) {
 
 void check_target(const StartFacts& start, const NodeFacts& target, Checks& out) {
     const std::string& name = start.sides.target;
-    Verdicts(out, "target-master", name, "the master of its instance", "specify the master with --to-host")
+    Verdicts(out, "target-master", name, "the source must be the master of its instance",
+             "specify the master with --to-host")
         .good_if(target.view->role == redis::Role::master, std::string(redis::role_name(target.view->role)));
     const int64_t keys = redis::count_keys(target.info);
     const std::string found = keys == 0 ? "no keys" : counted(keys, "key");
@@ -109,7 +110,7 @@ void check_format(const StartFacts& start, const NodeFacts& source, const NodeFa
 void check_lacking(const StartFacts& start, Checks& out) {
     const std::string& name = start.sides.target;
     Verdicts modules(out, "modules", name, "same as on the source", "load the missing modules on the target first");
-    Verdicts commands(out, "commands", name, "supports all write commands used on the source",
+    Verdicts commands(out, "commands", name, "the target supports all write commands used on the source",
                       "the target would drop these writes; check whether clients still use them: " + Hint("stats"));
     if (!start.lacking) {
         // A server exits when it loads the data of a module that it lacks.
@@ -126,8 +127,8 @@ void check_lacking(const StartFacts& start, Checks& out) {
         // Redis 8 has some of its own. A translation stops in front of the first value of one.
         modules
             .hint(
-                "module data outside keys, such as indexes, is skipped; a module key aborts `migrate start` and rolls "
-                "it back")
+                "module data outside keys, such as indexes, is skipped; if a key has a module type, `migrate start` "
+                "aborts and rolls back")
             .warn(missing);
     else
         modules.block(missing);
@@ -137,7 +138,7 @@ void check_lacking(const StartFacts& start, Checks& out) {
                                                 ? "none missing"
                                                 : fmt::format("missing: {}", fmt::join(lacking.users, ", ")));
     if (!start.refused_rules.empty())
-        Verdicts(out, "user-rules", name, "accepts the users' ACL rules",
+        Verdicts(out, "user-rules", name, "the target accepts the users' ACL rules",
                  "create these users on the new instance manually; --copy-users copies the remaining users")
             .block_if_any(start.refused_rules, "");
     commands.warn_unless(lacking.commands.empty(), lacking.commands.empty()
@@ -202,16 +203,16 @@ void check_sentinels(const StartFacts& start, const NodeFacts& target, Checks& o
     const size_t connected = target.company->sentinels.size(),
                  known = watchers_of(start.facts, start.sides.target).size();
     sentinels.good_if(connected <= known,
-                      connected == 0 ? "no Sentinel monitors it" : fmt::format("{} of {}", known, connected));
+                      connected == 0 ? "not monitored by any Sentinel" : fmt::format("{} of {}", known, connected));
 }
 
 // Scripts write on while min-replicas-to-write refuses all else, and there is no FAILOVER that would hold them.
 void check_fence(const std::string& source, const NodeFacts& node, Checks& out) {
     if (!failover::writes_pass_fence(node.view->version) || failover::at_least(node.view->version, "6.2") == true)
         return;
-    Verdicts(out, "fence", source, "also blocks writes by scripts",
+    Verdicts(out, "fence", source, "the write block also applies to scripts",
              "stop clients that write with scripts (EVAL) during the switch: such writes can be lost")
-        .warn(fmt::format("{} does not block them", release(node)));
+        .warn(fmt::format("{} does not block writes from scripts", release(node)));
 }
 
 bool has_any_name(const Check& check, std::initializer_list<std::string_view> names) {
@@ -241,10 +242,10 @@ std::vector<Check> start_checks(const StartFacts& start) {
     Checks out;
     const failover::Facts& facts = start.facts;
     const NodeFacts &source = *facts.find(start.sides.source), &target = *facts.find(start.sides.target);
-    Verdicts(out, "source-master", start.sides.source, "the master of its instance",
-             start.sides.from_hosts
-                 ? "pass its master as --host; to find it: " + Hint("master-info", "--host", start.sides.source)
-                 : Hint("heal").text())
+    Verdicts(out, "source-master", start.sides.source, "the source must be the master of its instance",
+             start.sides.from_hosts ? "pass the source's master as --host; to find it: " +
+                                          Hint("master-info", "--host", start.sides.source)
+                                    : Hint("heal").text())
         .good_if(source.view->role == redis::Role::master, std::string(redis::role_name(source.view->role)));
     check_loading("source-loading", start.sides.source, source, out);
     check_cluster_mode(facts, out);
@@ -289,9 +290,9 @@ Result<void> override_start_checks(std::vector<Check>& checks, const std::vector
 // A newer master replicates some old commands in a new form (redis src/t_hash.c hincrbyfloatCommand, src/t_stream.c
 // streamPropagateGroupID and streamPropagateConsumerCreation).
 void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<Check>& out) {
-    Verdicts way_back(out, "way-back", sides.source, "can replicate all writes from the new master",
-                      "once a client runs a write command that the old instance does not support, `migrate back` is "
-                      "refused, because the old instance lacks that write");
+    Verdicts way_back(out, "way-back", sides.source, "the old instance can replicate all writes from the new master",
+                      "if a client runs a write command that the old instance does not support, that write is not "
+                      "replicated and `migrate back` is refused");
     const health::Inspection *old = facts.inspection_of(sides.source), *next = facts.inspection_of(sides.target);
     if (old == nullptr || next == nullptr) return way_back.warn("unknown");
     const auto has_hsetex = [](const health::Inspection& server) {
@@ -334,7 +335,7 @@ Result<std::vector<Check>> finish_checks(const failover::Facts& facts, const std
     if (new_connections > 0) clients.insert(fmt::format("{} short-lived connections", new_connections));
     if (!sentinels.empty()) {
         const Verdicts check(out, std::string(name), {},
-                             "no client uses the old Sentinels, which will stop reporting a master",
+                             "no client uses the old Sentinels (they will stop reporting a master)",
                              "point these clients to the new instance or its Sentinels");
         if (clients.empty() && !unknown.empty())
             check.unknown(fmt::format("no reply to CLIENT LIST from {}", fmt::join(unknown, ", ")));
@@ -369,7 +370,8 @@ Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std
     Verdicts stream(checks, "refused-commands", target, "none in the replication stream", way_out);
     if (refused.value_or(0) == 0 && failover::drops_expiring_keys(next->view->version, master->view->version))
         stream.hint("any such writes made since the switch are lost; compare the data first: " + Hint("data diff"))
-            .warn(fmt::format("{} drops SET with an expiry without counting it as an error", release(*next)));
+            .warn(fmt::format("{} drops SET commands that have an expiry, and does not count them as errors",
+                              release(*next)));
     else if (refused)
         stream.good_if(*refused == 0, std::to_string(*refused));
     else

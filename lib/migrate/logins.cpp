@@ -40,8 +40,9 @@ changes::SendPassword to_each(const std::vector<std::string>& nodes, const std::
 void add_second_password(changes::Plan& plan, const std::vector<std::string>& nodes, const std::string& source) {
     changes::Step& step = changes::add_step(
         plan, "second-password",
-        fmt::format("Also accept the password of {}, because its Sentinels have only that password.", source), "",
-        to_each(nodes, ">", source));
+        fmt::format("Also accept the password of {}, because its Sentinels cannot log in with any other password.",
+                    source),
+        "", to_each(nodes, ">", source));
     step.undo = {to_each(nodes, "<", source)};
     for (const std::string& node : nodes) {
         step.after.emplace_back(changes::LogsIn{node, {.node = source}});

@@ -260,7 +260,8 @@ class Migration {
         // The start's journal has their settings, and is on another machine.
         if (!input.back && !is_led(facts, to) && input.councils.new_ones.empty() &&
             std::ranges::any_of(facts.instance.sentinels, &fleet::Node::of_other_system))
-            input.next.push_back("its Sentinels do not monitor it yet: " + Hint("status", input.target_flags));
+            input.next.push_back("the new instance's Sentinels are not monitoring the master yet: " +
+                                 Hint("status", input.target_flags));
         return input;
     }
 
@@ -274,7 +275,7 @@ class Migration {
         const bool tls = has_tls(sides_.source) || has_tls(sides_.target);
         return routes_there(facts, to, pod,
                             other_password() ? "the new instance has a different password"
-                            : tls            ? "its clients may not accept the new instance's certificate"
+                            : tls            ? "clients may not accept the new instance's certificate"
                                              : "");
     }
 

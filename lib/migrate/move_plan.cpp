@@ -112,7 +112,8 @@ class MovePlanner {
         if (input_.door) return "the servers cannot reach each other";
         // FAILOVER dials the replica as the master lists it: by what NAT made of it, or by a name of another cluster.
         if (input_.across && cast.target.listed_host != cast.target.host)
-            return fmt::format("{} lists {} as {}, which may not be reachable", from_, to_, cast.target.listed_host);
+            return fmt::format("{} lists {} under the address {}, which may not be reachable", from_, to_,
+                               cast.target.listed_host);
         return why_no_failover_command(facts_, to_, options_.overrides);
     }
 

@@ -94,7 +94,8 @@ void add_preparing(Plan& plan, const Facts& facts, const Sides& sides, const Sta
     const std::vector<Monitor> watchers = watchers_of(facts, target);
     add_unwatching(plan, watchers);
     if (!watchers.empty())
-        plan.notes.push_back(fmt::format("the new instance's Sentinels monitor {} again after the switch", target));
+        plan.notes.push_back(
+            fmt::format("the new instance's Sentinels will resume monitoring {} after the switch", target));
     // Through a relay those of the source hear nothing of it.
     const Result<Company>& company = facts.find(source)->company;
     if (!options.door && (!watchers_of(facts, source).empty() || (company && !company->sentinels.empty()))) {

@@ -99,16 +99,14 @@ void advise(Context& context, const failover::Facts& facts, Progress& progress) 
     if (sides.stage == Stage::follows) {
         if (diverged) return suggest("cancel", "then restart the migration");
         if (linked) return suggest("switch", "makes the new instance the master");
-        return suggest("status", "until the full resync is complete");
+        return suggest("status", "repeat until the full resync is complete");
     }
 
     const SideState &old = progress.source, &master = progress.target;
     if (!diverged && linked)
-        suggest(
-            "back",
-            redis::can_load({old.server, old.version}, {master.server, master.version}) != false
-                ? "switches back to the old instance"
-                : "switches back, but only until the old instance restarts, because it cannot load the new RDB format");
+        suggest("back", redis::can_load({old.server, old.version}, {master.server, master.version}) != false
+                            ? "switches back to the old instance"
+                            : "switches back, but the old instance cannot load the new RDB format if it restarts");
     if (!old.clients || old.clients->empty()) return suggest("finish", "detaches the old instance permanently");
     report(
         "MIGRATION_CLIENTS_LEFT", Severity::warning, old.node,

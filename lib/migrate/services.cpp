@@ -69,8 +69,8 @@ Routes routes_there(const Facts& facts, const fleet::Node& node, const kube::Pod
         if (const std::string manager = kube::managed_by(service.meta); !manager.empty())
             routes.notes.push_back(kube::put_back_note("Service " + name, manager, "its selector"));
         routes.notes.push_back(
-            fmt::format("Service {} will select pod {}, even after a Sentinel failover. For the old release, helm "
-                        "upgrade resets this Service, and helm uninstall deletes it",
+            fmt::format("Service {} will keep selecting pod {}, even after a Sentinel failover. Running helm upgrade "
+                        "on the old release resets this Service, and helm uninstall deletes it",
                         name, node.pod));
     }
     return routes;

@@ -139,7 +139,8 @@ Result<Sides> sides_of(const Facts& facts, const Places& places) {
         sides.source = up[up.size() - 2], sides.stage = Stage::moved;
     else
         return fail({ErrorCode::refused, fmt::format("{} and {} are both replicas of {}", from, to, up.back()),
-                     "once a migration has started, specify the master as either the old or the new instance",
+                     "once a migration has started, either the old or the new instance that you specify must be the "
+                     "current master",
                      Hint::again("--host", up.back()), "BOTH_REPLICAS"});
     const redis::NodeView& follower = *facts.view_of(sides.stage == Stage::moved ? sides.source : sides.target);
     if (is_relay_port(follower.master_port.value_or(0)))

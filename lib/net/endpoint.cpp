@@ -13,7 +13,7 @@ Result<HostPort> parse_host_port(std::string_view text, uint16_t default_port) {
         return HostPort{std::filesystem::absolute(text, ignored).lexically_normal().string(), 0};
     auto bad = [&](std::string_view why) {
         return fail(ErrorCode::usage, fmt::format("invalid address '{}'", printable(text)), std::string(why),
-                    "write it as HOST:PORT, 10.1.2.3:6379 or [::1]:6379");
+                    "use the form HOST:PORT, for example 10.1.2.3:6379 or [::1]:6379");
     };
     std::string_view host = text, port;
     bool has_port = false;

@@ -220,7 +220,7 @@ class Parser {
                 const size_t end = std::min(text_.find_first_of(" )", at_), text_.size());
                 step.literal = Json::parse(text_.substr(at_, end - at_), nullptr, false);
                 if (!step.literal.is_number() && !step.literal.is_boolean())
-                    return wrong("text must be in quotes: 'master'");
+                    return wrong("strings must be quoted, for example 'master'");
                 at_ = end;
             }
             blanks();
@@ -322,7 +322,7 @@ Result<void> slice(const Step& step, const Json& array, Found& out) {
     const auto index = [&](int64_t at) { return at < 0 ? at + size : at; };
     const int64_t begin = index(step.from.value_or(0)), end = index(step.to.value_or(size));
     if (begin != end && (begin < 0 || begin > end || end > size))
-        return fail(ErrorCode::io, "the jsonpath template cannot be printed",
+        return fail(ErrorCode::io, "cannot evaluate the jsonpath template",
                     fmt::format("array index out of bounds: index {}, length {}",
                                 begin < 0 || begin >= size ? begin : end - 1, size),
                     "use -o json to see the document");

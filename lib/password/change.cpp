@@ -236,7 +236,7 @@ Result<FinishRequest> finish_request_for(const PasswordOptions& options, const P
         return FinishRequest{{.node = ours->name}, *ours->ours, options.trial, options.overrides};
     if (options.file.empty() || options.file == "-")
         return fail(ErrorCode::usage, fmt::format("no file was specified for the new password of {}", state.user),
-                    "the password in that file is kept, and the user's other password is removed",
+                    "the file specifies which of the user's two passwords to keep; the other is removed",
                     Hint::again("--new-password-file", "FILE"));
     TRY_ASSIGN(Secret password, changes::new_password_from(options.file));
     return FinishRequest{{.file = absolute_path(options.file)}, std::move(password), options.trial, options.overrides};
@@ -271,7 +271,7 @@ Result<changes::Ended> sync_passwords(Context& context, const PasswordOptions& o
     TRY_ASSIGN(const PasswordFacts state, change.observe(options.user));
     if (std::ranges::all_of(state.nodes, &NodeLogins::differs))
         return fail(ErrorCode::usage, "all nodes reject the password that redisctl tried first", {},
-                    "pass the password that they should have with --password-file FILE");
+                    "pass the password that the nodes should use with --password-file FILE");
     std::vector<Check> checks = common_checks(state);
     if (!needs_password_sync(state) && std::ranges::none_of(checks, changes::refuses)) return change.nothing_to_do();
     return change.run(plan_password_sync(state), std::move(checks));

@@ -26,7 +26,7 @@ void check_answers(const PasswordFacts& state, Checks& out) {
     for (const topology::SentinelPicture& sentinel : state.facts.picture.sentinels)
         if (!sentinel.view) silent.push_back(sentinel.name);
     Verdicts answers(out, "nodes-answer", {},
-                     "all nodes respond, because a skipped node would be unable to log in to the others later",
+                     "all nodes must respond (a skipped node could not log in to the other nodes later)",
                      refusing.empty() ? Hint("ping").text()
                                       : "put the password that these nodes accept in FILE, then run: " +
                                             Hint("password sync", "--to-password-file", "FILE"));
@@ -55,7 +55,7 @@ void check_passwords(const PasswordFacts& state, const RotateRequest& request, C
         if (state.facts.nodes[i].view) check(state.nodes[i], "6.0");
     if (rotates_sentinels(state, request))
         for (const SentinelLogins& sentinel : state.sentinels) check(sentinel, "6.2");
-    Verdicts(out, "one-password", {}, "one password before the rotation",
+    Verdicts(out, "one-password", {}, "only one password is set before the rotation",
              Hint("password rotate", "--finish",
                   state.nodes.front().ours ? Hint::Words()
                                            : Hint::Words{"--acl-user", state.user, "--new-password-file", "FILE"}))
@@ -88,13 +88,14 @@ void check_sentinel_logins(const PasswordFacts& state, const RotateRequest& requ
     // It writes auth-pass and sentinel-pass without quotes (redis src/sentinel.c rewriteConfigSentinelOption).
     if (request.needs_quotes && (to_nodes || rotates_sentinels(state, request)))
         Verdicts(out, "password-characters", {},
-                 "no spaces or quotes, which would prevent a Sentinel from reloading its configuration file",
+                 "no spaces or quotes (they prevent a Sentinel from reloading its configuration file)",
                  "choose another password")
             .block("the new password contains a space or a quote");
     if (!request.sentinels && state.is_on_nodes()) return;
     for (const SentinelLogins& sentinel : state.sentinels) {
         const Verdicts check(out, "sentinel-password", sentinel.name,
-                             "a password stored in the same place as the servers' password", "omit --sentinels");
+                             "the Sentinels' password is stored in the same place as the servers' password",
+                             "omit --sentinels");
         if (!sentinel.user)
             check.block(sentinel.user.error().message);
         else if (!sentinel.user->enabled)
@@ -121,13 +122,13 @@ void check_new_password(const PasswordFacts& state, const FinishRequest& request
         if (!sentinel.user->is_newest(request.password)) older.push_back(sentinel.name);
         if (sentinel.logs_in_as_user && sentinel.sends != request.password) sending.push_back(sentinel.name);
     }
-    Verdicts check(out, "new-password", {}, "redisctl uses the new password, because the old one will be removed",
-                   state.secret ? fmt::format("Secret {} has the old password again: {}", state.secret->name,
+    Verdicts check(out, "new-password", {}, "redisctl must use the new password (the old one will be removed)",
+                   state.secret ? fmt::format("Secret {} contains the old password again; run: {}", state.secret->name,
                                               Hint("password rotate"))
-                   : request.location.file.empty() ? "--password-file FILE, with the new password"
-                                                   : "--new-password-file FILE, with the new password");
+                   : request.location.file.empty() ? "pass the new password with --password-file FILE"
+                                                   : "pass the new password with --new-password-file FILE");
     if (!older.empty())
-        return check.block(fmt::format("the newest password is not in use on: {}", topology::some_of(older)));
+        return check.block(fmt::format("the password to keep is not the newest one on: {}", topology::some_of(older)));
     check.hint(Hint("password sync"))
         .good_if(sending.empty(), sending.empty() ? "yes"
                                                   : fmt::format("these nodes log in with a different password: {}",
@@ -160,8 +161,8 @@ Result<std::vector<Check>> finish_checks(const PasswordFacts& state, const Finis
         for (const auto& [client, count] : node.clients_before)
             clients.push_back(
                 fmt::format("{}{} at {}", client, count > 1 ? fmt::format(" ({} connections)", count) : "", node.name));
-    Verdicts(out, "clients", {}, "connected after the rotation",
-             "they need the new password when they reconnect: " + Hint("clients"))
+    Verdicts(out, "clients", {}, "all clients connected after the rotation",
+             "these clients need the new password when they reconnect: " + Hint("clients"))
         .warn_unless(clients.empty(), clients.empty() ? "all"
                                       : state.since.empty()
                                           ? fmt::format("rotation time unknown: {}", topology::some_of(clients))

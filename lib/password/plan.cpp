@@ -204,8 +204,10 @@ class PlanBuilder {
         step.commits = false;
         step.undo = {CopyUsers{.from = plan_.master, .users = {state_.user}, .to = {replica}, .only_passwords = true}};
         step.undone = {OnePassword{replica, state_.user, false}};
-        add_step(plan_, "trial", fmt::format("Stop if a login on {} fails, such as a proxy's health check.", replica),
-                 replica, WatchLogins{replica, state_.user, duration.count()});
+        add_step(
+            plan_, "trial",
+            fmt::format("Watch {} for failed logins, such as a proxy's health check, and stop if one occurs.", replica),
+            replica, WatchLogins{replica, state_.user, duration.count()});
     }
 
     void clean_secret() {
@@ -401,8 +403,8 @@ Plan plan_finish(const PasswordFacts& state, const FinishRequest& request) {
             builder.remove_old_password(builder.name(i), false);
     if (on_master && nodes.size() == 1)
         builder.plan().notes.emplace_back(
-            "there is no replica to test the removal on, so short-lived clients such as health checks and cron jobs "
-            "are not detected");
+            "there is no replica on which to test removing the old password, so short-lived clients that still use it, "
+            "such as health checks and cron jobs, are not detected");
     // A Sentinel that lacks the new password was not part of the rotation.
     for (const SentinelLogins& sentinel : state.sentinels)
         if (sentinel.count() > 1 && sentinel.user->has(request.password))

@@ -145,7 +145,7 @@ struct Decoder::Impl {
         const std::optional<int64_t> size = parse_int(header->substr(1));
         if (!size || *size < -1) return violation("an array has an invalid length");
         if (std::cmp_greater(*size, max_elements))
-            return too_large(fmt::format("the reply is too large: it announces an array of {} elements", *size),
+            return too_large(fmt::format("the reply is too large: it declares an array of {} elements", *size),
                              max_elements, "elements");
         if (open.size() == max_depth) return too_large("the reply is nested too deeply", max_depth, "levels");
         reader->pos += header->size() + 2;
@@ -164,7 +164,7 @@ struct Decoder::Impl {
         TRY_ASSIGN(const std::optional<std::string_view> length, line());
         if (!length || std::cmp_less_equal(parse_int(*length).value_or(INT64_MAX), max_reply_bytes)) return false;
         return too_large(
-            fmt::format("the reply is too large: it announces a string of {} bytes", printable(length->substr(0, 30))),
+            fmt::format("the reply is too large: it declares a string of {} bytes", printable(length->substr(0, 30))),
             max_reply_bytes, "bytes");
     }
 

@@ -85,7 +85,7 @@ Result<void> CommandStream::line_ends() {
         arguments_ = *number;
         in_ = In::length;
     } else {
-        if (!named_ && static_cast<size_t>(*number) > longest_name) return fail(broken("a name is too long"));
+        if (!named_ && static_cast<size_t>(*number) > longest_name) return fail(broken("a command name is too long"));
         left_ = static_cast<uint64_t>(*number) + 2;
         in_ = In::text;
     }

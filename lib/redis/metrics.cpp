@@ -53,7 +53,7 @@ constexpr std::array<KnownField, 49> gauges{{
     {"aof_current_size", "aof_current_size_bytes", "Current AOF size in bytes"},
     {"aof_base_size", "aof_base_size_bytes", "AOF size in bytes at the end of the last rewrite"},
     {"aof_delayed_fsync", "aof_delayed_fsync", "Delayed fsync calls"},
-    {"aof_last_bgrewrite_status", "aof_last_bgrewrite_status", "The last rewrite succeeded"},
+    {"aof_last_bgrewrite_status", "aof_last_bgrewrite_status", "The last AOF rewrite succeeded"},
     {"aof_last_write_status", "aof_last_write_status", "The last write to the AOF succeeded"},
     {"pubsub_channels", "pubsub_channels", "Channels with subscribers"},
     {"pubsub_patterns", "pubsub_patterns", "Patterns with subscribers"},
@@ -194,7 +194,7 @@ void Metrics::add_node(const InfoFields& info, const MetricLabels& labels) {
     MetricLabels as_in_info = labels;
     std::ranges::replace(as_in_info, MetricLabels::value_type("role", "replica"),
                          MetricLabels::value_type("role", "slave"));
-    add("instance_info", "Server, version and settings of the node", Type::gauge,
+    add("instance_info", "Server type, version and settings of the node", Type::gauge,
         with(as_in_info, {{"redis_version", server.version},
                           {"redis_mode", server.mode},
                           {"os", text_of(info, "os")},

@@ -66,7 +66,7 @@ constexpr std::array situations{
               show_replication},
     Situation{"NOREPLICAS", ErrorCode::server, "NOREPLICAS",
               "the master refuses writes: too few replicas are connected",
-              "check the replicas: {1}; the limit is min-replicas-to-write", show_replication},
+              "check the replicas: {1}; min-replicas-to-write sets the required number", show_replication},
     Situation{"BUSY", ErrorCode::server, reasons::busy, "the node is busy with a script",
               "wait for the script; if it does not finish and has not written anything, run: SCRIPT KILL"},
     Situation{"MISCONF", ErrorCode::server, "MISCONF", "the node refuses writes: it cannot save its dataset",
@@ -79,11 +79,11 @@ constexpr std::array situations{
     Situation{"TRYAGAIN", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
     Situation{"CROSSSLOT", ErrorCode::server, "CLUSTER_MODE", "the node is part of a Redis Cluster", use_cluster},
     Situation{"ERR max number of clients", ErrorCode::server, reasons::max_clients,
-              "the node has reached its limit of clients (maxclients)",
+              "the node has reached its client limit (maxclients)",
               "close some connections, for example by restarting an application, then: {1}",
               [] { return Hint("config set", "maxclients", "N"); }},
     Situation{"EXECABORT", ErrorCode::server, "EXECABORT", "the node discarded the transaction", ""},
-    Situation{"UNBLOCKED", ErrorCode::server, "UNBLOCKED", "the node stopped {0} early: its role has changed",
+    Situation{"UNBLOCKED", ErrorCode::server, "UNBLOCKED", "the node interrupted {0} because its role changed",
               look_again, show_replication},
     Situation{"NOGOODSLAVE", ErrorCode::server, "NO_GOOD_REPLICA", "the Sentinel has no replica that it can promote",
               "list its replicas: SENTINEL REPLICAS NAME"},
@@ -158,7 +158,9 @@ Error as_sentinel_error(Error error) {
     if (error.hint == give_password)
         error.hint = "use --sentinel-password-file FILE, or a Secret with --sentinel-password-secret NAME:KEY";
     if (error.reason == reasons::max_clients)
-        error.hint = "close some clients, or raise maxclients in this Sentinel's configuration file and restart it";
+        error.hint =
+            "close some client connections, or raise maxclients in this Sentinel's configuration file and restart the "
+            "Sentinel";
     return error;
 }
 

@@ -36,7 +36,7 @@ Error unknown(std::string what) {
 Result<void> TranslatedCopy::key(const RdbKey& key) {
     if (key.type <= last_common_type && key.type != of_module) return {};
     return fail(
-        unknown(fmt::format("key {} of database {} is {}", printable(key.name), key.database, what_it_is(key.type))));
+        unknown(fmt::format("key {} in database {} is {}", printable(key.name), key.database, what_it_is(key.type))));
 }
 
 // A server without that module would exit. The data becomes an auxiliary field, which servers ignore, of the same

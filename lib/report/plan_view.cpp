@@ -111,7 +111,8 @@ std::string text_of_steps(const Plan& plan, PlanDetail detail) {
                             commit, plan.command.starts_with("password") ? "server" : "Sentinel");
     else if (!commit.empty())
         text += fmt::format(
-            "if a step up to {} fails, everything is rolled back; after that, reverting requires another failover\n",
+            "a failure up to and including step {} is rolled back; after that step, reverting requires another "
+            "failover\n",
             commit);
     return text;
 }

@@ -35,7 +35,7 @@ std::string sentence_of(const changes::OperationResult& result) {
             if (result.report.committed && !result.replica.empty())
                 return fmt::format("incomplete: {} was reconfigured to replicate from {}, but not all steps succeeded",
                                    result.replica, to);
-            if (to.empty()) return "incomplete: not all steps succeeded, and the successful ones are not undone";
+            if (to.empty()) return "incomplete: not all steps succeeded, and the completed steps were not undone";
             return result.report.committed
                        ? fmt::format("incomplete: {} is the master, but not all steps succeeded", to)
                        : "incomplete: not everything could be undone";

@@ -83,8 +83,9 @@ Json services_item() {
                             {"ready", boolean("true if clients are routed to this endpoint")},
                             {"role", role()},
                             {"linkStatus", link_status()}});
-    Json verdict{{"enum", Json::array({"ok", "warning", "critical", "unknown", nullptr})},
-                 {"description", "null if the Service is not checked (headless, other, or Redis Cluster)"}};
+    Json verdict{
+        {"enum", Json::array({"ok", "warning", "critical", "unknown", nullptr})},
+        {"description", "null if the Service is not checked (headless, of type other, or part of a Redis Cluster)"}};
     Json service = object({{"name", text()},
                            {"type", service_type()},
                            {"selector", array(text("key=value"))},
@@ -142,7 +143,7 @@ Members watch_event_members() {
             {"instance", text_or_null("namespace/name; null if it applies to all instances")},
             {"event", one_of({"begin", "look", "events", "sentinel", "settled", "master", "masters", "health", "node",
                               "answers", "process", "role", "follows", "link", "label", "says", "flags", "endpoints"})},
-            {"subject", text_or_null("a node, Sentinel or Service; for an event source, pods or endpointslices")},
+            {"subject", text_or_null("a node, Sentinel or Service; for event sources: `pods` or `endpointslices`")},
             {"from", text_or_null()},
             {"to", text_or_null()},
             {"heldMs", integer_or_null("duration of the `from` state; null if it began before the watch")},
@@ -233,7 +234,8 @@ Json sentinel_view_item() {
          {"votes", integer_or_null("number of voters that can vote for this Sentinel in a failover")},
          {"votesNeeded", integer_or_null("the quorum or a majority of the voters, whichever is larger")},
          {"agreeing",
-          integer_or_null("number of Sentinels that can confirm that the master is down; must reach the quorum")},
+          integer_or_null(
+              "number of Sentinels that can confirm that the master is down; a failover needs at least the quorum")},
          {"replicas",
           recalled({{"linkStatus", link_status()}, {"offset", integer_or_null()}, {"priority", integer_or_null()}})},
          {"sentinels", recalled({})},

@@ -111,18 +111,19 @@ Json keys_item() {
 }
 
 Json memory_item() {
-    return per_instance({{"nodes", nodes_of({{"role", role()},
-                                             {"usedBytes", integer_or_null()},
-                                             {"peakBytes", integer_or_null()},
-                                             {"residentBytes", integer_or_null("as counted by the kernel")},
-                                             {"datasetBytes", integer_or_null()},
-                                             {"replicationBuffersBytes", integer_or_null("Redis 7.0 and later")},
-                                             {"clientsBytes", integer_or_null()},
-                                             {"fragmentation", number_or_null("ratio of resident to used memory")},
-                                             {"limitBytes", integer_or_null("maxmemory; 0 means no limit")},
-                                             {"fullPercent", number_or_null("ratio of used memory to the limit")},
-                                             {"policy", text_or_null()},
-                                             {"evictedKeys", integer_or_null("since the server started")}})}});
+    return per_instance(
+        {{"nodes", nodes_of({{"role", role()},
+                             {"usedBytes", integer_or_null()},
+                             {"peakBytes", integer_or_null()},
+                             {"residentBytes", integer_or_null("resident memory, as reported by the kernel")},
+                             {"datasetBytes", integer_or_null()},
+                             {"replicationBuffersBytes", integer_or_null("Redis 7.0 and later")},
+                             {"clientsBytes", integer_or_null()},
+                             {"fragmentation", number_or_null("ratio of resident to used memory")},
+                             {"limitBytes", integer_or_null("maxmemory; 0 means no limit")},
+                             {"fullPercent", number_or_null("used memory as a percentage of the limit")},
+                             {"policy", text_or_null()},
+                             {"evictedKeys", integer_or_null("number of keys evicted since the server started")}})}});
 }
 
 Json persistence_item() {
@@ -173,15 +174,16 @@ Json stats_item() {
                          {"partialSyncsRefused", integer_or_null()}});
     return per_instance(
         {{"nodes",
-          nodes_of({{"role", role()},
-                    {"overSeconds", number_or_null("length of the interval, according to the server's clock")},
-                    {"perSecond", per_second},
-                    {"hitPercent", number_or_null("for reads during the interval; null if there were none")},
-                    {"cpuPercent", number_or_null("CPU usage relative to one core, excluding child processes")},
-                    {"memoryBytes", integer_or_null("resident memory, as counted by the system")},
-                    {"clients", integer_or_null()},
-                    {"blockedClients", integer_or_null()},
-                    {"total", total}})}});
+          nodes_of(
+              {{"role", role()},
+               {"overSeconds", number_or_null("length of the interval, according to the server's clock")},
+               {"perSecond", per_second},
+               {"hitPercent", number_or_null("keyspace hit rate during the interval; null if there were no reads")},
+               {"cpuPercent", number_or_null("CPU usage relative to one core, excluding child processes")},
+               {"memoryBytes", integer_or_null("resident memory, as reported by the operating system")},
+               {"clients", integer_or_null()},
+               {"blockedClients", integer_or_null()},
+               {"total", total}})}});
 }
 
 }  // namespace

@@ -38,11 +38,12 @@ Json config_restore_item() {
                            {"before", text("passwords are shown as \"(hidden)\"")},
                            {"saved", text("value in the backup")},
                            {"after", text_or_null("value reported by the node; null if the parameter was not set")}});
-    return per_instance({{"backup", text()},
-                         {"outcome", one_of({"noop", "planned", "done", "rolled-back", "incomplete"})},
-                         {"notes", array(text("a note on the persistence of the changes"))},
-                         {"leftAlone", array(text("a parameter that differs, but is specific to the node"))},
-                         {"settings", array(setting)}});
+    return per_instance(
+        {{"backup", text()},
+         {"outcome", one_of({"noop", "planned", "done", "rolled-back", "incomplete"})},
+         {"notes", array(text("a note on the persistence of the changes"))},
+         {"leftAlone", array(text("a parameter that differs but is left unchanged because it is node-specific"))},
+         {"settings", array(setting)}});
 }
 
 Json flush_item() {
@@ -122,7 +123,7 @@ Json drill_item() {
          {"events", array(object({{"afterMs", integer("time since the fault was injected")}, {"what", text()}}))},
          {"lateMs", integer_or_null("longest scheduling delay of the clients, which limits the accuracy of all times")},
          {"twoMastersMs", integer("time during which two nodes reported the master role")},
-         {"emptied", boolean("whether the previous data was lost")},
+         {"emptied", boolean("whether the data written before the fault was lost")},
          {"endedEarly", text_or_null("reason the drill ended early; null if it did not")},
          {"master", text_or_null("the master at the end of the drill")},
          {"problems", array(problem)},
@@ -147,7 +148,7 @@ Json delete_check_item() {
                                 {"value", text()}});
     const Json volume = object({{"namespace", text()},
                                 {"claim", text_or_null("null if the pod has no volume")},
-                                {"pod", text_or_null("null if no pod uses it")},
+                                {"pod", text_or_null("null if no pod uses the volume")},
                                 {"size", text_or_null()},
                                 {"volume", text_or_null("name of the PersistentVolume")},
                                 {"policy", text_or_null("reclaim policy; null if it was not read")},
@@ -180,7 +181,7 @@ Json metrics_rules_item() {
 
 Members log_line_members() {
     return {
-        {"time", text_or_null("RFC 3339; time from the kubelet")},
+        {"time", text_or_null("RFC 3339; timestamp recorded by the kubelet")},
         {"instance", text("namespace/name")},
         {"node", text()},
         {"pod", text()},
@@ -196,19 +197,18 @@ Json migration_status_item() {
                 {"version", text()},
                 {"keys", integer_or_null()},
                 {"clients", or_null(array(text("a connected application: its address, and its name if it has one")))}});
-    return per_instance(
-        {{"stage",
-          {{"description", "follows: the target is a replica; moved: the source is a replica"},
-           {"enum", Json::array({"apart", "follows", "moved"})}}},
-         {"source", side},
-         {"target", side},
-         {"follower", text_or_null("the side that replicates from the other")},
-         {"linkUp", boolean()},
-         {"copying", boolean("whether a full resync is running")},
-         {"behindBytes", integer_or_null()},
-         {"refusedCommands",
-          integer_or_null("commands that the replicating side did not recognize; null if it does not count them")},
-         {"hints", array(text("a command to run next"))}});
+    return per_instance({{"stage",
+                          {{"description", "follows: the target is a replica; moved: the source is a replica"},
+                           {"enum", Json::array({"apart", "follows", "moved"})}}},
+                         {"source", side},
+                         {"target", side},
+                         {"follower", text_or_null("the side that replicates from the other")},
+                         {"linkUp", boolean()},
+                         {"copying", boolean("whether a full resync is running")},
+                         {"behindBytes", integer_or_null()},
+                         {"refusedCommands", integer_or_null("number of commands that the replicating side did not "
+                                                             "recognize; null if that server has no such counter")},
+                         {"hints", array(text("a command to run next"))}});
 }
 
 Members monitor_line_members() {

@@ -138,8 +138,9 @@ Result<void> check_by_server(Context& context, const backup::Named& named, const
     facts.not_counted.clear();
     const std::string why = read ? backup::why_not_restorable(facts) : read.error().cause + "; try --server PATH";
     failed->verdict = changes::verdict_if(why.empty());
-    failed->value =
-        why.empty() ? fmt::format("restorable only through a local server, which loaded {} keys", facts.keys()) : why;
+    failed->value = why.empty()
+                        ? fmt::format("can be restored only through a local server (test load: {} keys)", facts.keys())
+                        : why;
     return {};
 }
 

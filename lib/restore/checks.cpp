@@ -79,9 +79,9 @@ class RestoreJudge {
     void keys() {
         const int64_t there = sum_of(target_.keys);
         const bool refused = !resumed_at_ && mode_ == RestoreMode::into_empty && there != 0;
-        const char* limit = resumed_at_                         ? "any: resuming an interrupted restore"
+        const char* limit = resumed_at_                         ? "any number (resuming an interrupted restore)"
                             : mode_ == RestoreMode::merge       ? "any: --merge"
-                            : mode_ == RestoreMode::replace_all ? "any: --replace-all deletes them"
+                            : mode_ == RestoreMode::replace_all ? "any number (--replace-all deletes them)"
                                                                 : "0 keys";
         add("target-keys", refused ? Verdict::block : Verdict::ok, fmt::format("{} keys", there), limit,
             refused ? "--merge overwrites the keys that are in the file and keeps the others; --replace-all "
@@ -144,8 +144,8 @@ class RestoreJudge {
     // The server that saved it says what the data took in its memory; without that the file's size is the least.
     void memory() {
         if (!target_.maxmemory || !target_.used_memory)
-            return add("memory", Verdict::unknown, "unknown", "enough for the data", Hint("memory"), true);
-        if (*target_.maxmemory == 0) return add("memory", Verdict::ok, "no maxmemory", "enough for the data");
+            return add("memory", Verdict::unknown, "unknown", "enough memory for the data", Hint("memory"), true);
+        if (*target_.maxmemory == 0) return add("memory", Verdict::ok, "no maxmemory", "enough memory for the data");
         const auto note = file_.facts.notes.find("used-mem");
         const std::optional<int64_t> told = note == file_.facts.notes.end() ? std::nullopt : parse_int(note->second);
         const int64_t whole = std::max<int64_t>(told.value_or(0), static_cast<int64_t>(file_.bytes));
@@ -218,7 +218,7 @@ class RestoreJudge {
         add("replicas", bad.empty() ? Verdict::ok : Verdict::warn,
             bad.empty() ? fmt::format("{} connected", good)
                         : fmt::format("{} connected; not connected: {}", good, fmt::join(bad, ", ")),
-            "all connected, so that they receive the restored data", bad.empty() ? "" : Hint("status").text());
+            "all replicas connected (to receive the restored data)", bad.empty() ? "" : Hint("status").text());
     }
 
     void durability() {
@@ -237,7 +237,8 @@ class RestoreJudge {
                                "a complete backup", Hint("backup list")});
         if (!target_.spare_database)
             add("record", Verdict::warn,
-                "all databases are in use, so an interrupted restore would be recorded only on this machine",
+                "no empty database for the key that marks a running restore: only this machine could detect an "
+                "interruption",
                 "an unused database between 1 and 15");
     }
 
@@ -260,7 +261,7 @@ Result<std::vector<Check>> restore_checks(const RestoreFile& file, const Restore
         const auto check = std::ranges::find(checks, name, &Check::name);
         if (check == checks.end() || !check->overridable)
             return fail(ErrorCode::usage, fmt::format("--override: '{}' cannot be overridden", printable(name)),
-                        "only memory can be overridden", Hint::again("--override", "memory"));
+                        "only the memory check can be overridden", Hint::again("--override", "memory"));
         if (!changes::refuses(*check)) continue;
         check->verdict = Verdict::warn;
         check->overridden = true;

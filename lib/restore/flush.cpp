@@ -58,7 +58,7 @@ Result<void> find_nodes(FlushPlan& plan) {
     }
     if (plan.nodes.empty() || plan.nodes.front().node->name != picture.master)
         return fail(Error{ErrorCode::refused, fmt::format("{} is unreachable", picture.master),
-                          "it is the master, but not among the nodes that were found", Hint("pods"), "NO_MASTER"});
+                          "it is the master, but it is not among the discovered nodes", Hint("pods"), "NO_MASTER"});
     return {};
 }
 
@@ -112,7 +112,8 @@ std::string replica_behind(Context& context, FlushPlan& plan, std::optional<int6
         node.followed.reset();
         if (node.after && node.after->offset && flushed_at)
             node.followed = node.after->link_up.value_or(false) && *node.after->offset >= *flushed_at;
-        if (node.after && !node.followed.value_or(false)) behind = node.node->name + " has not flushed yet";
+        if (node.after && !node.followed.value_or(false))
+            behind = node.node->name + " has not replicated the flush yet";
     }
     return behind;
 }
@@ -156,7 +157,7 @@ std::vector<changes::Task> flush_tasks(Context& context, FlushPlan& plan, std::o
     };
     const auto verify = [&, flushed_at](changes::TaskRun& run) -> Result<void> {
         if (!plan.is_flushed) return {};
-        return run.wait_until("the replicas have not flushed", replicas_follow_in, [&] {
+        return run.wait_until("the replicas have not replicated the flush", replicas_follow_in, [&] {
             const interrupt::Patience until_answered(2);
             return replica_behind(context, plan, *flushed_at);
         });

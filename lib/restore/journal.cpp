@@ -109,7 +109,8 @@ Result<StoppedRestore> find_stopped(const Environment& environment, const std::s
             return nothing(fmt::format("a later operation, {}, restored a different file: {}",
                                        other->recorded.operation, printable(other->file)));
         if (!changes::is_left(recorded))
-            return nothing(fmt::format("operation {} has ended: {}", recorded.operation, recorded.outcome));
+            return nothing(
+                fmt::format("operation {} has already ended (outcome: {})", recorded.operation, recorded.outcome));
         return stopped;
     }
     if (!other) return nothing("this machine has no journal for a restore of this file");

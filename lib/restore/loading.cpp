@@ -19,7 +19,7 @@ Result<std::string> still_loading(fleet::Fleet& fleet, const fleet::Node& node) 
     if (!info && info.error().code == ErrorCode::interrupted) return fail(info.error());
     if (!info) return printable(info.error().message);
     if (redis::flag_of(*info, "loading") == false) return {};
-    return fmt::format("it has loaded {} % of its data", printable(redis::text_of(*info, "loading_loaded_perc")));
+    return fmt::format("it has loaded {}% of its data", printable(redis::text_of(*info, "loading_loaded_perc")));
 }
 
 Result<backup::Named> fetch_loaded(Context& context, fleet::Fleet& fleet, const fleet::Node& node,

@@ -42,7 +42,7 @@ Result<std::string> temporary_pod(const TemporaryServer& server, std::string_vie
     json made = helper_pod({std::string(pod), server.container}, "restore", server.operation, std::move(container));
     if (!made["spec"]["containers"][0].contains("image"))
         return fail(ErrorCode::not_found,
-                    fmt::format("the pod whose volume was snapshotted has no container {}", server.container));
+                    fmt::format("the snapshot's source pod has no container {}", server.container));
     made.merge_patch({{"apiVersion", "v1"}, {"kind", "Pod"}, {"metadata", metadata_of(server, {})}});
     made["spec"]["activeDeadlineSeconds"] = server.ends_after_seconds;
     made["spec"]["terminationGracePeriodSeconds"] = 5;

@@ -27,7 +27,7 @@ struct SavedWrites {
 Result<SavedWrites> read_saved_writes(const std::string& path) {
     const auto unusable = [&](const std::string& why) {
         return fail(ErrorCode::usage, fmt::format("{} cannot be replayed", printable(path)), why,
-                    "--replay takes a file named OPERATION-lost-NODE.resp; omit it to restore an AOF");
+                    "--replay takes a file named OPERATION-lost-NODE.resp; to restore an AOF, omit --replay");
     };
     std::error_code failed;
     const uintmax_t size = std::filesystem::file_size(path, failed);

@@ -135,7 +135,7 @@ Result<void> Restore::find_stopped_one() {
 
 std::string Restore::going_on_text() const {
     if (result_.resumed->same_master)
-        return fmt::format("the restore resumes after {} of {} keys and libraries, which are not sent again",
+        return fmt::format("the restore resumes after the first {} of {} keys and libraries; these are not sent again",
                            *resumed_at_, places_in(*file_));
     return fmt::format(
         "{} received some of the keys, but is no longer the master. The restore starts again from the first key, "
@@ -152,7 +152,7 @@ changes::Plan Restore::plan() const {
         plan.notes.push_back(fmt::format("operation {} on {}: {}", change_.id(), stopped_->master, going_on_text()));
     if (mode_ != RestoreMode::into_empty || resumed_at_)
         plan.notes.emplace_back(
-            "Clients can still write during the restore; a key from the backup overwrites their change.");
+            "Clients can still write during the restore, but restored keys overwrite their changes.");
     return plan;
 }
 

@@ -172,7 +172,7 @@ class SnapshotRestore {
         const std::string name = "redisctl-restore-" + restore_.change().id();
         std::vector<changes::Task> all{
             {.id = "temporary-server",
-             .why = fmt::format("start a temporary {} that only redisctl can reach; it loads the {} of the snapshot",
+             .why = fmt::format("start a temporary {} that only redisctl can reach, and load the {} from the snapshot",
                                 program_of(note_), note_.aof.value_or(false) ? "AOF" : "RDB"),
              .lines = {fmt::format("Pod {}, based on {}{}", name, model_pod_,
                                    note_.image.empty() ? "" : ", image " + note_.image),
@@ -206,11 +206,11 @@ class SnapshotRestore {
     changes::Plan plan() const {
         changes::Plan plan = restore_.plan();
         const auto keys = count_keys(note_);
-        plan.notes = {
-            fmt::format("the snapshot has {} from {}, taken at {}", keys ? counted(*keys, "key") : std::string("data"),
-                        printable(note_.node.empty() ? snapshot_.claim : note_.node),
-                        snapshot_.taken.empty() ? snapshot_.created : snapshot_.taken),
-            fmt::format("{} currently has {}", plan.to, counted(keys_now_, "key"))};
+        plan.notes = {fmt::format("the snapshot contains {} from {} and was taken at {}",
+                                  keys ? counted(*keys, "key") : std::string("data"),
+                                  printable(note_.node.empty() ? snapshot_.claim : note_.node),
+                                  snapshot_.taken.empty() ? snapshot_.created : snapshot_.taken),
+                      fmt::format("{} currently has {}", plan.to, counted(keys_now_, "key"))};
         if (!note_.instance.empty() && note_.instance != plan.instance)
             plan.notes.push_back(
                 fmt::format("the snapshot was taken from {}, not from {}", note_.instance, plan.instance));

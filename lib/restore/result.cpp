@@ -74,13 +74,13 @@ std::vector<std::string> sentences_of(const RestoreResult& result) {
         say(fmt::format("resumed, skipping {} keys that were already restored", result.resumed->behind));
     if (result.begun && result.compared) {
         for (const auto& [number, restored] : replayed.restored)
-            say(fmt::format("db{}: {} keys restored, {} before, {} now", number, restored,
+            say(fmt::format("db{}: {} keys restored (key count: {} before, {} now)", number, restored,
                             at(result.target->keys, number), at(result.compared->after, number)));
         for (const auto& [name, replica] : result.compared->replicas)
             if (replica.caught_up && replica.same == true)
                 say(fmt::format("{} is in sync and has the same number of keys", name));
         if (result.compared->more > 0)
-            say(fmt::format("{} more keys than were restored, because other clients are writing",
+            say(fmt::format("the master has {} more keys than were restored, because other clients are writing",
                             result.compared->more));
     }
     for (const std::string& refusal : replayed.refusals) say("rejected: " + refusal);

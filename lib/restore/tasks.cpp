@@ -50,7 +50,7 @@ void Restore::store_record(changes::TaskRun& run) {
     Result<void> stored = ours ? store_restore_record(context_, *master_, *ours) : Result<void>{};
     if (!stored)
         run.add_warning({stored.error().code,
-                         "if the restore is interrupted, this will be recorded only on this machine",
+                         "if the restore is interrupted, the interruption will be recorded only on this machine",
                          stored.error().message, "", "NOT_RECORDED"});
     if (ours && stored) recorded_in_.insert(ours->database);
     if (target_->record) recorded_in_.insert(target_->record->database);
@@ -60,7 +60,7 @@ void Restore::remove_record(changes::TaskRun& run) {
     const interrupt::Patience until_second_signal(2);
     for (const uint64_t database : std::exchange(recorded_in_, {}))
         if (const Result<void> removed = remove_restore_record(context_, *master_, database); !removed)
-            run.add_warning({removed.error().code, "the master still records the restore as unfinished",
+            run.add_warning({removed.error().code, "the restore is still marked as unfinished on the master",
                              removed.error().message, Hint("status"), "RESTORE_UNFINISHED"});
 }
 
@@ -158,7 +158,8 @@ std::vector<std::string> Restore::replay_lines() const {
     for (const auto& [number, database] : file_->databases)
         lines.push_back(
             fmt::format("SELECT {}; RESTORE key ttl value REPLACE ABSTTL, {} times", number, database.live));
-    if (resumed_at_ && *resumed_at_ > 0) lines.push_back(fmt::format("except for the first {}", *resumed_at_));
+    if (resumed_at_ && *resumed_at_ > 0)
+        lines.push_back(fmt::format("skipping the first {} (already restored)", *resumed_at_));
     return lines;
 }
 

@@ -40,7 +40,7 @@ void check_stable(const GroupFacts& facts, std::vector<Check>& out) {
     Verdicts(out, "master", facts.council.master, "a master that responds", Hint("sentinel check"))
         .good_if(answers, answers                        ? "responds"
                           : facts.council.master.empty() ? "cannot determine which node is the master"
-                                                         : "it does not respond as a master");
+                                                         : "it is unreachable or is no longer a master");
     std::vector<std::string> tilted, failing_over;
     for (const SentinelPicture& sentinel : facts.picture.sentinels) {
         if (sentinel.view && sentinel.view->tilt == true) tilted.push_back(sentinel.name);
@@ -50,7 +50,7 @@ void check_stable(const GroupFacts& facts, std::vector<Check>& out) {
     Verdicts(out, "tilt", join_or(tilted, ""), "no Sentinel in TILT mode", "wait 30 s")
         .good_if(tilted.empty(), tilted.empty() ? "none" : "in TILT mode");
     Verdicts(out, "failover", join_or(failing_over, ""), "no failover in progress",
-             "wait until it ends: " + Hint("sentinel"))
+             "wait for the failover to finish: " + Hint("sentinel"))
         .good_if(failing_over.empty(), failing_over.empty() ? "none" : "in progress");
 }
 

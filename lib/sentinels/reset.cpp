@@ -68,11 +68,11 @@ std::vector<std::string> lost_by_reset(const GroupFacts& facts, size_t i) {
     for (const Recalled& entry : member.replicas) {
         const std::string& name = entry.node.empty() ? entry.address : entry.node;
         if (is_stale(entry) || entry.node == facts.council.master || found_again(entry, facts)) continue;
-        lost.push_back(
-            entry.standing == Standing::silent
-                ? fmt::format("{} is not responding; if it comes back, the Sentinels will not point it at the master",
-                              name)
-                : fmt::format("{} is up, but {} does not list it", name, facts.council.master));
+        lost.push_back(entry.standing == Standing::silent
+                           ? fmt::format("{} is not responding; if it comes back, the Sentinels will not reconfigure "
+                                         "it as a replica of the master",
+                                         name)
+                           : fmt::format("{} is up, but {} does not list it", name, facts.council.master));
     }
     for (const Recalled& entry : member.sentinels) {
         const std::string& name = entry.node.empty() ? entry.address : entry.node;
@@ -80,7 +80,7 @@ std::vector<std::string> lost_by_reset(const GroupFacts& facts, size_t i) {
         const auto other = facts.index_of(entry.node);
         const bool sends_hello = other ? facts.council.members[*other].on_master
                                        : entry.told.hello_ms.value_or(hello_fresh_ms + 1) <= hello_fresh_ms;
-        if (!sends_hello) lost.push_back(fmt::format("{} sends no hello messages through this master", name));
+        if (!sends_hello) lost.push_back(fmt::format("{} is not publishing hello messages on this master", name));
     }
     return lost;
 }
@@ -137,7 +137,8 @@ Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOpti
         facts.council.members, [](const CouncilMember& member) { return member.on_master && !member.error; });
     const int64_t quorum = highest_quorum(facts);
     Verdicts(checks, quorum_left, "", fmt::format("at least the quorum ({})", quorum), "start the missing Sentinels")
-        .good_if(on_master - 1 >= quorum, fmt::format("{} left while one Sentinel is being reset", on_master - 1));
+        .good_if(on_master - 1 >= quorum,
+                 fmt::format("{} Sentinels remain available while one is being reset", on_master - 1));
     checks.back().overridable = true;
     for (const size_t i : unreadable(facts, options)) {
         const Error& error = *facts.council.members[i].error;
@@ -150,8 +151,7 @@ Result<std::vector<Check>> reset_checks(const GroupFacts& facts, const ResetOpti
         const CouncilMember& member = facts.council.members[i];
         const bool connected = member.on_master && !is_unreachable(*sentinel.master);
         Verdicts(checks, "watches-master", sentinel.name,
-                 "the Sentinel is connected to the master, through which it rediscovers the other nodes",
-                 Hint("sentinel sync"))
+                 "the Sentinel must be connected to the master (to rediscover the other nodes)", Hint("sentinel sync"))
             .good_if(connected, connected          ? "connected"
                                 : member.on_master ? "not connected"
                                                    : "monitors " + member.watches);

@@ -39,7 +39,7 @@ std::string revert_note(const topology::Picture& picture, std::string_view name)
         return fmt::format("a restarted Sentinel pod reloads the chart's values: set {}.{} there too", values,
                            as_value_name(name));
     if (!picture.ns.empty())
-        return "a restarted Sentinel pod may reload its initial configuration: change it there too";
+        return "a restarted Sentinel pod may reload its initial configuration: update that configuration too";
     return {};
 }
 
@@ -81,13 +81,13 @@ std::vector<Check> set_checks(const GroupFacts& facts, const SentinelSetting& se
         if (!facts.council.members[i].on_master) others.push_back(facts.picture.sentinels[i].name);
     const auto count = std::ssize(facts.picture.sentinels);
     Verdicts(checks, "sentinels", "",
-             "every Sentinel responds and monitors the master, because the setting is applied to all or none",
+             "all Sentinels must respond and monitor the master (the setting is applied to all of them or to none)",
              Hint("sentinel check"))
         .good_if(others.empty(), others.empty()
                                      ? fmt::format("all {} monitor the master", count)
                                      : "not monitoring the master, or not responding: " + topology::some_of(others));
     if (setting.name == "quorum")
-        Verdicts(checks, "quorum", "", "at most the number of Sentinels; otherwise no failover can start",
+        Verdicts(checks, "quorum", "", "at most the number of Sentinels (a higher quorum prevents any failover)",
                  Hint("sentinel set", "quorum", count / 2 + 1))
             .good_if(parse_int(setting.value).value_or(0) <= count,
                      fmt::format("{} of {} Sentinels", setting.value, count));

@@ -75,7 +75,7 @@ std::map<std::string, size_t> out_of_date(const GroupFacts& facts) {
         if (node == nodes.end() || !node->view) {
             if (is_unreachable(*sentinel.master)) outdated["an unreachable address"]++;
         } else if (node->view->role == redis::Role::replica && node->master_node == facts.council.master) {
-            outdated[node->name + ", which is its replica"]++;
+            outdated[node->name + ", which is a replica of the master"]++;
         }
     }
     return outdated;
@@ -102,13 +102,13 @@ void check_remonitor(const GroupFacts& facts, const Agreement& agreement, const 
     std::set<std::string> scripts;
     for (const SentinelMaster& master : fix.old) scripts.insert(master.scripts.begin(), master.scripts.end());
     Verdicts(out, "scripts", sentinel.name,
-             "no script, because SENTINEL REMOVE deletes scripts and SENTINEL SET may be unable to restore them",
+             "no scripts configured (SENTINEL REMOVE deletes them, and SENTINEL SET may be unable to restore them)",
              restart_hint)
         .good_if(scripts.empty(), scripts.empty() ? "none" : fmt::format("it has a {}", fmt::join(scripts, " and a ")));
     std::vector<std::string> lacks;
     for (const std::string& script : agreement.scripts)
         if (!scripts.contains(script)) lacks.push_back(script);
-    Verdicts(out, "scripts-elsewhere", sentinel.name, "no script that is configured only on the other Sentinels",
+    Verdicts(out, "scripts-elsewhere", sentinel.name, "this Sentinel has every script that the other Sentinels have",
              restart_hint)
         .good_if(lacks.empty(),
                  lacks.empty() ? "none" : fmt::format("the other Sentinels have a {}", fmt::join(lacks, " and a ")));
@@ -181,7 +181,7 @@ Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement&
     const auto& members = facts.council.members;
     const auto agreeing = std::ranges::find_if(members, &topology::CouncilMember::on_master);
     const auto like = static_cast<size_t>(agreeing - members.begin());
-    Verdicts(checks, "settings", "", "the same value on more than half of the Sentinels that monitor the master",
+    Verdicts(checks, "settings", "", "a majority of the Sentinels that monitor the master must agree on each value",
              agreeing == members.end() ? Hint("sentinel")
                                        : Hint("sentinel sync", "--like", facts.picture.sentinels[like].name))
         .good_if(agreement.undecided.empty(), agreement.undecided.empty()
@@ -192,7 +192,7 @@ Result<std::vector<Check>> sync_checks(const GroupFacts& facts, const Agreement&
         if (fix.remonitor) check_remonitor(facts, agreement, fix, checks);
     if (std::ranges::any_of(fixes, &Correction::remonitor)) {
         const Verdicts renamed(checks, "renamed-commands", facts.council.master,
-                               "none, because rename-command cannot be read back", restart_hint);
+                               "no renamed commands (rename-command settings cannot be read back)", restart_hint);
         if (const auto& names = options.renamed)
             renamed.good_if(names->empty(), names->empty() ? "none" : "renamed on the master: " + some_of(*names));
         else
@@ -210,7 +210,7 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
         const SentinelWatches watches{name, agreement.name, agreement.host, agreement.port};
         if (!fix.remonitor) {
             add_settings_step(plan, facts.picture.sentinels[fix.sentinel], fix.set, fix.before,
-                              " to the values of the majority");
+                              " to match the majority");
             continue;
         }
         Monitor monitor{
@@ -254,10 +254,10 @@ Plan plan_sync(const GroupFacts& facts, const Agreement& agreement, const SyncOp
             std::ranges::find(nodes, facts.picture.sentinels[fix.sentinel].master_node, &topology::NodePicture::name);
         const bool is_foreign = watched == nodes.end() || !watched->view || watched->view->role == redis::Role::master;
         if (same_name && is_foreign && !is_unreachable(*same_name))
-            plan.notes.push_back(
-                fmt::format("the Sentinels of {}:{} may still list {}. As long as both masters are called {}, this "
-                            "Sentinel will rediscover those Sentinels: reset both groups at once, or rename one master",
-                            same_name->host, same_name->port.value_or(0), name, agreement.name));
+            plan.notes.push_back(fmt::format(
+                "the Sentinels of {}:{} may still list {}. As long as both masters are named {}, this Sentinel will "
+                "rediscover that group: reset both groups at the same time, or rename one master",
+                same_name->host, same_name->port.value_or(0), name, agreement.name));
         plan.notes.push_back(
             fmt::format("{} will log in to Redis as the default user (or with the replicas' credentials if that user "
                         "is disabled), because its auth-user and auth-pass cannot be read back",

@@ -54,7 +54,7 @@ Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Nod
     }));
     if (heard.empty()) return false;
     context.messages().note(fmt::format(
-        "found Sentinels that monitor this master as {}: {}", master_name,
+        "found Sentinels that monitor this master under the name {}: {}", master_name,
         net::to_string(heard.front()) + (heard.size() > 1 ? fmt::format(" and {} more", heard.size() - 1) : "")));
     context.add_sentinels(std::move(heard), master_name);
     return true;

@@ -121,8 +121,8 @@ std::vector<Finding> leftover_findings(Context& context, const fleet::Instance& 
         const redis::NodeView& view = *picture.nodes[indexes[n]].view;
         for (const changes::Leftover& one : changes::find_leftovers(node, view.run_id, settings[n], record))
             out.add(Severity::critical, "CHANGE_LEFTOVER", one.node,
-                    fmt::format("{} still has the temporary {} {} from an interrupted failover: {}", one.node, one.name,
-                                one.found,
+                    fmt::format("{} still has the temporary setting {} {} from an interrupted failover: {}", one.node,
+                                one.name, one.found,
                                 one.name == "replica-priority" ? "the Sentinels cannot promote it"
                                                                : "it may refuse writes when it is the master"),
                     out.command("heal"));

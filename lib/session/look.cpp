@@ -71,7 +71,8 @@ Result<Look> look_at_one(Context& context) {
         context.choose(instances[*chosen].ns, instances[*chosen].name);
         return look_at_one(context);
     }
-    return fail(ErrorCode::not_found, fmt::format("found {} instances, but this command needs one", instances.size()),
+    return fail(ErrorCode::not_found,
+                fmt::format("found {} instances, but this command works on one at a time", instances.size()),
                 fmt::format("available instances: {}", fmt::join(names, ", ")),
                 Hint::again("--instance", instances.front().name));
 }

@@ -102,8 +102,8 @@ class AwsConfigReader {
             use_keys(profile_["aws_access_key_id"], profile_["aws_secret_access_key"], profile_["aws_session_token"]))
             return {};
         return fail(ErrorCode::usage, "no credentials for S3 were found",
-                    "redisctl uses keys from the AWS variables or files, or a web identity token; not SSO, "
-                    "source_profile, credential_process or a metadata service",
+                    "redisctl supports keys from the AWS environment variables or files, and web identity tokens; it "
+                    "does not support SSO, source_profile, credential_process or metadata services",
                     "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; the AWS CLI prints them with: aws configure "
                     "export-credentials --format env");
     }

@@ -116,10 +116,11 @@ class LocalUpload final : public Upload {
     Result<void> failed() const {
         const int number = errno;
         const bool is_full = number == ENOSPC || number == EDQUOT || number == EFBIG;
-        return fail(Error{
-            ErrorCode::io, fmt::format("{} could not be written", printable(path_)),
-            fmt::format("{} after {}; the incomplete file was removed", std::strerror(number), human_bytes(written_)),
-            is_full ? "free disk space, or use another directory: --dir DIR" : "", is_full ? reasons::no_space : ""});
+        return fail(Error{ErrorCode::io, fmt::format("{} could not be written", printable(path_)),
+                          fmt::format("{} after writing {}; the incomplete file was removed", std::strerror(number),
+                                      human_bytes(written_)),
+                          is_full ? "free up disk space, or use another directory: --dir DIR" : "",
+                          is_full ? reasons::no_space : ""});
     }
 
     const std::string directory_, name_, path_, unfinished_;

@@ -174,7 +174,7 @@ class Comparison {
         if (other.standing != Standing::here) return {};
         for (size_t i = 0; i < picture_.sentinels.size(); i++) {
             if (picture_.sentinels[i].name != other.node) continue;
-            if (council_.members[i].watches.empty()) return name + " monitors no master of this instance";
+            if (council_.members[i].watches.empty()) return name + " is not monitoring this instance's master";
             if (council_.members[i].watches != leader.watches)
                 return fmt::format("{} monitors {}", name, council_.members[i].watches);
         }

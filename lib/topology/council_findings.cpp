@@ -74,7 +74,7 @@ class Judgement {
                      out_.command("sentinel check"));
         if (!sentinel.master) {
             out_.add(Severity::warning, "SENTINEL_WATCHES_NOTHING", sentinel.name,
-                     fmt::format("Sentinel {} monitors no master of this instance", sentinel.name), sync());
+                     fmt::format("Sentinel {} is not monitoring this instance's master", sentinel.name), sync());
             return;
         }
         const auto foreign = crossed_master(sentinel);
@@ -94,7 +94,7 @@ class Judgement {
         const auto& master = *sentinel.master;
         if (sentinel.master_node.empty()) {
             const auto other = whose_(master.host, master.port.value_or(0));
-            return other.empty() ? std::string() : fmt::format("which is {} of another instance", other);
+            return other.empty() ? std::string() : fmt::format("which is node {} of another instance", other);
         }
         if (sentinel.master_node == council_.master) return {};
         // Plain hosts: what a Sentinel names is asked as a part of the instance, and only its history tells.
@@ -123,7 +123,7 @@ class Judgement {
                     crossed.push_back(fmt::format("{} at {}", one.node, one.address));
         if (!crossed.empty())
             out_.add(Severity::critical, "SENTINEL_CROSSED", sentinel.name,
-                     fmt::format("Sentinel {} lists nodes of another instance as its own: {}", sentinel.name,
+                     fmt::format("Sentinel {} lists nodes that belong to another instance: {}", sentinel.name,
                                  some_of(crossed)),
                      out_.command("sentinel reset").text());
     }
@@ -254,8 +254,8 @@ class Judgement {
                                 : "start the missing Sentinels; they find each other through the master");
         else if (seats > 1 && lowest < majority)
             out_.add(Severity::info, "SENTINEL_QUORUM", "",
-                     fmt::format("the quorum is {}, less than a majority of the {} Sentinels: {} can mark the master "
-                                 "as down, but a failover needs {} votes",
+                     fmt::format("the quorum is {}, less than a majority of the {} Sentinels: marking the master as "
+                                 "down takes only {}, but a failover needs {} votes",
                                  lowest, seats, lowest, majority));
         std::vector<std::string> without;
         for (size_t i = 0; i < council_.members.size(); i++)
@@ -317,8 +317,8 @@ class Judgement {
         }
         if (!unknown.empty())
             out_.add(Severity::warning, "SENTINEL_UNKNOWN_PEER", picture_.sentinels[i].name,
-                     fmt::format("Sentinel {} has not discovered {}; they find each other within seconds if both can "
-                                 "reach the master",
+                     fmt::format("Sentinel {} has not discovered {}; Sentinels discover each other within seconds if "
+                                 "they can reach the master",
                                  picture_.sentinels[i].name, some_of(unknown)),
                      out_.command("sentinel", "sentinels"));
     }

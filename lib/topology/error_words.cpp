@@ -15,8 +15,8 @@ std::vector<FindingCode> error_words() {
         {"BUSY",
          critical,
          "a script or a function has run for longer than `busy-reply-threshold`, and blocks all other clients",
-         "`SCRIPT KILL` stops a script that has not written anything; otherwise fail over to move the clients to "
-         "another node",
+         "`SCRIPT KILL` stops a script that has not written anything; if it has written data, fail over to move the "
+         "clients to another node",
          {"redisctl exec --node NODE -- SCRIPT KILL", "redisctl slowlog"}},
         {"CLUSTERDOWN",
          critical,
@@ -80,7 +80,7 @@ std::vector<FindingCode> error_words() {
          {"redisctl replica-lag", "redisctl config get 'min-replicas-*'"}},
         {"OOM",
          critical,
-         "memory usage has reached `maxmemory`, and `maxmemory-policy` allows no key to be evicted",
+         "memory usage has reached `maxmemory`, and no key can be evicted under the current `maxmemory-policy`",
          "check the largest keys, add memory, or choose an eviction policy if this is a cache",
          {"redisctl memory", "redisctl bigkeys", "redisctl config get 'maxmemory*'"}},
         {"READONLY",

@@ -8,10 +8,11 @@ std::vector<FindingCode> backup_finding_codes() {
     return {
         heading_row("Backups: `backup rdb`, `backup list` and `snapshot create`"),
         {"BACKUP_NOT_COUNTED", info,
-         "the RDB contains a section of unknown type, so not all keys were counted; its checksum covers the whole file",
+         "the RDB contains a section of unknown type, so not all keys were counted; the checksum still covers the "
+         "whole file",
          "use a newer redisctl, or the module's own tool"},
         {"BACKUP_NO_CHECKSUM", warning,
-         "the server writes no checksum into its RDB (`rdbchecksum no`), so a corrupt file would not be noticed",
+         "the server writes no checksum to its RDB (`rdbchecksum no`), so file corruption would go undetected",
          "set `rdbchecksum yes` in `redis.conf`, and restart"},
         {"BACKUP_OF_NAMESAKE", info,
          "the retention policy kept backups that have the same instance name but may belong to a different instance",
@@ -19,19 +20,19 @@ std::vector<FindingCode> backup_finding_codes() {
         {"BACKUP_SHRUNK", warning,
          "the retention policy kept an old backup, because every newer backup has less than half as many keys or half "
          "as much data",
-         "restore it, or delete its files if the data was removed on purpose"},
+         "restore the old backup, or delete its files if the data was removed on purpose"},
         {"BACKUP_UNFINISHED", info, "a temporary file exists for a backup that is still running or was killed",
-         "delete it if no backup is running"},
+         "delete the file if no backup is running"},
         {"SNAPSHOT_AS_AFTER_A_CRASH",
          warning,
-         "the latest AOF writes may not be on disk (`appendfsync no`, or no fsync in time): the snapshot is only "
-         "crash-consistent",
+         "the latest AOF writes may not be on disk (`appendfsync no`, or the fsync did not finish in time): the "
+         "snapshot is only crash-consistent",
          "set `appendfsync everysec`, or create a backup, which does not depend on the server's disk",
          {"redisctl config set appendfsync everysec", "redisctl backup rdb"}},
         heading_row("Backups before deletion: `delete-check`"),
         {"DELETE_WITHOUT_BACKUP",
          critical,
-         "the backup directory has no complete backup from the last 24 hours for an instance that would be deleted",
+         "an instance that would be deleted has no complete backup from the last 24 hours in the backup directory",
          "create a backup before you delete the instance; `--dir` selects the directory",
          {"redisctl backup all --dir DIR"}},
         {"DELETE_TAKES_OTHERS", critical,

@@ -85,7 +85,7 @@ std::vector<FindingCode> condition_finding_codes() {
          "the replica has refused at least one write (READONLY) since startup: a client is using it as the master",
          "check the address that the client uses; `uri` prints the right one",
          {"redisctl uri", "redisctl services -o wide"},
-         "info if it is not currently refusing writes, for example after a failover"},
+         "info if the replica is not currently refusing writes, for example after a failover"},
         {"WRITES_REFUSED",
          warning,
          "the master has refused at least one write since startup: memory full (OOM), save failed (MISCONF) or too few "
@@ -99,7 +99,7 @@ std::vector<FindingCode> condition_finding_codes() {
          "next reconnect",
          "the message names the setting and the node at fault",
          {"redisctl password sync"},
-         "warning while its link is still up"},
+         "warning while the replication link is still up"},
         {"MASTER_CANNOT_LOG_IN",
          warning,
          "a replica rejects the `masteruser` and `masterauth` of another node: if the replica is promoted, that node "
@@ -115,8 +115,8 @@ std::vector<FindingCode> condition_finding_codes() {
          "critical if a replica's link is down"},
         {"CANDIDATE_DIFFERS",
          warning,
-         "a replica lacks an ACL user, database, module or command that the master has, or could not accept writes if "
-         "promoted",
+         "a replica lacks an ACL user, database, module or command that the master has, or would be unable to accept "
+         "writes if promoted",
          "Redis does not replicate any of these, so fix them on the replica",
          {"redisctl password sync --copy-user NAME"},
          "critical if data is lost, or a connected user is locked out"},
@@ -129,7 +129,7 @@ std::vector<FindingCode> condition_finding_codes() {
          "critical once it has expired"},
         {"MAXCLIENTS_NEARLY_REACHED",
          warning,
-         "connections have reached 90 % of `maxclients`; at the limit, you can no longer connect to raise it",
+         "connections have reached 90 % of `maxclients`; once the limit is reached, you cannot connect to raise it",
          "raise `maxclients`, and look for a client that leaks connections",
          {"redisctl clients"}},
         {"CONFIG_NOT_SAVED",
@@ -165,16 +165,17 @@ std::vector<FindingCode> condition_finding_codes() {
          "restart"},
         {"SETTINGS_DIFFER",
          warning,
-         "a setting that affects clients differs between the nodes, so a failover changes it",
+         "a setting that affects clients differs between the nodes, so clients will see different behavior after a "
+         "failover",
          "set the same value on all nodes",
          {"redisctl config set NAME VALUE"}},
         {"FAILOVER_CAN_LOSE_WRITES",
          info,
          "Sentinels or an operator handle failover, and `min-replicas-to-write` is 0: a master that is cut off from "
          "its replicas keeps accepting writes, which are lost in the failover",
-         "set it to 1, so that an isolated master refuses writes after `min-replicas-max-lag` seconds. This needs two "
-         "replicas, or writes stop whenever the only replica is down. To make it permanent, set it in the chart's "
-         "values or in `spec.redis.customConfig`",
+         "set `min-replicas-to-write` to 1, so that an isolated master refuses writes after `min-replicas-max-lag` "
+         "seconds. This needs two replicas; with only one, writes stop whenever that replica is down. To make the "
+         "change permanent, add it to the chart's values or to `spec.redis.customConfig`",
          {"redisctl config set min-replicas-to-write 1"}},
         {"NO_PASSWORD",
          info,
@@ -198,26 +199,27 @@ std::vector<FindingCode> condition_finding_codes() {
          critical,
          "an init container is failing, so Redis cannot start; in the sb chart, the `setup-replication` init container "
          "configures replication",
-         "check its log",
+         "check the init container's log",
          {"kubectl logs POD -c CONTAINER --tail=50"}},
         {"SIDECAR_NOT_RUNNING",
          warning,
-         "a sidecar container is not running; without `kubectl-shared` the label `isMaster` is not updated after a "
-         "failover",
+         "a sidecar container is not running; without the `kubectl-shared` sidecar, the `isMaster` label is not "
+         "updated after a failover",
          "check its log, and whether its image can be pulled",
          {"kubectl describe pod POD", "redisctl label sync --dry-run"}},
         {"POLICY_FORBIDS_LINK",
          warning,
-         "a NetworkPolicy blocks the connection of a replica to its master; if the network enforces the policy, the "
+         "a NetworkPolicy blocks traffic from a replica to its master; if the network plugin enforces the policy, the "
          "link cannot come up",
          "add an ingress rule for the pods of this instance",
          {"kubectl describe networkpolicy POLICY"}},
         heading_row("Migrations: `migrate status`"),
         {"MIGRATION_DIVERGED",
          critical,
-         "the node that replicates from the other instance did not recognize some replicated commands, so their writes "
-         "are missing",
-         "the node's log lists these commands; cancel the migration, and restart it once clients no longer use them",
+         "the node that replicates from the other instance did not recognize some replicated commands, so those writes "
+         "were not applied",
+         "the node's log lists these commands; cancel the migration, and restart it once clients no longer use these "
+         "commands",
          {"redisctl migrate cancel --host OLD --to-host NEW"}},
         {"MIGRATION_LINK_DOWN",
          critical,
@@ -232,7 +234,7 @@ std::vector<FindingCode> condition_finding_codes() {
         {"MIGRATION_UNDER_WAY",
          info,
          "one instance replicates from the other, because a migration was started from this machine",
-         "finish or cancel the migration; `heal` would break its replication",
+         "finish or cancel the migration; `heal` would break replication between the instances",
          {"redisctl migrate status --host OLD --to-host NEW"}},
         {"MIGRATION_FINISHED",
          warning,

@@ -15,12 +15,13 @@ std::vector<FindingCode> manifest_finding_codes() {
          "adopts them",
          {"kubectl delete statefulset NAME --cascade=orphan"}},
         {"MANIFEST_SEVERAL_MASTERS", critical,
-         "several pods that do not replicate from each other would be behind one Service, each with its own data",
+         "one Service would route to several pods that do not replicate from each other, so each would hold different "
+         "data",
          "set the replica count to 1, or install the chart in its replication mode"},
         {"MANIFEST_DROPS_PASSWORD",
          critical,
-         "the servers have a password now, and the new pods would have none: Helm discards the previous values as soon "
-         "as any value is passed",
+         "the servers currently have a password, but the new pods would have none: Helm discards the previous values "
+         "as soon as any value is passed",
          "pass all values again, or reuse the previous ones",
          {"helm upgrade RELEASE CHART --reset-then-reuse-values"}},
         {"MANIFEST_MOVES_SERVICE",
@@ -33,7 +34,8 @@ std::vector<FindingCode> manifest_finding_codes() {
          "there would be fewer pods, and the master's pod would be removed",
          "before you upgrade, fail over to a pod that will remain",
          {"redisctl failover --promote NODE"}},
-        {"MANIFEST_AUTOSCALES", warning, "an autoscaler changes the number of Redis pods: it can remove the master",
+        {"MANIFEST_AUTOSCALES", warning,
+         "an autoscaler controls the number of Redis pods, and may remove the master when it scales down",
          "disable autoscaling in the chart's values"},
     };
 }

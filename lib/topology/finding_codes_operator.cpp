@@ -24,7 +24,8 @@ std::vector<FindingCode> operator_finding_codes() {
          {"kubectl get pods -o wide", "kubectl get redisfailovers"}},
         {"OPERATOR_RESOURCE_MISSING",
          warning,
-         "the RedisFailover that the pods reference does not exist, or its CRD is missing: no operator repairs them",
+         "the RedisFailover that the pods reference does not exist, or its CRD is missing: no operator manages these "
+         "pods",
          "find out whether the RedisFailover or its CRD was deleted; the volumes may be deleted along with it",
          {"kubectl get redisfailovers", "kubectl get crd redisfailovers.databases.spotahome.com"}},
         {"OPERATOR_RESOURCE_UNKNOWN",
@@ -53,7 +54,7 @@ std::vector<FindingCode> operator_finding_codes() {
         {"OPERATOR_NOT_READY",
          warning,
          "the operator's Deployment has no ready pod, so the operator makes no repairs and sets no labels",
-         "check its events and its log",
+         "check the Deployment's events and the operator's log",
          {"kubectl describe deployment DEPLOYMENT", "redisctl logs --operator"}},
         {"OPERATOR_FORBIDDEN",
          warning,

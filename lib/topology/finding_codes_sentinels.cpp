@@ -20,11 +20,11 @@ std::vector<FindingCode> sentinel_finding_codes() {
          {"redisctl sentinel check"}},
         {"SENTINEL_NO_QUORUM",
          critical,
-         "fewer Sentinels respond than a failover needs (the quorum, and a majority of all known Sentinels), or "
-         "`SENTINEL CKQUORUM` fails",
+         "too few Sentinels respond for a failover (which needs both the quorum and a majority of all known "
+         "Sentinels), or `SENTINEL CKQUORUM` fails",
          "start the missing Sentinels, and remove those that no longer exist",
          {"redisctl sentinel check", "redisctl sentinel reset --dry-run"},
-         "warning in the output of `sentinel` if the other Sentinels can still fail over"},
+         "warning (in `sentinel` output) if the other Sentinels can still perform a failover"},
         {"SENTINEL_LINK_DOWN",
          warning,
          "a Sentinel marks a node or another Sentinel as down, although redisctl can reach it",
@@ -43,7 +43,7 @@ std::vector<FindingCode> sentinel_finding_codes() {
          {"redisctl sentinel reset --dry-run"}},
         {"SENTINEL_WATCHES_NOTHING",
          warning,
-         "a Sentinel monitors no master of this instance",
+         "a Sentinel is not monitoring this instance's master",
          "`sentinel sync` fixes this, unless the Sentinel belongs to another instance",
          {"redisctl sentinel", "redisctl sentinel sync --dry-run"}},
         {"SENTINEL_CANNOT_FAIL_OVER",
@@ -53,8 +53,8 @@ std::vector<FindingCode> sentinel_finding_codes() {
          {"redisctl sentinel check"}},
         {"SENTINEL_CROSSED",
          critical,
-         "a Sentinel monitors a master of another instance, or lists nodes of another instance as its own (often after "
-         "pod IPs were reused) and would make them replicas of this master",
+         "a Sentinel monitors another instance's master, or lists another instance's nodes (often after pod IPs were "
+         "reused) and would make them replicas of this instance's master",
          "`sentinel sync` corrects the monitored master; `sentinel reset` removes the other instance's nodes",
          {"redisctl sentinel sync --dry-run", "redisctl sentinel reset --dry-run"}},
         {"SENTINEL_DEAD_ADDRESS",
@@ -70,14 +70,14 @@ std::vector<FindingCode> sentinel_finding_codes() {
          {"redisctl sentinel sync --dry-run"}},
         {"SENTINEL_TILT",
          warning,
-         "the Sentinel's clock jumped or its machine stalled: for 30 s it does not start a failover or report the "
-         "master down",
+         "the Sentinel's clock jumped or its host stalled: for 30 s, the Sentinel will not start a failover or report "
+         "the master as down",
          "wait; if it keeps happening, the machine is overloaded",
          {"redisctl sentinel"}},
         {"SENTINEL_DRIFT",
          warning,
-         "the Sentinels differ in quorum, down-after-milliseconds, failover-timeout, parallel-syncs or the master's "
-         "name",
+         "the Sentinels have different values for quorum, down-after-milliseconds, failover-timeout, parallel-syncs or "
+         "the master name",
          "`sentinel sync` applies the majority's settings to all Sentinels",
          {"redisctl sentinel sync --dry-run"}},
         {"SENTINEL_EPOCHS",
@@ -88,8 +88,8 @@ std::vector<FindingCode> sentinel_finding_codes() {
          {"redisctl sentinel"}},
         {"SENTINEL_QUORUM",
          critical,
-         "the quorum is either higher than the number of Sentinels, so it can never be reached, or lower than a "
-         "majority of them",
+         "the quorum is either higher than the number of Sentinels (and can never be reached) or lower than a majority "
+         "of the Sentinels",
          "set the quorum on each Sentinel",
          {"redisctl sentinel sync --dry-run", "redis-cli -h HOST -p 26379 SENTINEL SET MASTER-NAME quorum NUMBER"},
          "warning if other Sentinels have a lower quorum; info if the quorum is only below the majority"},

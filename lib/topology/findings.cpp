@@ -35,7 +35,7 @@ std::string Findings::look_at(const fleet::Node& node) const {
 std::string Findings::read_log(const fleet::Node& node, const std::string& logfile) const {
     if (!node.pod.empty()) return look_at(node);
     return logfile.empty() ? "read the log of " + node.name
-                           : fmt::format("read the log {} on {}", printable(logfile), node.name);
+                           : fmt::format("read the log file {} on {}", printable(logfile), node.name);
 }
 
 std::vector<Finding> Findings::take() {

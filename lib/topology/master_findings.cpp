@@ -104,7 +104,7 @@ void about_count(Findings& out, const fleet::Instance& instance, const Picture& 
                         some_of(names)),
             out.command("role"));
     } else if (masters.size() > 1) {
-        const char* what = one_system(picture, masters) ? "and none of them receives writes from the others"
+        const char* what = one_system(picture, masters) ? "and do not replicate writes to each other"
                                                         : "with no common replication history: they are separate "
                                                           "instances, or one of them restarted without its data";
         out.add(Severity::critical, "SPLIT_BRAIN", "",

@@ -78,8 +78,9 @@ void about_writes(Findings& out, const fleet::Node& asked, const NodePicture& no
     if (word == "PAUSED") {
         return out.add(
             Severity::critical, "WRITES_REFUSED", node.name,
-            fmt::format("{} blocks every write: its clients were paused (CLIENT PAUSE) by a failover or manually",
-                        node.name),
+            fmt::format(
+                "{} is blocking all writes: its clients were paused (CLIENT PAUSE), either manually or by a failover",
+                node.name),
             out.command("heal"));
     }
     if (word == "MISCONF") {
@@ -130,8 +131,8 @@ void about_link(Findings& out, const fleet::Node& asked, const NodePicture& node
         return;
     }
     if (view.link_up != false) return;
-    auto since = view.link_down_seconds ? fmt::format(" for {} s", *view.link_down_seconds) : std::string();
-    std::string message = fmt::format("{} has no link to its master {}{}", node.name, master_text(node), since);
+    auto since = view.link_down_seconds ? fmt::format(" (for {} s)", *view.link_down_seconds) : std::string();
+    std::string message = fmt::format("{} is disconnected from its master {}{}", node.name, master_text(node), since);
     if (master && master->view)
         return out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.command("doctor"));
     out.add(Severity::critical, "REPLICA_LINK_DOWN", node.name, std::move(message), out.look_at(asked));
@@ -259,8 +260,8 @@ void find_about_nodes(Findings& out, const fleet::Instance& instance, const Pict
         if (cluster) continue;
         if (view.read_only == false)
             out.add(Severity::warning, "WRITABLE_REPLICA", node.name,
-                    fmt::format("{} is a replica that accepts writes (replica-read-only no): they are never replicated "
-                                "and are lost at its next full resync",
+                    fmt::format("{} is a writable replica (replica-read-only no): writes made on it are never "
+                                "replicated and are lost at its next full resync",
                                 node.name),
                     out.command("config set", "replica-read-only", "yes", "--node", node.name) +
                         "\nthen discard the writes made on the replica: " +

@@ -22,7 +22,8 @@ void put(Picture& picture, Findings& out) {
 void about_unread(Findings& out, const Error& error) {
     if (error.code == ErrorCode::not_found)
         out.add(Severity::warning, "OPERATOR_RESOURCE_MISSING", "",
-                "the RedisFailover of these pods does not exist, or its CRD is missing: no operator repairs them",
+                "the RedisFailover that these pods reference does not exist, or its CRD is missing: no operator "
+                "manages these pods",
                 out.kubectl("get redisfailovers"));
     else
         out.add(Severity::info, "OPERATOR_RESOURCE_UNKNOWN", "",
@@ -36,8 +37,8 @@ void about_counts(Findings& out, const fleet::Instance& instance, const kube::Fa
     const auto compare = [&](int64_t wanted, size_t there, std::string_view what) {
         if (wanted == static_cast<int64_t>(there)) return;
         out.add(Severity::warning, "OPERATOR_COUNT", "",
-                fmt::format("the RedisFailover specifies {} {}, but there are {}: the operator makes no repairs until "
-                            "the counts match",
+                fmt::format("the RedisFailover specifies {} {}, but the actual count is {}: the operator makes no "
+                            "repairs until the counts match",
                             wanted, what, there),
                 out.kubectl("get pods", "-o", "wide"));
     };

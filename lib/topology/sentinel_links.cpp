@@ -142,12 +142,12 @@ void find_about_sentinel_links(Findings& out, const fleet::Instance& instance, c
     if (!out.has("SENTINEL_NO_QUORUM") &&
         std::ranges::none_of(watched, [](const auto* master) { return can_collect_votes(*master); }))
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
-                "no Sentinel can reach enough other Sentinels for both the quorum and a majority",
+                "no Sentinel can reach enough other Sentinels to form both a quorum and a majority",
                 out.command("doctor"));
     if (!out.has("SENTINEL_CANNOT_FAIL_OVER") &&
         std::ranges::none_of(watched, [](const auto* master) { return can_promote_a_replica(*master); }))
         out.add(picture.nodes.size() > 1 ? Severity::critical : Severity::warning, "SENTINEL_CANNOT_FAIL_OVER", "",
-                "no replica can take over when the master fails: the Sentinels cannot reach any replica",
+                "no replica can take over if the master fails: the Sentinels cannot reach any replica",
                 out.command("doctor"));
 }
 

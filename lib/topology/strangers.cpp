@@ -30,7 +30,8 @@ class Border {
     std::vector<std::optional<Strange>> draw() {
         for (size_t i = 0; i < ties_.size(); i++)
             if (!ties_[i].other_name.empty())
-                strange_[i] = Strange{fmt::format("its Sentinels monitor it as {}", ties_[i].other_name), true};
+                strange_[i] =
+                    Strange{fmt::format("its Sentinels monitor it under the name {}", ties_[i].other_name), true};
             else if (only_others_monitor(i))
                 strange_[i] = Strange{"it is monitored only by Sentinels outside this instance", true};
         const std::vector<size_t> ours = core();

@@ -28,7 +28,7 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
         answered++;
         if (!sentinel.master) {
             out.add(Severity::warning, "SENTINEL_WATCHES_NOTHING", sentinel.name,
-                    fmt::format("Sentinel {} monitors no master of this instance", sentinel.name),
+                    fmt::format("Sentinel {} is not monitoring this instance's master", sentinel.name),
                     out.command("sentinel sync"));
             continue;
         }
@@ -52,8 +52,8 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
     auto needed = std::max(quorum.value_or(0), known / 2 + 1);
     if (known > 0 && known < answered && known < needed)
         out.add(Severity::critical, "SENTINEL_NO_QUORUM", "",
-                fmt::format("{} Sentinels respond, but they list only {}: a failover needs {} Sentinels that have "
-                            "discovered each other",
+                fmt::format("{} Sentinels respond, but none lists more than {} (including itself): a failover needs {} "
+                            "Sentinels that have discovered each other",
                             answered, known, needed),
                 hint);
     else if (known > 0 && answered < needed)
@@ -61,13 +61,14 @@ void about_sentinels(Findings& out, const fleet::Instance& instance, const Pictu
                 fmt::format("only {} of {} Sentinels respond, and a failover needs {}", answered, known, needed), hint);
     if (const NodePicture* barred = answered > 0 ? barred_by_priority(picture) : nullptr)
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
-                "no replica can take over when the master fails: all have replica-priority 0",
+                "no replica can take over if the master fails: all replicas have replica-priority 0",
                 out.command("config set", "replica-priority", 100, "--node", barred->name));
     const bool silent = std::ranges::any_of(picture.nodes, [](const NodePicture& node) { return !node.view; });
     if (answered > 0 && !picture.master.empty() && silent &&
         std::ranges::none_of(picture.nodes, &NodePicture::is_replica))
         out.add(Severity::critical, "SENTINEL_CANNOT_FAIL_OVER", "",
-                "no replica can take over when the master fails: none responds", out.command("sentinel check"));
+                "no replica can take over if the master fails: all replicas are unresponsive",
+                out.command("sentinel check"));
     // Of plain hosts only those that answer are found.
     if (!picture.ns.empty() && known > static_cast<int64_t>(picture.sentinels.size() + instance.leaving_sentinels))
         out.add(Severity::warning, "SENTINEL_GHOSTS", "",

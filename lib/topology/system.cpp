@@ -194,8 +194,9 @@ std::optional<std::string> why_unrelated(const fleet::Instance& instance, const 
     for (const auto& service : picture.services) {
         auto behind = std::ranges::count_if(service.ready, [&](const auto& name) { return names.count(name) != 0; });
         if (behind >= 2 && service.type != "headless")
-            return fmt::format("Service {} routes to {} masters that share no history, and no node is a replica",
-                               service.name, behind);
+            return fmt::format(
+                "Service {} routes to {} masters that share no replication history, and no node is a replica",
+                service.name, behind);
     }
     return std::nullopt;
 }
@@ -237,7 +238,7 @@ System recognise(const fleet::Instance& instance, const Picture& picture, const 
     for (const kube::Service& service : instance.services) {
         const auto owner = std::ranges::find(service.meta.owners, true, &kube::OwnerReference::controller);
         if (owner == service.meta.owners.end() || traits_of(system.name).has_operator()) continue;
-        const std::string text = fmt::format("{} {} owns its Services", owner->kind, owner->name);
+        const std::string text = fmt::format("{} {} owns the instance's Services", owner->kind, owner->name);
         if (std::ranges::count(system.evidence, text) == 0) system.evidence.push_back(text);
     }
     // A chart that sets up replication has split when it has two masters; only what never replicates can be unrelated.

@@ -40,7 +40,7 @@ void check_home_pod(const UpgradeQuestion& question, std::vector<Check>& checks)
     const bool at_home = question.facts.picture.master == home;
     checks.push_back({"home", changes::verdict_if(at_home), question.facts.picture.master,
                       at_home ? "on the chart's initial master pod" : "not on " + home,
-                      "on the chart's initial master pod, because restarted pods replicate from that pod",
+                      "the master must be on the chart's initial master pod (restarted pods replicate from that pod)",
                       at_home ? "" : Hint("return-home").text()});
 }
 
@@ -70,8 +70,9 @@ Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, co
         changes::verdict_if(can),
         node.name,
         fmt::format("{} runs {}", node.name, shown(writer)),
-        fmt::format("a version whose data {} can load{}", shown(reader),
-                    master ? ", because replicas sync from the master" : ", because the node restarts from its volume"),
+        fmt::format("a version whose RDB format {} can load{}", shown(reader),
+                    master ? ", because replicas sync from the master"
+                           : ", because the node reloads its data from its volume on restart"),
         can.value_or(false)
             ? ""
             : fmt::format("install {} as a separate instance, then restore the backup from before the upgrade: {}",
@@ -112,7 +113,7 @@ std::vector<Check> upgrade_checks(const UpgradeQuestion& question) {
     if (question.gates.empty())
         checks.push_back({"master", changes::verdict_if(!question.facts.picture.master.empty()), "",
                           question.facts.picture.master.empty() ? "unknown" : question.facts.picture.master,
-                          "known, and consistent across nodes, Sentinels and Services",
+                          "all nodes, Sentinels and Services must agree on the master",
                           topology::way_to_one_master(question.facts.picture.system)});
     check_home_pod(question, checks);
     check_sets_settled(question, checks);

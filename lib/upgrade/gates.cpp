@@ -57,10 +57,10 @@ std::vector<changes::Check> gates_of_any_time(const topology::Picture& picture, 
     }
     return {
         upgrade_gate(picture, findings_check, critical.empty(),
-                     critical.empty() ? "none" : fmt::format("{}", fmt::join(critical, ", ")), "no critical finding",
+                     critical.empty() ? "none" : fmt::format("{}", fmt::join(critical, ", ")), "no critical findings",
                      "doctor"),
         upgrade_gate(picture, "master", !picture.master.empty(), picture.master.empty() ? "unknown" : picture.master,
-                     "known, and consistent across nodes, Sentinels and Services", "master-info"),
+                     "all nodes, Sentinels and Services must agree on the master", "master-info"),
         upgrade_gate(picture, "replicas", replicas > 0 && linked == replicas,
                      fmt::format("{} of {} connected", linked, replicas),
                      "at least one replica, and all replicas connected", "replication-info"),
@@ -68,7 +68,7 @@ std::vector<changes::Check> gates_of_any_time(const topology::Picture& picture, 
                      lag ? human_bytes(static_cast<uint64_t>(*lag)) : "unknown",
                      fmt::format("at most {}", human_bytes(static_cast<uint64_t>(max_lag_bytes))), "replica-lag"),
         upgrade_gate(picture, "versions", versions.size() == 1 && !versions.contains("unknown"),
-                     fmt::format("{}", fmt::join(versions, ", ")), "the same on all nodes", "version")};
+                     fmt::format("{}", fmt::join(versions, ", ")), "the same version on all nodes", "version")};
 }
 
 changes::Check backup_gate(const topology::Picture& picture, const std::string& folder,
@@ -79,7 +79,7 @@ changes::Check backup_gate(const topology::Picture& picture, const std::string& 
                 changes::verdict_if(ok),
                 "",
                 value,
-                fmt::format("complete, and at most {} h old", hours),
+                fmt::format("a complete backup, at most {} h old", hours),
                 hint_for(picture, "backup rdb").with("--dir", folder)};
     };
     if (newest == nullptr) return gate(false, "none in " + folder);
@@ -106,7 +106,7 @@ std::vector<changes::Check> gates_since(const topology::Picture& picture, const 
                           });
     return {upgrade_gate(picture, "nodes", missing.empty(),
                          missing.empty() ? "all" : fmt::format("missing: {}", fmt::join(missing, ", ")),
-                         fmt::format("all {} nodes from before the upgrade", before.versions.size()), "pods"),
+                         fmt::format("all {} nodes that existed before the upgrade", before.versions.size()), "pods"),
             upgrade_gate(picture, "keys", has_keys, fmt::format("{} -> {}", gate_keys_text(were), gate_keys_text(are)),
                          fmt::format("no database lost more than {}% of its keys", fewer_percent), "dbsize")};
 }

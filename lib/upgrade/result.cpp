@@ -56,10 +56,10 @@ void describe_roll(const RollJob& job, const WaysOn& ways, changes::OperationRes
                                          {"strategy", Json::parse(set.previous.strategy, nullptr, false)},
                                          {"givenBack", !job.held}});
         if (job.held)
-            lines.push_back(fmt::format(
-                "StatefulSet {} still has the update strategy OnDelete, so Kubernetes does not replace its pods; "
-                "either command below restores the previous strategy, {}",
-                set.rollout.set.meta.name, set.previous.strategy));
+            lines.push_back(
+                fmt::format("StatefulSet {} still has the update strategy OnDelete, so Kubernetes does not replace its "
+                            "pods; either command below restores the previous strategy: {}",
+                            set.rollout.set.meta.name, set.previous.strategy));
     }
     if (job.held) lines.insert(lines.end(), {"to continue: " + ways.on, "to roll back: " + ways.back});
     const std::string before = job.record ? job.record->path : "";

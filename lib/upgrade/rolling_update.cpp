@@ -156,7 +156,7 @@ class Roll {
 
     // Before anybody is replaced: the controller knows the new template, and those that are through are as they should.
     Result<void> steady(changes::TaskRun& run) {
-        return wait_until(run, "not all replaced pods are in-sync replicas", [&]() -> std::string {
+        return wait_until(run, "some replaced pods are not yet in-sync replicas", [&]() -> std::string {
             for (const UpgradedSet& set : job_.sets)
                 if (!set.rollout.seen())
                     return fmt::format("the controller has not yet processed the update to {}",
@@ -261,7 +261,7 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
     std::vector<changes::Task> tasks;
     if (job.is_new)
         tasks.push_back({.id = "save-state",
-                         .why = "Save the current state, for upgrade verify and upgrade rollback.",
+                         .why = "Save the current state for use by `upgrade verify` and `upgrade rollback`.",
                          .lines = {"write a file next to the operation journals"},
                          .run = call(&Roll::save)});
     changes::Task hold{.id = "hold",
@@ -271,19 +271,19 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
         .id = "give-back", .why = "Restore the update strategy of the StatefulSet.", .run = call(&Roll::release)};
     for (const UpgradedSet& set : job.sets) {
         const std::string& name = set.rollout.set.meta.name;
-        hold.lines.push_back(fmt::format("patch statefulset {}: container {} {}, updateStrategy OnDelete", name,
+        hold.lines.push_back(fmt::format("patch statefulset {}: container {}, image {}, updateStrategy OnDelete", name,
                                          set.container, set.image));
         release.lines.push_back(fmt::format("patch statefulset {}: updateStrategy {}", name, set.previous.strategy));
     }
     if (!restarts) tasks.push_back(std::move(hold));
     for (const std::string& node : job.nodes) {
         if (node == master)
-            tasks.push_back(
-                {.id = "switch",
-                 .why = fmt::format("Switch from {} to a replica{}.", node, restarts ? "" : " that has the new image"),
-                 .lines = {"redisctl switchover, under the same lock"},
-                 .node = node,
-                 .run = call(&Roll::switch_away)});
+            tasks.push_back({.id = "switch",
+                             .why = fmt::format("Switch over from {} to a replica{}.", node,
+                                                restarts ? "" : " that has the new image"),
+                             .lines = {"redisctl switchover (run automatically)"},
+                             .node = node,
+                             .run = call(&Roll::switch_away)});
         const kube::Pod* pod = pod_of(facts.instance, node);
         tasks.push_back(
             {.id = "replace-" + node,
@@ -298,13 +298,13 @@ std::vector<changes::Task> roll_tasks(Context& context, const failover::Facts& f
     if (!home.empty() && (master != home || std::ranges::count(job.nodes, master) > 0))
         tasks.push_back({.id = "return-home",
                          .why = "Switch back to the chart's initial master pod.",
-                         .lines = {fmt::format("redisctl switchover --promote {}, under the same lock", home)},
+                         .lines = {fmt::format("redisctl switchover --promote {} (run automatically)", home)},
                          .node = home,
                          .run = call(&Roll::return_home)});
     if (!restarts) tasks.push_back(std::move(release));
     tasks.push_back({.id = "verify",
                      .why = "Check findings, replication links, lag, versions and the number of keys.",
-                     .lines = {"INFO, on each node"},
+                     .lines = {"run INFO on each node"},
                      .kind = changes::Task::Kind::reads,
                      .run = call(&Roll::verify)});
     return tasks;

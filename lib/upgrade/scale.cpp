@@ -84,8 +84,8 @@ class Scale {
         if (leaves(master))
             all.push_back(
                 {.id = "switch",
-                 .why = fmt::format("Switch from {}, whose pod will be removed, to a remaining replica.", master),
-                 .lines = {"redisctl switchover, under the same lock"},
+                 .why = fmt::format("Switch over from {}, whose pod will be removed, to a remaining replica.", master),
+                 .lines = {"redisctl switchover (run automatically)"},
                  .node = master,
                  .run = [this, &facts](changes::TaskRun& run) { return switch_away(run, facts); }});
         all.push_back(
@@ -106,7 +106,7 @@ class Scale {
         if (has_sentinels_)
             all.push_back({.id = "sentinels",
                            .why = "Wait until every Sentinel reports the correct replica and Sentinel counts; reset "
-                                  "those that still list a removed pod, one at a time.",
+                                  "any Sentinels that still list a removed pod, one at a time.",
                            .lines = {"redisctl sentinel reset"},
                            .run = [this](changes::TaskRun& run) { return wait_for_sentinels(run); }});
         return all;

@@ -41,16 +41,17 @@ void check_spotahome_sentinels(const Facts& facts, const ScaleOptions& options, 
                   sentinels = is_servers ? count(facts.instance.sentinels) : options.count;
     failover::Verdicts(
         out, std::string(operator_check), {},
-        "at least as many Sentinels as servers, or the operator might not configure new servers as replicas",
+        "at least as many Sentinels as servers (otherwise the operator might not configure new servers as replicas)",
         "first: " + (is_servers ? Hint("scale sentinels", servers) : Hint("scale replicas", sentinels)))
         .good_if(sentinels >= servers, fmt::format("{} Sentinels, {} servers", sentinels, servers));
 }
 
 void check_operator(const Facts& facts, const ScaleTarget& target, const ScaleOptions& options, failover::Checks& out) {
     if (target.controller)
-        failover::Verdicts(out, std::string(operator_check), {},
-                           "no operator, because it would revert the replica count",
-                           "change the replica count in the owning resource: " + target.controller->edit())
+        failover::Verdicts(
+            out, std::string(operator_check), {},
+            "the workload must not be managed by an operator (the operator would revert the replica count)",
+            "change the replica count in the owning resource: " + target.controller->edit())
             .block(target.controller->relation());
     else if (target.kind == "redisfailover")
         check_spotahome_sentinels(facts, options, out);
@@ -66,9 +67,10 @@ void check_operator(const Facts& facts, const ScaleTarget& target, const ScaleOp
 
 Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers) {
     if (facts.picture.traits().is_cluster())
-        return fail(no_owner(facts, "it is a Redis Cluster", "redis-cli --cluster add-node"));
+        return fail(no_owner(facts, "the instance is a Redis Cluster", "redis-cli --cluster add-node"));
     const std::vector<fleet::Node>& nodes = servers ? facts.instance.nodes : facts.instance.sentinels;
-    if (nodes.empty()) return fail(no_owner(facts, servers ? "it has no pods" : "it has no Sentinels", {}));
+    if (nodes.empty())
+        return fail(no_owner(facts, servers ? "the instance has no pods" : "the instance has no Sentinels", {}));
     for (const kube::Pod* pod : pods_running(facts.instance, nodes))
         if (const std::optional<kube::Owner> owner = kube::custom_owner_of(*pod))
             return fail(no_owner(facts, owner->relation(),
@@ -83,10 +85,10 @@ Result<kube::OwnerReference> workload_to_scale(const Facts& facts, bool servers)
         return fail(no_owner(facts, "the pods do not belong to a StatefulSet", Hint("pods", "-o", "wide")));
     if (!servers && workloads_running(facts, facts.instance.nodes).contains(workload.name))
         return fail(
-            no_owner(facts, "its Sentinels run in the same pods as the Redis servers", Hint("scale replicas", "N")));
+            no_owner(facts, "the Sentinels run in the same pods as the Redis servers", Hint("scale replicas", "N")));
     if (workloads.size() == 1) return workload;
     return fail(
-        no_owner(facts, "its pods belong to several workloads",
+        no_owner(facts, "the pods belong to several workloads",
                  Hint::kubectl("scale", lower(workload.kind), workload.name, "-n", facts.instance.ns, "--replicas=N")));
 }
 
@@ -118,9 +120,10 @@ Result<void> examine_workload(kube::Client& client, const std::string& ns, int64
         target.notes.push_back("cannot check whether an autoscaler will revert the replica count: " +
                                autoscalers.error().message);
     for (const std::string& name : autoscalers.value_or(std::vector<std::string>()))
-        target.notes.push_back(fmt::format(
-            "HorizontalPodAutoscaler {} also sets the replica count, and may revert it; change its limits: {}", name,
-            Hint::kubectl("edit hpa", name, "-n", ns)));
+        target.notes.push_back(
+            fmt::format("HorizontalPodAutoscaler {} also sets the replica count, and may revert this change; adjust "
+                        "the autoscaler's limits: {}",
+                        name, Hint::kubectl("edit hpa", name, "-n", ns)));
     return {};
 }
 
@@ -154,7 +157,8 @@ Result<ScaleTarget> find_scale_target(kube::Client& client, const Facts& facts, 
     target.path = "/spec/replicas";
     TRY(examine_workload(client, facts.instance.ns, options.count, target));
     if (const std::string_view value = facts.picture.traits().replicas_value; servers && !value.empty())
-        target.notes.push_back(fmt::format("also set {} in the chart's values, or helm upgrade will revert it", value));
+        target.notes.push_back(
+            fmt::format("also set {} in the chart's values, or helm upgrade will revert this change", value));
     return target;
 }
 
@@ -183,7 +187,7 @@ std::vector<changes::Check> scale_checks(const Facts& facts, const ScaleTarget& 
     for (const topology::SentinelPicture& sentinel : facts.picture.sentinels)
         if (sentinel.master) quorum = std::max(quorum, sentinel.master->quorum.value_or(0));
     failover::Verdicts(out, "quorum", {},
-                       fmt::format("more than the quorum of {}, to tolerate one Sentinel failure", quorum),
+                       fmt::format("more Sentinels than the quorum ({}), so that one Sentinel can fail", quorum),
                        sentinels_left > 2 ? "first: " + Hint("sentinel set", "quorum", sentinels_left / 2 + 1)
                                           : Hint(servers ? "scale replicas" : "scale sentinels", 3).text())
         .good_if(sentinels_left > quorum, fmt::format("{} Sentinels", sentinels_left));

@@ -25,8 +25,8 @@ Error operated_by(const kube::Owner& owner, bool keeps_image) {
                                        : "change the image in the owning resource: " + owner.edit();
     return {
         ErrorCode::refused, owner.relation(),
-        keeps_image ? "its operator replaces the pods, and could undo the switchover"
-                    : "its operator replaces the pods, and would restore the previous image",
+        keeps_image ? "the operator replaces the pods itself, and could undo the switchover"
+                    : "the operator replaces the pods itself, and would restore the previous image",
         keeps_image ? "to make the operator restart the pods, change a pod annotation: " + owner.edit() : with_image,
         "OPERATOR"};
 }
@@ -83,7 +83,7 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
     if (picture.traits().is_cluster())
         return fail(
             {ErrorCode::refused, fmt::format("{} is a Redis Cluster", picture.full_name()),
-             "each of its masters has its own replicas, but this command handles one master and its replicas",
+             "a Redis Cluster has several masters, but this command supports only one master and its replicas",
              "replace its pods one by one; before you replace a master, run CLUSTER FAILOVER on one of its replicas",
              "CLUSTER_MODE"});
     std::map<std::string, const fleet::Node*> names;
@@ -102,7 +102,7 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const fleet::In
         const Hint::Words set{"statefulset/" + (names.empty() ? "NAME" : names.begin()->first), "-n", instance.ns};
         return fail(
             {ErrorCode::refused, fmt::format("{} has no replica", picture.full_name()),
-             "it has only one server, which would be down while its pod is replaced",
+             "the instance has only one server, which would be down while its pod is replaced",
              fmt::format("make a backup with {}; then, when downtime is acceptable: {}, or {}", Hint("backup rdb"),
                          Hint::kubectl("rollout restart", set), Hint::kubectl("set image", set, "CONTAINER=IMAGE")),
              "NO_REPLICA"});

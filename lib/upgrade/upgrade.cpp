@@ -253,8 +253,9 @@ class ImageChange {
             if (owner && restarts())
                 notes.push_back(owner->relation() + ", which also replaces pods if its source changes in the meantime");
             else if (owner)
-                notes.push_back(owner->is_gitops ? kube::put_back_note(owner->owned, owner->name, "image and strategy")
-                                                 : owner->note("revert image and strategy"));
+                notes.push_back(owner->is_gitops
+                                    ? kube::put_back_note(owner->owned, owner->name, "the image and update strategy")
+                                    : owner->note("revert the image and update strategy"));
         }
         if (restarts()) return;
         if (begun_)

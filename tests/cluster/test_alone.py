@@ -45,7 +45,7 @@ class One(Alone):
                      cause=f"its deployment type is {system}, which has no fixed master pod")
         self.refused(redis, "guard", code="NO_HOME", message=f"{self.namespace}/{instance} does not need a guard",
                      cause=f"its deployment type is {system}, which has no fixed master pod", hint="redisctl status")
-        self.refused(redis, "resync-replica", pod, code="IS_MASTER", message=f"{pod} is a master", cause="as a replica it would lose its own data")
+        self.refused(redis, "resync-replica", pod, code="IS_MASTER", message=f"{pod} is a master", cause="making it a replica would discard its data")
 
     def test_bitnami(self):
         self.one("bitnami-standalone", "shop", SHOP, "shop-redis-master", "master")
@@ -67,7 +67,7 @@ class Scaled(Alone):
         document = self.document("status", "Status", "-n", self.namespace, "--instance", "scaled", code=1)
         item = self.only(document["items"])
         self.assertEqual((item["system"], item["health"], item["master"]), ("unrelated-masters", "critical", None), item)
-        self.assertEqual(item["evidence"][-1], "Service scaled-redis routes to 2 masters that share no history, and no node is a replica")
+        self.assertEqual(item["evidence"][-1], "Service scaled-redis routes to 2 masters that share no replication history, and no node is a replica")
         finding = self.only(document["findings"], "finding")
         self.assertEqual((finding["code"], finding["severity"]), ("UNRELATED_MASTERS", "critical"))
         self.assertEqual(finding["message"], "scaled-redis-0, scaled-redis-1 are independent masters behind one Service: each client is routed to one of them at random")
@@ -86,7 +86,7 @@ class Scaled(Alone):
             with self.subTest(command=command):
                 self.refused(self.scaled, *command, code="NO_MASTER", **which)
         self.refused(self.scaled, "resync-replica", SCALED[1], code="IS_MASTER", message="scaled-redis-1 is a master",
-                     cause="as a replica it would lose its own data", hint="scale to 1, or install the chart with replication")
+                     cause="making it a replica would discard its data", hint="scale to 1, or install the chart with replication")
         self.check_result(self.scaled.change("label sync", XDG_STATE_HOME=self.state), 0, "noop", False)
 
     def test_heal_refuses_too(self):

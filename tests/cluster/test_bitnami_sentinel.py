@@ -109,7 +109,7 @@ class IsMaster(Switching):
         self.assertLessEqual({"SPLIT_BRAIN"}, {finding["code"] for finding in self.status(code=1)["findings"]})
         healed = self.redis.change("heal", "--apply", "--keep", master, "--confirm", "bee", XDG_STATE_HOME=self.state)
         self.check_result(healed, 0, "done", True)
-        self.assertRegex(healed.result["lostReason"], f"1 write that only {other} had, saved in ", healed)
+        self.assertRegex(healed.result["lostReason"], f"1 write that existed only on {other}, saved in ", healed)
         self.healthy(master)
         self.assertEqual((self.redis.roles(), self.redis.ask(other, "GET", "mine")), (self.redis.settled(master), None))
         self.assertEqual(([name for name, label in self.labels().items() if label == "true"], self.redis.leads_to(SERVICE)), ([master], [master]))
@@ -178,7 +178,7 @@ class Nodes(Switching):
         looking.told(self, self.redis)
         healed = self.change("heal", "--apply", "--keep", master, "--confirm", "ant")
         self.check_result(healed, 0, "done", True)
-        self.assertRegex(healed.result["lostReason"], f"1 write that only {other} had, saved in ", healed)
+        self.assertRegex(healed.result["lostReason"], f"1 write that existed only on {other}, saved in ", healed)
         self.until_healthy(master)
         self.assertEqual((self.redis.roles(), self.redis.ask(other, "GET", "mine")), (self.redis.settled(master), None))
 

@@ -219,7 +219,7 @@ class GuardThatFailsOver(Chart):
 
         error = eventually("it says why", refusal, 90)
         self.assertIn("my-redis-0 is being deleted, and its process may still run", error["cause"])
-        self.assertIn("make sure that its machine is off, then: redisctl failover --accept-data-loss", error["hint"])
+        self.assertIn("make sure that the pod's Kubernetes node is powered off, then run: redisctl failover --accept-data-loss", error["hint"])
         self.assertNotIn("master", [self.redis.ask(pod, "ROLE")[0].decode() for pod in PODS[1:]])
 
     def test_nothing_is_done_while_a_replica_hears_the_master(self):

@@ -333,7 +333,7 @@ class Operated(Switching):
         healed = self.change("heal", "--apply", "--keep", self.master, "--confirm", NAME)
         self.check_result(healed, 0, "done", True)
         self.assertEqual(healed.result["to"], self.master, healed)
-        self.assertRegex(healed.result["lostReason"], f"1 write that only {other} had, saved in ", healed)
+        self.assertRegex(healed.result["lostReason"], f"1 write that existed only on {other}, saved in ", healed)
         eventually("all follow it", lambda: self.redis.roles() == self.redis.settled(self.master), 30)
         self.assertEqual(self.redis.ask(self.master, "GET", "mine"), None)
         eventually("all is calm", self.calm, 60, 1)
@@ -357,7 +357,7 @@ class Operated(Switching):
         answer = redisctl("drill", "kill", *flags, "--override", "backup", "--override", "persistence", "--baseline", "1s", "--hold", "4s", "--settle", "1s",
                           timeout=120, XDG_STATE_HOME=self.state)
         hints = {finding["code"]: finding["hint"] for finding in answer.document["findings"]}
-        self.assertRegex(hints.get("DRILL_LOST_WRITES", ""), f"^its preStop script .*\nredisctl switchover --namespace {self.redis.namespace} ", answer)
+        self.assertRegex(hints.get("DRILL_LOST_WRITES", ""), f"^the master's preStop script .*\nredisctl switchover --namespace {self.redis.namespace} ", answer)
 
 
 class Bootstrapped(Switching):

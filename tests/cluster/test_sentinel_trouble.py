@@ -88,7 +88,7 @@ class Master(Trouble):
         self.assertIn("SPLIT_BRAIN", self.codes())
         healed = self.change("heal", "--apply", "--keep", master, "--confirm", "redis")
         self.check_result(healed, 0, "done", True)
-        self.assertRegex(healed.result["lostReason"], f"1 write that only {other} had, saved in ", healed)
+        self.assertRegex(healed.result["lostReason"], f"1 write that existed only on {other}, saved in ", healed)
         self.until_healthy(master)
         self.assertEqual((self.redis.roles(), self.redis.ask(other, "GET", "mine")), (self.redis.settled(master), None))
 

@@ -40,7 +40,7 @@ class Killed(Chart):
         for command in ("resume", "abort"):
             answer = self.begin(command).end()
             self.assertEqual(answer.code, 3, answer)
-            self.assertIn(f"no unfinished operation of {self.redis.namespace}/my-redis found", answer.err)
+            self.assertIn(f"no unfinished operation found for {self.redis.namespace}/my-redis", answer.err)
         return "my-redis-1"
 
     def resumed(self, _) -> str:

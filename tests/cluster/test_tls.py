@@ -182,5 +182,5 @@ class Switch(Switching):
         looking.told(self, self.redis)
         healed = self.redis.change("heal", "--apply", "--keep", self.MASTER, "--confirm", "secure", XDG_STATE_HOME=self.state)
         self.check_result(healed, 0, "done", True)
-        self.assertRegex(healed.result["lostReason"], f"1 write that only {self.REPLICA} had, saved in ", healed)
+        self.assertRegex(healed.result["lostReason"], f"1 write that existed only on {self.REPLICA}, saved in ", healed)
         self.assertEqual((self.redis.roles(), self.redis.ask(self.MASTER, "GET", "mine")), (self.redis.settled(self.MASTER), None))

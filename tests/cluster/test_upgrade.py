@@ -217,7 +217,7 @@ class Stopped(Upgrading):
         self.assertEqual(plan(self.state).code, 0, "its own machine knows that it has ended")
         refused = plan()
         self.assertEqual((refused.code, "lock" in refused.result["errors"][0]["message"]), (6, True), refused)
-        self.assertIn("another operation is running, or was killed less than 30 s ago: redisctl history", json.dumps(refused.result["errors"]))
+        self.assertIn("another operation is running, or its process was killed less than 30 s ago: redisctl history", json.dumps(refused.result["errors"]))
         eventually("the pod is back", lambda: self.images().get("plain-2") == NEW and all(map(ready, pods(self.redis.namespace).values())), 60)
         self.assertEqual(self.images(), {"plain-0": OLD, "plain-1": OLD, "plain-2": NEW})
         self.assertEqual((self.strategy(), self.note()["image"]), ("OnDelete", OLD))
@@ -238,7 +238,7 @@ class Stopped(Upgrading):
             with Keyboard(words, environment(XDG_STATE_HOME=self.state, TERM="xterm")) as keyboard:
                 keyboard.wait_for("updateStrategy OnDelete", "Continue?")
                 keyboard.type("y\r")
-                keyboard.wait_for("redisctl switchover, under the same lock", "Continue?")
+                keyboard.wait_for("redisctl switchover (run automatically)", "Continue?")
                 keyboard.type("n\r")
                 keyboard.wait_for("interrupted before this step: switch")
                 self.assertEqual(keyboard.end(), 9)

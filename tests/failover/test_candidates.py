@@ -52,7 +52,7 @@ class Candidates(unittest.TestCase):
         self.write_on_replica("FLUSHALL")
         found = self.findings("status")["REPLICA_DATA_DIFFERS"]
         self.assertEqual(found["severity"], "critical")
-        self.assertIn("db0 has 0 keys, but 100 on the master", found["message"])
+        self.assertIn("db0 has 0 keys, but the master has 100", found["message"])
         self.assertRegex(self.run_on("failover", "--yes", code=6).out, r"refused by preflight checks: data\b")
         self.assertEqual(self.master.info()["role"], "master")
         self.run_on("failover", "--dry-run", "--override", "data", code=0)

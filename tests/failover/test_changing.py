@@ -30,7 +30,7 @@ class Messes(Changing):
         master.command("FAILOVER", "TO", "127.0.0.1", new.port, "TIMEOUT", 3000)
         await_master(new)
         said = self.seen(nodes, new)
-        self.assertIn(f"{other.address} replicates from {master.address}", said)
+        self.assertIn(f"{other.address} follows {master.address}", said)
         self.assertIn(f"{master.address} has replicas of its own", said)
         self.assertIn(f"{new.address} has 1 replicas online", said)
 

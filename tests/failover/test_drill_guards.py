@@ -35,7 +35,7 @@ class Guards(Drilled):
         # Whoever is tired of allowing it makes the mark last.
         for lasting in (["EXPIRE", MARK, 8 * 24 * 3600], ["PERSIST", MARK]):
             council.master.command(*lasting)
-            self.assertIn("lasts longer than 7 days", self.refused("allowed", "hang", *flags))
+            self.assertIn("allowed for more than 7 days", self.refused("allowed", "hang", *flags))
         self.drill("allow", *flags)
         self.drill("allow", *council.flags(), "--for", "0s")
         self.assertEqual(council.master.command("KEYS", "*"), [])

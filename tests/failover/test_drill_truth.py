@@ -63,7 +63,7 @@ class Truth(Drilled):
         self.assertEqual(pasted.code, 0, pasted)
         second, hints = drilled(0)
         self.assertEqual((hints, second["comparedWith"]), ({}, first["id"]), second)
-        self.assertIn(f"node: 0 writes lost, was {lost['node']}", second["better"])
+        self.assertIn(f"node: 0 writes lost (previously {lost['node']})", second["better"])
 
     def test_an_empty_restart_is_prevented_by_what_is_printed(self):
         # No Sentinel takes it for down, however long a busy machine needs for its restart.

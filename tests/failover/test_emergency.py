@@ -83,7 +83,7 @@ class Emergency(Changing):
         change = self.change("failover", "--accept-data-loss", "--confirm", "another", nodes=nodes, code=6, outcome="refused")
         self.assert_says(change, "NOT_CONFIRMED", "'another' is not the name of the instance, so nothing was changed")
         change = self.change("switchover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "MASTER_DEAD", f"{nodes[0].address} does not respond as a master", hint=f"redisctl failover --accept-data-loss --host {nodes[0].address}")
+        self.assert_says(change, "MASTER_DEAD", f"{nodes[0].address} is unreachable, is loading its data, or is no longer a master", hint=f"redisctl failover --accept-data-loss --host {nodes[0].address}")
         self.assertEqual([is_master(node) for node in nodes[1:]], [False, False])
         self.assertEqual(self.journals(), {})
 

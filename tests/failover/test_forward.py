@@ -81,7 +81,7 @@ class Forward(Changing):
             answer = self.start("forward", str(taken.getsockname()[1]), nodes=nodes).finish()
         self.assertEqual(answer.code, 4, answer)
         self.assertIn("Address already in use", answer.err)
-        self.assertIn("0 for a free one", answer.err)
+        self.assertIn("or 0 to pick a free port", answer.err)
 
     def test_no_master_is_nowhere_to_lead_to(self):
         nodes = self.system(replicas=1)

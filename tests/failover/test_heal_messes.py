@@ -211,7 +211,7 @@ class Leftovers(Healing):
                 master, *_ = nodes = self.system(version=version)
                 master.command("CLIENT", "PAUSE", 600_000, "WRITE")
                 plan = self.look(nodes=nodes)
-                self.assertIn(f"{master.address} pauses all writes (CLIENT PAUSE)", plan["notes"])
+                self.assertIn(f"writes are paused on {master.address} (CLIENT PAUSE)", plan["notes"])
                 self.heal(nodes=nodes)
                 self.assert_one_master(nodes, master)
                 self.assert_healthy(nodes, master)
@@ -220,7 +220,7 @@ class Leftovers(Healing):
         master, replica, _ = nodes = self.system()
         self.heal("--keep", master.address, nodes=nodes, outcome="noop")
         change = self.heal("--keep", replica.address, nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "REFUSED", "it is not the master", hint=f"^redisctl failover --promote {replica.address} --host ")
+        self.assert_says(change, "REFUSED", "this node is not the master", hint=f"^redisctl failover --promote {replica.address} --host ")
 
     def test_a_healthy_system(self):
         master, *_ = nodes = self.system()

@@ -49,7 +49,7 @@ class Split(Healing):
         self.assertRegex(answer.out, rf"\Aheal of {one.address} \(generic\): {other.address} becomes the master\n"
                                      rf"at most \d+ bytes of acknowledged writes are lost: {one.address} has 3 writes that {other.address} does not have\n")
         self.assertRegex(answer.out, rf"do    {one.address}> CONFIG SET min-replicas-to-write 1000\n")
-        self.assertRegex(answer.out, rf"do    {one.address}> PSYNC: save the writes that {other.address} lacks in .*-lost-{one.address}.resp\n")
+        self.assertRegex(answer.out, rf"do    {one.address}> PSYNC: save the writes that {other.address} does not have .file: .*-lost-{one.address}.resp.\n")
         self.assertIn(f"note: {one.address}, {other.address} are masters at the same time\n", answer.out)
         self.assertTrue(answer.out.endswith(f"nothing was changed\n  hint: redisctl heal --apply --confirm {one.address} --keep {other.address} {' '.join(self.hosts(nodes))}\n"), answer)
 
@@ -102,7 +102,7 @@ class Split(Healing):
                                                      ["SET", "binary", "\r\n*1\r\n"], ["DEL", "shared:0"]])
         self.assertEqual((change.result["lostBytes"], change.result["lostIsBound"]), (lost["bytes"], False))
         self.assertEqual(change.result["resyncs"], {one.address: "full", third.address: "full"})
-        self.assertEqual(change.result["lostReason"], f"5 writes that only {one.address} had, saved in {lost['file']}")
+        self.assertEqual(change.result["lostReason"], f"5 writes that existed only on {one.address}, saved in {lost['file']}")
         self.assert_one_master(nodes, other)
         self.assertEqual((one.command("EXISTS", "a"), third.command("EXISTS", "kept"), third.command("EXISTS", "shared:0")), (0, 1, 1))
         self.assert_healthy(nodes, other)
@@ -182,7 +182,7 @@ class Split(Healing):
         self.assertRegex(lost["reason"], r"\Aits backlog begins at byte \d+, but byte \d+ is needed\Z")
         change = self.heal("--keep", other.address, nodes=nodes, confirmed=True)
         self.assertEqual(change.result["lostBytes"], lost["bytes"])
-        self.assertRegex(change.result["lostReason"], rf"\A\d+ bytes that only {one.address} had, saved as part of that node's full dataset in \S+\.rdb\Z")
+        self.assertRegex(change.result["lostReason"], rf"\A\d+ bytes that existed only on {one.address}, saved as part of that node's full dataset in \S+\.rdb\Z")
         self.assert_one_master(nodes, other)
         self.assert_come_back(change, one, other, {f"lost:{n}": "x" * 1000 for n in range(100)})
 
@@ -194,7 +194,7 @@ class Split(Healing):
         lost = self.saved(change, one)
         self.assertEqual((lost["whole"], lost["reason"]), (False, "only the first 1024 bytes were read"))
         self.assertGreater(lost["bytes"], 3000)
-        self.assertEqual(change.result["lostReason"], f"more than {lost['writes']} writes that only {one.address} had, saved as part of that node's full dataset in {lost['file']}")
+        self.assertEqual(change.result["lostReason"], f"more than {lost['writes']} writes that existed only on {one.address}, saved as part of that node's full dataset in {lost['file']}")
         self.assert_one_master(nodes, other)
         self.assert_come_back(change, one, other, {f"lost:{n}": str(n) for n in range(100)})
 
@@ -258,7 +258,7 @@ class Split(Healing):
         answer = self.text("--apply", "--keep", other.address, "--confirm", one.address, nodes=[one, other])
         self.assertEqual(answer.code, 0, answer)
         self.assertIn(f"\ndone: {other.address} is the master\n{one.address} replicates from {other.address} (full resync)\n"
-                      f"discarded: an unknown number of writes that only {one.address} had, saved as part of that node's full dataset in ", answer.out)
+                      f"discarded: an unknown number of writes that existed only on {one.address}, saved as part of that node's full dataset in ", answer.out)
         self.assertRegex(answer.out, rf"to replay them: redisctl restore rdb \S+\.rdb --merge --host {other.address}\n")
         self.assertNotIn("writes stopped", answer.out)
         self.assert_one_master([one, other], other)
@@ -343,7 +343,7 @@ class Stopped(Healing):
         await_link(third, "down")
         plan = self.look(nodes=nodes)
         self.assertEqual(plan["to"], other.address)
-        self.assertIn(f"{one.address} does not respond and is not changed", plan["notes"])
+        self.assertIn(f"{one.address} does not respond and will not be changed", plan["notes"])
         change = self.heal(nodes=nodes, confirmed=True)
         os.kill(one.process.pid, signal.SIGCONT)
         self.assertEqual(one.info()["role"], "master")

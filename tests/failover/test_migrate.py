@@ -147,7 +147,7 @@ class There(Migrating):
         self.migrate("start", pair)
         for verb, name in (("switch", "way-back"), ("back", "refused-commands"), ("switch", "way-back")):
             check, = (one for one in self.plan(f"migrate {verb}", *self.places(pair), "--override", "latency")["checks"] if one["name"] == name)
-            self.assertEqual((check["verdict"], "with an expiry" in check["value"]), ("warn", True), check)
+            self.assertEqual((check["verdict"], " an expiry" in check["value"]), ("warn", True), check)
             self.migrate(verb, pair)
             self.assertEqual((source.command("DBSIZE"), target.command("DBSIZE")), (100, 100))
 
@@ -528,7 +528,7 @@ class Refused(Migrating):
         source, target = self.pair()
         replica = self.enterContext(Server(replica_of=source)).wait_linked()
         change = self.migrate("start", (replica, target), code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "source-master", hint=f"its master as --host; to find it: redisctl master-info --host {replica.address}$")
+        self.assert_says(change, "CHECK_FAILED", "source-master", hint=f"master as --host; to find it: redisctl master-info --host {replica.address}$")
 
     def test_a_target_with_keys(self):
         source, target = pair = self.pair()
@@ -560,7 +560,7 @@ class Refused(Migrating):
         source.command("HSET", "session", "token", "1")
         source.command("HEXPIRE", "session", 900, "FIELDS", 1, "token")
         change = self.migrate("start", pair, code=8, outcome="rolled-back")
-        self.assert_says(change, "UNKNOWN_VALUE", "key session of database 0 is a hash whose fields have a time to live", "Valkey does not support")
+        self.assert_says(change, "UNKNOWN_VALUE", "key session in database 0 is a hash whose fields have a time to live", "Valkey does not support")
         self.assert_apart(source, target)
 
     def test_too_little_memory(self):
@@ -637,7 +637,7 @@ class Refused(Migrating):
         pair = self.pair("6.0", options=("client-output-buffer-limit replica 100 0 0",))
         self.writing([pair[0]])
         found = self.warnings(pair)
-        self.assertRegex(found["fence"], "Redis 6.0.* does not block them")
+        self.assertRegex(found["fence"], "Redis 6.0.* does not block writes from scripts")
         self.assertRegex(found["output-buffer"], "100B, about .* needed")
 
     def test_a_module_that_the_target_lacks(self):

@@ -44,7 +44,7 @@ class Cables(Changing):
         running.go_on()
         change = self.finished(running, 8, "rolled-back")
         ended = time.monotonic()
-        self.assert_says(change, "GAVE_UP", f"{master.address} aborted FAILOVER", f"{target.address} had not received all data within 1000 ms")
+        self.assert_says(change, "GAVE_UP", f"{master.address} aborted FAILOVER", f"{target.address} did not catch up within 1000 ms")
         self.assertEqual([len(words) for words in self.sent(master, "FAILOVER")], [6], "FAILOVER TO host port TIMEOUT ms, and nothing else")
         self.net.mend()
         self.assert_one_master(nodes, master, seconds=20)

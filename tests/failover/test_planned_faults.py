@@ -119,7 +119,7 @@ class TheTarget(Faults):
         master, target, _ = nodes
         target.freeze()
         change = self.finished(running, 9, "unknown")
-        self.assert_says(change, "UNCERTAIN", f"it is unknown whether {target.address} was promoted", "until it does, .* accepts no writes")
+        self.assert_says(change, "UNCERTAIN", f"it is unknown whether {target.address} was promoted", "until it responds, .* will reject writes")
         self.assertEqual((is_master(master), change.result["lostBytes"]), (False, None), change)
         target.process.send_signal(signal.SIGCONT)
         relay.mend()
@@ -290,7 +290,7 @@ class TheOldMaster(Faults):
             client.connection.sendall(b"SHUTDOWN NOSAVE\r\n")
             eventually("shutting down", lambda: "shutdown_in_milliseconds" in master.info("server"))
             change = self.change("failover", "--promote", target.address, "--override", "other-nodes", "--yes", nodes=nodes, code=6, outcome="refused")
-            self.assert_says(change, "CHECK_FAILED", "shutdown", rf"shutdown of {master.address}: ends in \d+ms, required: none running")
+            self.assert_says(change, "CHECK_FAILED", "shutdown", rf"shutdown of {master.address}: shuts down within \d+ms, required: none running")
             master.command("SHUTDOWN", "ABORT")
         other.process.send_signal(signal.SIGCONT)
         self.assert_untouched(nodes)

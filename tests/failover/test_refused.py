@@ -125,7 +125,7 @@ class Refused(Changing):
     def test_row_30_a_writable_replica(self):
         """Row 30: a target that may have writes of its own, and an old master that would go on taking writes when it is none any more."""
         master, target = nodes = self.system(replicas=1)
-        for node, check, setting in ((target, "target-read-only", "it may have local writes"), (master, "master-read-only", "CONFIG SET replica-read-only yes")):
+        for node, check, setting in ((target, "target-read-only", "the target may have local writes"), (master, "master-read-only", "CONFIG SET replica-read-only yes")):
             node.command("CONFIG", "SET", "replica-read-only", "no")
             for engine in ("failover-command", "fenced"):
                 with self.subTest(check=check, engine=engine):

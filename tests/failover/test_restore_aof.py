@@ -246,7 +246,7 @@ class OfServers(Aof):
         folder = source.folder / "appendonlydir"
         nodes = self.system(*debug(INSTALLED), replicas=0)
         where = ["--host", nodes[0].address, "--confirm", nodes[0].address, "--json"]
-        for what, code, says in ((next(folder.glob("*.incr.aof")), 6, "is one of several files of an AOF"), (self.folder, 3, "it has no manifest"), ("20261122T033000Z-1a2b3c4d", 3, "there is no backup"),
+        for what, code, says in ((next(folder.glob("*.incr.aof")), 6, "is only one file of a multi-part AOF"), (self.folder, 3, "it has no manifest"), ("20261122T033000Z-1a2b3c4d", 3, "there is no backup"),
                                  (source.folder / "server.conf", 3, "does not start with an RDB"), (self.folder / "none.aof", 3, "cannot be read")):
             with self.subTest(what=what):
                 answer = redisctl("restore", "aof", what, "--dir", self.folder, *where)

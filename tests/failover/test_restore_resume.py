@@ -144,7 +144,7 @@ class GoesOn(Stopped):
         self.nodes[0].command("SET", "since", "1")
         plan = self.plan("restore rdb", self.path, "--resume", nodes=self.nodes)
         self.assertEqual([step["id"] for step in plan["steps"]], ["replay", "compare"])
-        self.assertRegex(" ".join(plan["notes"]), r"resumes after \d+ of 4000 keys")
+        self.assertRegex(" ".join(plan["notes"]), r"resumes after the first \d+ of 4000 keys")
         abort = self.ask_here("abort", change.operation)
         self.assertEqual(abort.code, 6, abort)
         self.assertIn(f"restore rdb {safety} --replace-all", abort.err)
@@ -203,7 +203,7 @@ class Refused(Stopped):
 
     def test_one_that_is_done(self):
         self.restore(self.path, nodes=self.nodes)
-        self.refuses("has ended: done")
+        self.refuses("has already ended .outcome: done")
 
     def test_another_file_of_the_same_name(self):
         self.stopped()

@@ -58,7 +58,7 @@ class Until(Restoring):
         for moment in flushed - 1, flushed + 0.125:
             change = self.load(folder, "--until", datetime.fromtimestamp(moment, zone).isoformat())
             self.assert_holds(self.target, moments[1][1])
-            self.assertIn(f"the writes from {datetime.fromtimestamp(flushed, timezone.utc):%FT%TZ} on are left out", change.answer.err)
+            self.assertIn(f"writes made at or after {datetime.fromtimestamp(flushed, timezone.utc):%FT%TZ} are skipped", change.answer.err)
 
         change = self.load(folder, "--until", moments[0][0] - 3600, code=6, outcome="refused")
         self.assert_says(change, "BEFORE_BASE", "does not go back to", "its first timestamp")

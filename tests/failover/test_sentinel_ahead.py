@@ -205,7 +205,7 @@ class Refused(Ahead):
     def test_without_sentinels(self):
         nodes = self.system(sentinels=0)
         change = self.ahead(nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: sentinels", "no reachable Sentinel monitors it", "omit --engine, or specify a Sentinel")
+        self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: sentinels", "no reachable Sentinel monitors the master", "omit --engine, or specify a Sentinel")
         self.assert_untouched(nodes)
 
 

@@ -91,7 +91,7 @@ class Rights(Coordinated):
         nodes = self.system(f"user watcher on >{PASSWORD} allchannels {self.rights}")
         plan = self.plan("failover", nodes=nodes)
         self.assertEqual(plan["engine"], "sentinel")
-        self.assertIn("COORDINATED is not used: the Sentinels lack +failover +client|pause +client|unpause", str(plan["notes"]))
+        self.assertIn("COORDINATED is not used: the Sentinels lack the ACL permissions +failover +client|pause +client|unpause", str(plan["notes"]))
         refused = self.change("failover", "--engine", "sentinel-coordinated", "--yes", nodes=nodes, code=6, outcome="refused")
         self.assert_says(refused, "CHECK_FAILED", "refused by preflight checks: engine", "the Sentinels lack .* as user watcher",
                          r"ACL SETUSER watcher \+failover \+client\|pause \+client\|unpause")

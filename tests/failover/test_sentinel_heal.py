@@ -23,7 +23,7 @@ class TwoMasters(Watched):
         self.assertEqual([check["name"] for check in plan["checks"]], [], plan)
         change = self.change("heal", "--apply", "--keep", nodes[0].address, "--confirm", nodes[0].address, nodes=nodes)
         self.assertEqual(change.result["to"], nodes[0].address, change)
-        self.assertRegex(change.result["lostReason"], f"1 write that only {nodes[1].address} had, saved in ")
+        self.assertRegex(change.result["lostReason"], f"1 write that existed only on {nodes[1].address}, saved in ")
         self.assert_one_master(nodes, nodes[0])
         self.assertEqual((nodes[0].command("GET", "mine"), nodes[1].command("GET", "ours")), (None, b"1"))
         end = time.monotonic() + 15

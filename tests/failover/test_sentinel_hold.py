@@ -101,12 +101,12 @@ class Refused(Watched):
 
     def test_with_another_engine(self):
         nodes = self.system(replicas=1)
-        self.refused(nodes, "--engine", "sentinel-ahead", cause="--hold works only with engine sentinel, not sentinel-ahead", hint="")
-        self.refused(nodes, "--engine", "fenced", cause="--hold works only with engine sentinel, not fenced", hint="")
+        self.refused(nodes, "--engine", "sentinel-ahead", cause="--hold works only with --engine sentinel, not sentinel-ahead", hint="")
+        self.refused(nodes, "--engine", "fenced", cause="--hold works only with --engine sentinel, not fenced", hint="")
 
     def test_without_sentinels(self):
         nodes = self.system(replicas=1, sentinels=0)
-        self.refused(nodes, cause="no reachable Sentinel monitors it", hint="omit --hold: FAILOVER already pauses writes")
+        self.refused(nodes, cause="no reachable Sentinel monitors the master", hint="omit --hold: FAILOVER already pauses writes")
 
     def test_before_6_2(self):
         nodes = self.system(replicas=1, version="6.0")
@@ -119,4 +119,4 @@ class Refused(Watched):
             replica.wait_linked()
         self.kill(nodes)
         change = self.change("failover", "--hold", "--accept-data-loss", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "HOLD", "--hold needs a running master", "does not respond as a master", "omit --hold")
+        self.assert_says(change, "HOLD", "--hold needs a running master", "is unreachable, is loading its data, or is no longer a master", "omit --hold")

@@ -102,7 +102,7 @@ class Ghosts(Resetting):
         answer = redisctl("sentinel", "reset", *council.flags(*council.sentinels[:3]), "--yes", env={"XDG_STATE_HOME": str(self.state)})
         self.assertEqual(answer.code, 0, answer)
         self.assertIn("sentinel reset of ", answer.out)
-        self.assertIn("from reset-", answer.out)
+        self.assertIn("and later steps cannot be undone", answer.out)
         self.assertRegex(answer.out, rf"(?m)^{council.sentinels[0].address} forgot {council.sentinels[3].address} \(no response for \d+ s\)$")
         self.assertRegex(answer.out, r"(?m)^done$")
 
@@ -148,7 +148,7 @@ class Refused(Resetting):
         council = self.council()
         self.kill(council, council.sentinels[1])
         alive = [council.sentinels[0], council.sentinels[2]]
-        self.assertEqual(self.refused(council, "quorum-left", *alive), "1 left while one Sentinel is being reset")
+        self.assertEqual(self.refused(council, "quorum-left", *alive), "1 Sentinels remain available while one is being reset")
         self.change("sentinel reset", *council.flags(*alive), "--yes", "--override", "quorum-left")
         self.assert_remembers(council, alive, council.replicas)
 

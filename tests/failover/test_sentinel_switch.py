@@ -68,7 +68,7 @@ class Planned(BySentinel):
         change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes)
         self.sentinels = theirs
         self.assertEqual((change.result["engine"], change.result["to"], change.result["lostBytes"]), ("sentinel", nodes[1].address, 0), change)
-        self.assertIn(f"found Sentinels that monitor this master as {NAME}", change.answer.err)
+        self.assertIn(f"found Sentinels that monitor this master under the name {NAME}", change.answer.err)
         self.assert_sentinels_name(nodes[1])
         self.assert_nothing_lost(writer, nodes[1])
 
@@ -77,7 +77,7 @@ class Planned(BySentinel):
         nodes = self.system()
         self.silence()
         change = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "sentinels", "no Sentinel monitors it", "--sentinel HOST:PORT")
+        self.assert_says(change, "CHECK_FAILED", "sentinels", "not monitored by any Sentinel", "--sentinel HOST:PORT")
         self.assert_untouched(nodes)
 
 

@@ -48,7 +48,7 @@ class Settings(Changing):
         nodes = self.system(replicas=1)
         nodes[1].command("CONFIG", "SET", "min-replicas-to-write", 2)
         change = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "^the failover was refused by preflight checks: min-replicas$", f"min-replicas of {nodes[1].address}: 2 required, 1 left")
+        self.assert_says(change, "CHECK_FAILED", "^the failover was refused by preflight checks: min-replicas$", f"min-replicas of {nodes[1].address}: 2 required, 1 remaining")
 
     def test_row_26_the_fence_where_no_lag_counts(self):
         """Row 26: with min-replicas-max-lag 0 the fence would not hold; it is lent a value, and given back."""

@@ -111,7 +111,7 @@ class Doctor(Looking):
         self.cluster.change("pods", SECOND, with_labeller)
         found = self.examined()
         self.assertEqual((list(found), found["SIDECAR_NOT_RUNNING"]["node"]), (["SIDECAR_NOT_RUNNING"], SECOND))
-        self.assertIn("kubectl-shared of my-redis-1 is not running (ImagePullBackOff): it sets the role labels", found["SIDECAR_NOT_RUNNING"]["message"])
+        self.assertIn("kubectl-shared of my-redis-1 is not running (ImagePullBackOff): this container sets the role labels", found["SIDECAR_NOT_RUNNING"]["message"])
 
     def test_a_pod_that_does_not_come_up(self):
         def stuck(pod):
@@ -168,7 +168,7 @@ class Doctor(Looking):
             server.command("CONFIG", "SET", "appendonly", "yes")
             self.addCleanup(server.command, "CONFIG", "SET", "appendonly", "no")
         found = self.examined()
-        self.assertIn(f"{FIRST}, {SECOND}, {THIRD} write an AOF that is not loaded on restart", found["AOF_NOT_LOADED"]["message"])
+        self.assertIn(f"the AOF on {FIRST}, {SECOND}, {THIRD} is not loaded on restart", found["AOF_NOT_LOADED"]["message"])
         self.assertIn("(by customConfig)", found["AOF_NOT_LOADED"]["message"])
         self.assertIn(f"maxclients is 10000 on {FIRST} instead of 123", found["OPERATOR_CONFIG_DIFFERS"]["message"])
 

@@ -132,7 +132,7 @@ class Two(Guard):
         first.until_event("attach", "done")
         self.until_attached()
         refused_one = self.finished(second, 6, "refused")
-        self.assert_says(refused_one, "LOCKED", "another guard is already running for my-redis", ".* has held the lock since .*", "one guard is enough")
+        self.assert_says(refused_one, "LOCKED", "another guard is already running for my-redis", ".* has held the lock since .*", "run only one guard per instance")
         self.assertEqual(refused_one.events, [])
         first.send(signal.SIGINT)
         self.finished(first)

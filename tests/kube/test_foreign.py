@@ -77,7 +77,7 @@ class UnknownChart(Looking):
     def test_a_failover_names_the_controller_of_the_master_service(self):
         answer = self.look(self.cluster, *DIRECT, "--dry-run", "--override", "latency", command="failover")
         text = " ".join((answer.out + answer.err).split())
-        self.assertIn(f"Service {NAME}-master is not changed, because KeyStore cache controls it", text)
+        self.assertIn(f"Service {NAME}-master will not be updated, because KeyStore cache controls it", text)
         self.assertIn("edit KeyStore cache", text)
 
     def test_a_selector_that_excludes_the_master(self):

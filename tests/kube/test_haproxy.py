@@ -92,7 +92,7 @@ class Pods(Looking):
         text = self.look(self.api(), *arguments, command="haproxy-generate").out
         for i, server in enumerate(self.redis):
             self.assertIn(f"server redis-{i} redis-{i}.redis-headless.default.svc.cluster.local:{server.port}\n", text)
-        self.assertIn("# redisctl took it from: Secret cache:redis-password (env REDIS_PASSWORD of container redis).\n", text)
+        self.assertIn("# Password source: Secret cache:redis-password (env REDIS_PASSWORD of container redis).\n", text)
         return text
 
     def test_the_file_is_valid_and_right(self):

@@ -77,7 +77,7 @@ class LabelSync(Changing):
         self.label(first="false", second="true")
         answer = redisctl("label", "sync", "--kubeconfig", self.config, "--via", "port-forward", "--dry-run")
         self.assertEqual(answer.code, 0, answer)
-        for said in (f"Change the label on {SECOND} (replica): {KEY} from true to false.", f"Change the label on {FIRST} (master): {KEY} from false to true."):
+        for said in (f"On {SECOND} (replica), change the label {KEY} from true to false.", f"On {FIRST} (master), change the label {KEY} from false to true."):
             self.assertIn(said, answer.out)
         self.assertEqual(self.labels(), ["false", "true", None])
         self.assertEqual([change for change in self.cluster.changes if "selfsubject" not in change[1]], [])

@@ -83,8 +83,8 @@ class LeaseLock(Calling):
         self.stands("jane@laptop/7/op-2")
         said = self.lock(code=1)
         self.assertEqual(said.lines, ["error REFUSED LOCKED", "another change to redis is in progress",
-                                      "jane@laptop/7/op-2 has held the lock since 2026-01-01T00:00:00.000000Z, last renewed at 2026-01-01T00:00:05.000000Z",
-                                      "redisctl history; if its process was killed, the lock expires after 30 s"])
+                                      "jane@laptop/7/op-2 has held the lock since 2026-01-01T00:00:00.000000Z (last renewed at 2026-01-01T00:00:05.000000Z)",
+                                      "redisctl history; if the lock holder was killed, the lock expires after 30 s"])
         self.assertLess(said.seconds, 1)
         self.assertEqual(self.api.changes, [])
 

@@ -176,11 +176,11 @@ class Logs(Looking):
         api = self.two("", "").on(log_of("redis-0"), half)
         answer = self.logs(api, code=7)
         self.assertEqual(answer.out, "redis-0 | one\nredis-0 | half\n")
-        self.assertIn("the log of pod redis-0 was interrupted", answer.err)
+        self.assertIn("the log stream of pod redis-0 was interrupted", answer.err)
 
     def test_usage(self):
         api = self.two("", "")
-        self.assertIn("--tail: 'all' is not a number of at least 0", self.logs(api, "--tail", "all", code=2, verify=False).err)
+        self.assertIn("--tail: 'all' must be an integer greater than or equal to 0", self.logs(api, "--tail", "all", code=2, verify=False).err)
         self.assertIn("1hour", self.logs(api, "--since", "1hour", code=2, verify=False).err)
         self.assertIn("cannot be used together", self.logs(api, "-f", "--previous", code=2, verify=False).err)
         answer = redisctl("logs", "--host", "127.0.0.1:1")

@@ -49,7 +49,7 @@ class PasswordSearch(Looking):
         api = self.fake(self.redis_pod(env=[variable("LICENSE", "store", "license"), variable("X", "store", "x")]))
         api.on(f"{SECRETS}/store", secret("store", license="wrong", x=PASSWORD))
         self.assertEqual(self.source(api), "Secret store:x (env X of container redis)")
-        self.assertIn("if the login fails: Secret store:license, store:x", self.look(api, "-o", "wide", command="pods").out)
+        self.assertIn("fallback if login fails: Secret store:license, store:x", self.look(api, "-o", "wide", command="pods").out)
 
     def test_after_a_wrong_first_choice(self):
         api = self.fake(self.redis_pod(env=[variable("BACKUP_PASSWORD", "store", "backup")], envFrom=[{"secretRef": {"name": "store"}}]))

@@ -168,7 +168,7 @@ class Reaching(unittest.TestCase):
             API.pod("sentinel-0", sentinel.port, {"app.kubernetes.io/name": "sentinel"}, namespace=self.ns, program="redis-sentinel")
             found = self.reach({})
             self.assertEqual(found["sentinel"]["address"], sentinel.address)
-            self.assertEqual(found["sentinel"]["says"], f"it reports the master 127.0.0.1:{MASTER.port}: reached")
+            self.assertEqual(found["sentinel"]["says"], f"it reports 127.0.0.1:{MASTER.port} as the master: reached")
             self.assertNotIn("writes", found)
 
     def test_the_service_leads_to_a_replica(self):
@@ -190,7 +190,7 @@ class Reaching(unittest.TestCase):
         self.nothing_stays()
         answer = redisctl("reach", "--from", self.shop, *self.way(), "--wait", "1s")
         self.assertEqual(answer.code, 4, answer)
-        self.assertIn(f"the client in {self.shop} did not answer in time", answer.err)
+        self.assertIn(f"the test client in namespace {self.shop} timed out", answer.err)
         self.nothing_stays()
 
     def test_read_only_and_no_such_namespace(self):

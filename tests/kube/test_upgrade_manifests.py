@@ -149,7 +149,7 @@ class Manifests(unittest.TestCase):
         self.assertEqual((answer.code, answer.err), (0, ""), answer)
         self.assertEqual([line.split() for line in answer.out.splitlines()],
                          [["KIND", "NAME", "ACCEPTED"], ["ConfigMap", "redis", "yes"], ["Pod", "once", "yes"]])
-        for text, cause in (("a: [", "it is not valid YAML"), ("a: 1", "it has no kind or no apiVersion"), ("", "it is empty")):
+        for text, cause in (("a: [", "it is not valid YAML"), ("a: 1", "it is missing kind or apiVersion"), ("", "it is empty")):
             file.write_text(text)
             answer = redisctl("upgrade", "manifests", file, "--kubeconfig", API.kubeconfig)
             self.assertEqual(answer.code, 2, answer)
@@ -159,7 +159,7 @@ class Manifests(unittest.TestCase):
         monitor = {"apiVersion": "monitoring.coreos.com/v1", "kind": "ServiceMonitor", "metadata": {"name": "redis"}}
         items, found = self.check([*copy.deepcopy(chart()), monitor], code=1)
         self.assertEqual([item["accepted"] for item in items], [True, True, True, False])
-        self.assertIn("the cluster has no ServiceMonitor in monitoring.coreos.com/v1", found["MANIFEST_REFUSED"]["message"])
+        self.assertIn("the cluster does not recognize kind ServiceMonitor in API version monitoring.coreos.com/v1", found["MANIFEST_REFUSED"]["message"])
 
 
 if __name__ == "__main__":

@@ -111,7 +111,7 @@ class ConfigSet(Asking):
         self.assertIn("no value given", self.set("hz", code=2).err)
         self.assertIn("more than one value given", self.set("hz", "20", "--value-stdin", code=2, input="30").err)
         self.assertIn("is a pattern", self.set("max*", "20", code=2).err)
-        self.assertIn("stdin cannot hold both the value and a password", self.set("hz", "--value-stdin", "--password-stdin", code=2, input="x").err)
+        self.assertIn("the value and a password cannot both be read from stdin", self.set("hz", "--value-stdin", "--password-stdin", code=2, input="x").err)
 
 
 if __name__ == "__main__":

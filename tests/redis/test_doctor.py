@@ -147,7 +147,7 @@ class Risks(Asking):
             said = self.said(council)
             master = council.master.address
             self.assertEqual((said["severity"], said["node"], said["message"]), (
-                "info", master, f"min-replicas-to-write is 0: if {master} is cut off from its replicas, it keeps accepting writes, and a failover (after 5 s) loses them"))
+                "info", master, f"min-replicas-to-write is 0: if {master} is cut off from its replicas, it keeps accepting writes, which a failover (after 5 s) then discards"))
             self.assertTrue(said["hint"].startswith("redisctl config set min-replicas-to-write 1 --sentinel "), said)
             with self.subTest("with one replica left the line would stop all writes"):
                 council.replicas[1].command("REPLICAOF", "NO", "ONE")

@@ -9,7 +9,7 @@ class Explain(Asking):
         answer = self.ask("explain", "SERVICE_ROUTES_TO_REPLICA")
         self.assertEqual(answer.out.splitlines(), [
             "SERVICE_ROUTES_TO_REPLICA  critical; warning if the Service is identified as a master Service only by its name",
-            "  means:  a master's Service routes to a replica, so every write through it fails",
+            "  means:  a master Service routes to a replica, so every write through it fails",
             "  check:  check its selector and the labels of its pods",
             "  run:    redisctl services -o wide",
             "          kubectl get endpointslices -l kubernetes.io/service-name=SERVICE -o wide"])

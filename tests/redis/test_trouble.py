@@ -171,7 +171,7 @@ class Paused(Asking):
             self.assertIn("its clients were paused", self.ask("doctor", *host, code=1).out)
             writer.connection.sendall(b"SET key value\r\n")
             eventually("the writer waits", lambda: b"blocked_clients:1" in master.command("INFO", "clients"))
-            self.assertIn("blocks every write: its clients were paused", self.ask("status", *host, code=1).out)
+            self.assertIn("is blocking all writes: its clients were paused", self.ask("status", *host, code=1).out)
             self.ask("heal", "--apply", "--yes", *host)
             self.assertEqual(writer.reply(), b"OK")
             self.ask("status", *host)

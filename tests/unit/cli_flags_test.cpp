@@ -137,9 +137,9 @@ TEST_CASE("a value that is none of its kind is told with its flag") {
         {[](TypedFlags& t) { t.request_timeout = "fast"; }, "--request-timeout: invalid duration 'fast'"},
         {[](TypedFlags& t) { t.hosts = {"a:b"}; }, "--host: invalid address 'a:b'"},
         {[](TypedFlags& t) { t.sentinels = {""}; }, "--sentinel: invalid address ''"},
-        {[](TypedFlags& t) { t.redis.secret = "name"; }, "--password-secret: 'name' is not a valid key of a Secret"},
+        {[](TypedFlags& t) { t.redis.secret = "name"; }, "--password-secret: 'name' is not a valid Secret reference"},
         {[](TypedFlags& t) { t.sentinel.secret = ":key"; },
-         "--sentinel-password-secret: ':key' is not a valid key of a Secret"},
+         "--sentinel-password-secret: ':key' is not a valid Secret reference"},
         {[](TypedFlags& t) { t.ns = "Shop"; }, "invalid namespace 'Shop'"},
         {[](TypedFlags& t) { t.ns = "-a"; }, "invalid namespace '-a'"},
     };

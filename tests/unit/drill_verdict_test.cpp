@@ -101,8 +101,8 @@ TEST_CASE("A drill is compared with the last one that had the same fault of the 
     last.id = "last";
     compare(now, {other, last});
     CHECK(now.compared_with == "last");
-    CHECK(now.worse == std::vector<std::string>{"sentinel: write downtime 9.0 s, was 6.0 s"});
-    CHECK(now.better == std::vector<std::string>{"sentinel: 0 writes lost, was 3"});
+    CHECK(now.worse == std::vector<std::string>{"sentinel: write downtime 9.0 s (previously 6.0 s)"});
+    CHECK(now.better == std::vector<std::string>{"sentinel: 0 writes lost (previously 3)"});
     Report same = report_with("sentinel", 6'300, 3);
     compare(same, {last});
     CHECK((same.worse.empty() && same.better.empty()));
@@ -126,7 +126,7 @@ TEST_CASE("A few lost writes more are chance, the first one is not") {
     compare(same, {last});
     compare(more, {last});
     CHECK(same.worse.empty());
-    CHECK(more.worse == std::vector<std::string>{"node: 1400 writes lost, was 714"});
+    CHECK(more.worse == std::vector<std::string>{"node: 1400 writes lost (previously 714)"});
     Report first = report_with("node", 6'000, 1);
     compare(first, {report_with("node", 6'000, 0)});
     CHECK(first.worse.size() == 1);

@@ -103,7 +103,7 @@ TEST_CASE("Who cannot be it says why") {
          "it has replica-priority 0, so it must not become the master"},
         {[](auto& w) { w.view("redis-1").link_up = false; }, "its link to the master is down"},
         {[](auto& w) { w.view("redis-1").replid = history_b; }, "its replication history differs from the master's"},
-        {[](auto& w) { w.view("redis-1").version = "6.2.0"; }, "its version 6.2.0 is older than the master's"},
+        {[](auto& w) { w.view("redis-1").version = "6.2.0"; }, "its version (6.2.0) is older than the master's"},
         {[](auto& w) { w.view("redis-0").replicas[0].state = "send_bulk"; }, "the master lists it as send_bulk"},
         {[](auto& w) { w.view("redis-0").replicas.clear(); }, "it cannot be identified in the master's replica list"},
         {[](auto& w) {

@@ -136,9 +136,7 @@ TEST_CASE("Kubernetes can say that a pod is gone, never that it lives") {
     world.facts.kubernetes->k8s_nodes.at("n1") = machine;
     auto lines = heard(world.facts);
     CHECK(lines[3] == "pod/redis-0 yes: pod default/redis-0 is Pending");
-    CHECK(lines[4] ==
-          "k8s-node/n1 unknown: it is not Ready: its kubelet stopped posting status, so its processes may still be "
-          "running");
+    CHECK(lines[4] == "k8s-node/n1 unknown: it is not Ready, but its containers may still be running");
     world.facts.kubernetes->k8s_nodes.at("n1") = fail(ErrorCode::forbidden, "we may not get nodes");
     CHECK(heard(world.facts)[4] == "k8s-node/n1 unknown: we may not get nodes");
 }
@@ -176,14 +174,14 @@ TEST_CASE("Sentinels are witnesses, and their systems are left to them") {
     CHECK(says("master") ==
           "redis-sentinel-0 unknown: it reports the flags master, but has had no response from the master for 5 s");
     sentinel.master->ping_age_ms = 1'100;
-    CHECK(says("master") == "redis-sentinel-0 no: it reports no problem: master");
+    CHECK(says("master") == "redis-sentinel-0 no: it reports no problem (flags: master)");
     CHECK(refusals(world.facts) ==
-          Lines{"witness-alive redis-sentinel-0: it reports no problem: master", "sentinels redis-sentinel-0"});
+          Lines{"witness-alive redis-sentinel-0: it reports no problem (flags: master)", "sentinels redis-sentinel-0"});
     sentinel.master_node = "redis-2";
     CHECK(says("master") == "redis-sentinel-0 unknown: it reports redis-2 as the master");
     sentinel.master.reset();
     world.facts.picture.sentinels = {sentinel};
-    CHECK(heard(world.facts)[3] == "redis-sentinel-0 unknown: it monitors no master of this instance");
+    CHECK(heard(world.facts)[3] == "redis-sentinel-0 unknown: it is not monitoring this instance's master");
 }
 
 TEST_CASE("What else stands in the way of an emergency") {

@@ -104,8 +104,8 @@ TEST_CASE("By FAILOVER: Services before, clients and the other replicas after") 
                 "redis-1> SET redisctl:probe:3f9c1a02b7d4:after 1 EX 600",
                 "redis-0> CLIENT KILL TYPE normal SKIPME yes", "redis-0> CLIENT KILL TYPE pubsub",
                 "redis-0> CLIENT UNPAUSE"});
-    CHECK(undo_lines(plan, "hand-over") == Lines{"if FAILOVER is running: redis-0 FAILOVER ABORT; writes wait until "
-                                                 "redis-1 reports that it is still a replica",
+    CHECK(undo_lines(plan, "hand-over") == Lines{"if FAILOVER is running: redis-0> FAILOVER ABORT; writes stay paused "
+                                                 "until redis-1 reports that it is still a replica",
                                                  "redis-0> CLIENT UNPAUSE"});
     CHECK(lines(plan, "repoint") == Lines{"redis-2> REPLICAOF 10.0.0.2 6379"});
     CHECK(lines(plan, "route-redis") ==

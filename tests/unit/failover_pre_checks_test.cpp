@@ -144,29 +144,29 @@ TEST_CASE("The master: its state, its disk, its answers") {
         {"background-save", [](auto& w) { w.node("redis-0").info["aof_rewrite_in_progress"] = "1"; },
          "block: the AOF is being rewritten"},
         {"background-save", [](auto& w) { w.node("redis-0").info.clear(); },
-         "unknown: unknown: INFO persistence does not report it"},
+         "unknown: unknown: not reported by INFO persistence"},
         {"last-save", [](auto& w) { w.node("redis-0").info["rdb_last_bgsave_status"] = "err"; },
          "block: snapshot err, AOF ok"},
         {"last-save", [](auto& w) { w.node("redis-0").info.erase("aof_last_write_status"); },
-         "unknown: unknown: INFO persistence does not report it"},
+         "unknown: unknown: not reported by INFO persistence"},
         {"failover-state", [](auto& w) { w.view("redis-0").failover_state = "waiting-for-sync"; },
          "block: waiting-for-sync"},
         {"failover-state", [](auto& w) { w.view("redis-0").failover_state.clear(); },
-         "unknown: unknown: INFO replication does not report it"},
+         "unknown: unknown: not reported by INFO replication"},
         {"failover-state",
          [](auto& w) {
              w.view("redis-0").failover_state.clear();
              w.view("redis-0").version = "6.0.16";
          },
-         "ok: none (FAILOVER exists since 6.2)"},
+         "ok: none (FAILOVER was added in 6.2)"},
         {"shutdown", [](auto& w) { w.node("redis-0").info["shutdown_in_milliseconds"] = "9000"; },
          "block: shuts down within 9000ms"},
         {"master-read-only", [](auto& w) { w.node("redis-0").settings->values["replica-read-only"] = "no"; },
          "block: writable"},
         {"latency", [](auto& w) { w.node("redis-0").latency->p95 = Micros(50'200); },
-         "block: 50.1ms above the network latency of 0.1ms, p95 of 20 PINGs"},
+         "block: 50.1ms above the network latency of 0.1ms (p95 of 20 PINGs)"},
         {"latency", [](auto& w) { w.node("redis-0").latency->p95 = Micros(50'100); },
-         "ok: 50.0ms above the network latency of 0.1ms, p95 of 20 PINGs"},
+         "ok: 50.0ms above the network latency of 0.1ms (p95 of 20 PINGs)"},
         {"latency", [](auto& w) { w.node("redis-0").latency.reset(); }, "unknown: unknown: no reply to PING"},
         {"modules",
          [](auto& w) {
@@ -189,10 +189,10 @@ TEST_CASE("The way to a node does not count as its latency") {
     for (const char* name : {"redis-0", "redis-1", "redis-2"})
         world.node(name).latency = Latency{20, Micros(80'000), Micros(90'000)};
     CHECK(verdict(checks_of(world.facts), "latency") ==
-          "ok: 10.0ms above the network latency of 80.0ms, p95 of 20 PINGs");
+          "ok: 10.0ms above the network latency of 80.0ms (p95 of 20 PINGs)");
     world.node("redis-0").latency = Latency{20, Micros(140'000), Micros(150'000)};
     CHECK(verdict(checks_of(world.facts), "latency") ==
-          "block: 70.0ms above the network latency of 80.0ms, p95 of 20 PINGs");
+          "block: 70.0ms above the network latency of 80.0ms (p95 of 20 PINGs)");
 }
 
 TEST_CASE("An engine that was asked for and cannot be used blocks") {
@@ -317,7 +317,7 @@ TEST_CASE("The pair: what the new master must be able to do as well as the old o
         {"tls-replication", [](auto& w) { w.node("redis-0").settings->values["tls-replication"] = "yes"; },
          "block: no, but the master has yes"},
         {"tls-replication", [](auto& w) { w.node("redis-1").settings->values["tls-replication"] = "yes"; },
-         "ok: yes, and it will be set to yes on the master"},
+         "ok: yes (the master will also be set to yes)"},
         {"tls-replication", [](auto& w) { w.node("redis-0").settings->values.erase("tls-replication"); }, "ok: no"},
         {"tls-replication", [](auto& w) { w.node("redis-0").settings = fail(denied("CONFIG GET")); },
          "unknown: unknown: NOPERM: the node does not allow this user to run CONFIG GET"},
@@ -440,7 +440,7 @@ TEST_CASE("Kubernetes: pods, roll-outs, machines, rights") {
          [](auto& w) {
              w.facts.instance.services[0].meta.annotations["redisctl.io/drift"] = "redis-2 instead of redis-0";
          },
-         "ok: on the chart's initial master pod"},
+         "ok: the master is on the chart's initial master pod"},
         {"lock", [](auto& w) { w.facts.kubernetes->lock_holder = "me@there/1/x"; }, "block: held by me@there/1/x"},
         {"lock", [&](auto& w) { w.facts.kubernetes->lock_holder = fail(forbidden); },
          "unknown: unknown: we may not get nodes"},

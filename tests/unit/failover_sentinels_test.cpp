@@ -78,7 +78,7 @@ TEST_CASE("Sentinels that agree make the switch, and nothing else may") {
     options.engine = "sentinel";
     CHECK(verdict(world.checks(options), "sentinels") == "ok: sentinel");
     world.facts.sentinels.clear();
-    CHECK(verdict(world.checks(options), "sentinels") == "block: no reachable Sentinel monitors it");
+    CHECK(verdict(world.checks(options), "sentinels") == "block: no reachable Sentinel monitors the master");
 }
 
 TEST_CASE("What the Sentinels could not carry through is not begun") {
@@ -106,11 +106,11 @@ TEST_CASE("What the Sentinels could not carry through is not begun") {
         {"sentinel-calm", [](auto& w) { w.word(2).tilt = true; }, "block: 10.0.1.3:26379 is in TILT mode"},
         {"sentinel-ghosts", [](auto& w) { w.word(1).master.known_sentinels = 4; }, "warn: 5 known, 3 respond"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas.erase(w.word(0).replicas.begin()); },
-         "block: 10.0.1.1:26379 has not discovered it"},
+         "block: 10.0.1.1:26379 has not discovered this replica"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas[0].flags = "slave,s_down,disconnected"; },
-         "block: 10.0.1.1:26379 reports it as s_down; 10.0.1.1:26379 reports it as disconnected"},
+         "block: 10.0.1.1:26379 reports this replica as s_down; 10.0.1.1:26379 reports this replica as disconnected"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas[0].info_age_ms = 45'000; },
-         "block: 10.0.1.1:26379 has had no INFO reply from it for 45 s"},
+         "block: 10.0.1.1:26379 has had no INFO reply from this replica for 45 s"},
     };
     for (const Case& one : cases) {
         Watched world;
@@ -228,7 +228,7 @@ TEST_CASE("Ahead of the Sentinels only where each of them can be told, and nobod
     CHECK(verdict(old_sentinel.checks(ahead()), "sentinel-peers").find("10.0.1.1:26379 does not report its id") !=
           std::string::npos);
     world.facts.sentinels.clear();
-    CHECK(verdict(world.checks(ahead()), "sentinels") == "block: no reachable Sentinel monitors it");
+    CHECK(verdict(world.checks(ahead()), "sentinels") == "block: no reachable Sentinel monitors the master");
 }
 
 TEST_CASE("Ahead of the Sentinels: FAILOVER, and right behind it each is told in the name of another") {
@@ -297,7 +297,7 @@ TEST_CASE("Coordinated only where every Sentinel knows it and may do it") {
         {[](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = Ability::missing; },
          "10.0.0.1:6379 does not support FAILOVER: it is renamed or disabled"},
         {[](auto& w) { w.node("10.0.0.1:6379").sentinel_abilities["failover"] = Ability::denied; },
-         "the Sentinels lack +failover on 10.0.0.1:6379, as user watcher"},
+         "the Sentinels lack the ACL permissions +failover on 10.0.0.1:6379 (user watcher)"},
         {[](auto& w) { w.node("10.0.0.1:6379").sentinel_abilities.clear(); },
          "10.0.0.1:6379 does not report the Sentinels' permissions"},
     };
@@ -385,7 +385,7 @@ TEST_CASE("Held only for less time than Sentinels wait for an answer, and only w
           "block: the pause lasts 3000 ms, and the Sentinels mark the master as down after 1000 ms");
     for (const char* engine : {"fenced", "failover-command", "sentinel-ahead", "sentinel-coordinated"})
         CHECK(verdict(world.checks(held(engine, 1'000)), "hold") ==
-              fmt::format("block: --hold works only with engine sentinel, not {}", engine));
+              fmt::format("block: --hold works only with --engine sentinel, not {}", engine));
     world.facts.sentinels.clear();
-    CHECK(verdict(world.checks(held("", 3'000)), "hold") == "block: no reachable Sentinel monitors it");
+    CHECK(verdict(world.checks(held("", 3'000)), "hold") == "block: no reachable Sentinel monitors the master");
 }

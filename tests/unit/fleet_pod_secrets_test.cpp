@@ -67,21 +67,21 @@ TEST_CASE("The password comes from the first place that the pod names") {
              p.containers[0].mounts = {{"data", "/opt", ""}, {"secrets", "/opt/bitnami/redis/secrets/", ""}};
              p.volumes = {secret_volume("secrets", "own")};
          },
-         "own:redis-password (the file named in env REDIS_PASSWORD_FILE of container redis)"},
+         "own:redis-password (the file named in environment variable REDIS_PASSWORD_FILE of container redis)"},
         {"file under another key",
          [](auto& p) {
              p.containers[0].env = {env("REDIS_PASSWORD_FILE", "/s/redis-password")};
              p.containers[0].mounts = {{"secrets", "/s", ""}};
              p.volumes = {secret_volume("secrets", "own", {{"pw", "redis-password"}})};
          },
-         "own:pw (the file named in env REDIS_PASSWORD_FILE of container redis)"},
+         "own:pw (the file named in environment variable REDIS_PASSWORD_FILE of container redis)"},
         {"file by subPath",
          [](auto& p) {
              p.containers[0].env = {env("REDIS_PASSWORD_FILE", "/run/password")};
              p.containers[0].mounts = {{"secrets", "/run/password", "pw"}};
              p.volumes = {secret_volume("secrets", "own")};
          },
-         "own:pw (the file named in env REDIS_PASSWORD_FILE of container redis)"},
+         "own:pw (the file named in environment variable REDIS_PASSWORD_FILE of container redis)"},
         {"file that is no Secret",
          [](auto& p) {
              p.containers[0].env = {env("REDIS_PASSWORD_FILE", "/data/password")};
@@ -152,7 +152,7 @@ TEST_CASE("A Sentinel has a password of its own, or none") {
     bitnami.containers[1].mounts = {{"pw", "/s", ""}};
     bitnami.volumes = {secret_volume("pw", "redis")};
     CHECK(sentinel_password(bitnami) ==
-          "redis:redis-password (the file named in env REDIS_PASSWORD_FILE of container sentinel)");
+          "redis:redis-password (the file named in environment variable REDIS_PASSWORD_FILE of container sentinel)");
     CHECK(sentinel_password(spotahome("cache", 1).pods[1]) == "none");
 
     auto own = hand_written().pods[3];

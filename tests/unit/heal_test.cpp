@@ -137,8 +137,8 @@ TEST_CASE("Services move before the loser is fenced, and its writes are saved be
     CHECK(plan.loss_bound == 90);
     CHECK(plan.loss_reason == "redis-0 has 3 writes that redis-1 does not have");
     CHECK(lines(plan, "fence") == Lines{"redis-0> CONFIG SET min-replicas-to-write 1000"});
-    CHECK(lines(plan, "save-redis-0") ==
-          Lines{"redis-0> PSYNC: save the writes that redis-1 lacks in /state/ops/3f9c1a02b7d4-lost-redis-0.resp"});
+    CHECK(lines(plan, "save-redis-0") == Lines{"redis-0> PSYNC: save the writes that redis-1 does not have (file: "
+                                               "/state/ops/3f9c1a02b7d4-lost-redis-0.resp)"});
     CHECK(lines(plan, "demote") == Lines{"redis-0> MULTI", "redis-0> REPLICAOF redis-1.redis-headless.default.svc 6379",
                                          "redis-0> CONFIG SET min-replicas-to-write 0", "redis-0> EXEC"});
     CHECK(lines(plan, "repoint") == Lines{"redis-2> REPLICAOF redis-1.redis-headless.default.svc 6379"});

@@ -133,11 +133,11 @@ TEST_CASE("An AOF that the operator switched on after the start is not loaded") 
     REQUIRE(by_config);
     CHECK(by_config->severity == Severity::warning);
     CHECK(by_config->message ==
-          "redis-0, redis-1, redis-2 write an AOF that is not loaded on restart: AOF was enabled at run time (by "
+          "the AOF on redis-0, redis-1, redis-2 is not loaded on restart: AOF was enabled at run time (by "
           "customConfig), not in the operator's redis.conf, so a restart loads the last dump.rdb");
     CHECK(!found(it, "OPERATOR_CONFIG_DIFFERS", wishing({"appendonly yes"})));
     const auto against = found(it, "AOF_NOT_LOADED", wishing({"appendonly no"}));
-    CHECK(against->message.find("(manually, and the operator disables it again)") != std::string::npos);
+    CHECK(against->message.find("(manually; the operator will disable it again)") != std::string::npos);
 }
 
 TEST_CASE("Settings that a RedisFailover wants, and that are not so") {
@@ -220,6 +220,6 @@ TEST_CASE("Why a pod does not come up, and who does not run beside it") {
     const auto sidecar = found(it, "SIDECAR_NOT_RUNNING");
     REQUIRE(sidecar);
     CHECK(sidecar->message ==
-          "container kubectl-shared of redis-0 is not running (ImagePullBackOff): it sets the role labels, so they are "
-          "no longer updated when the master changes");
+          "container kubectl-shared of redis-0 is not running (ImagePullBackOff): this container sets the role labels, "
+          "so they are no longer updated when the master changes");
 }

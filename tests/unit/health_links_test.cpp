@@ -75,7 +75,7 @@ TEST_CASE("A setting that differs from the other nodes is a lead, not a cause") 
     for (auto& [name, inspection] : it.facts.inspections) inspection.settings["bind-source-addr"] = "";
     it.of("redis-1").settings["bind-source-addr"] = "10.9.9.9";
     CHECK(it.fault().layer == Layer::unknown);
-    CHECK(it.fault().why.ends_with("bind-source-addr of redis-1 differs from the value on the other nodes"));
+    CHECK(it.fault().why.ends_with("the bind-source-addr setting of redis-1 differs from that of the other nodes"));
 }
 
 TEST_CASE("Each node has a standby link as a replica and as a master") {

@@ -212,8 +212,8 @@ TEST_CASE("A node refuses the orders of Sentinels whose user lacks a right, or t
     replies[13] = replies[14] = text("User watcher has no permissions to run this command");
     read_permissions(replies, facts);
     CHECK(why_no_orders(facts) ==
-          "the Sentinels log in to this server as watcher, which may not run slaveof, config|rewrite (ACL SETUSER "
-          "watcher +slaveof +config|rewrite)");
+          "the Sentinels log in to this server as watcher, which is not allowed to run slaveof, config|rewrite (ACL "
+          "SETUSER watcher +slaveof +config|rewrite)");
 
     answers.to_command("CONFIG") = nil();
     CHECK(why_no_orders(answers.read()) ==
@@ -234,7 +234,8 @@ TEST_CASE("A node refuses the orders of Sentinels whose user lacks a right, or t
     };
     read_permissions({rules("+@all"), rules("-@all +multi +exec +config|rewrite +client|kill")}, facts);
     CHECK(why_no_orders(facts) ==
-          "the Sentinels log in to this server as watcher, which may not run slaveof (ACL SETUSER watcher +slaveof)");
+          "the Sentinels log in to this server as watcher, which is not allowed to run slaveof (ACL SETUSER watcher "
+          "+slaveof)");
 }
 
 TEST_CASE("From 7.0 on the server is asked what our user may do") {

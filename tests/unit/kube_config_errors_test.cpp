@@ -134,8 +134,8 @@ users: [{name: u, user: {}}]
                 "pass --context NAME, or run kubectl config use-context NAME");
     check_error(world.load("current-context: old\n" + text), "current context 'old' does not exist",
                 "available: half, nobody, prod-2, prod-10", "");
-    check_error(world.load("current-context: old\n"), "current context 'old' does not exist", "the kubeconfig has none",
-                "");
+    check_error(world.load("current-context: old\n"), "current context 'old' does not exist",
+                "the kubeconfig defines no contexts", "");
     std::string many = "contexts:\n";
     for (int i = 0; i < 12; ++i) many += fmt::format("- name: n{}\n", i);
     check_error(world.load(many), "no current context is set",
@@ -159,7 +159,7 @@ TEST_CASE("contradictions and bad certificates are refused") {
         {"certificate-authority-data: QUJD", "", "certificate-authority of cluster 'c' contains no PEM block", "", ""},
         {"certificate-authority: gone.crt", "", "certificate-authority of cluster 'c' cannot be read",
          world.dir.path("gone.crt") + ": No such file or directory", ""},
-        {"proxy-url: 'ftp://me:pw@proxy'", "", "proxy-url of cluster 'c' has the scheme 'ftp'", "",
+        {"proxy-url: 'ftp://me:pw@proxy'", "", "proxy-url of cluster 'c' has the unsupported scheme 'ftp'", "",
          "use http, https or socks5"},
         {"proxy-url: proxy", "", "proxy-url of cluster 'c' is not a valid URL", "", ""},
         {"", "client-certificate: gone.crt", "client-certificate of user 'u' cannot be read",

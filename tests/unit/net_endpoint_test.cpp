@@ -46,7 +46,7 @@ TEST_CASE("what is no address is a usage error with the reason") {
         REQUIRE(!parsed);
         CHECK(parsed.error().code == ErrorCode::usage);
         CHECK(parsed.error().cause == c.cause);
-        CHECK(parsed.error().hint == "write it as HOST:PORT, 10.1.2.3:6379 or [::1]:6379");
+        CHECK(parsed.error().hint == "use the form HOST:PORT, for example 10.1.2.3:6379 or [::1]:6379");
     }
     CHECK(net::parse_host_port("redis", 0).error().cause == "the port is missing");
     CHECK(net::parse_host_port("a\x1b", 1).error().message == "invalid address 'a\\x1b'");

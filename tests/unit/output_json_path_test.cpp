@@ -73,7 +73,7 @@ TEST_CASE("jsonpath: what is wrong is named, and where") {
     CHECK(cause("{.items") == "} is missing at the end");
     CHECK(cause(R"({"\x2"})").starts_with("the escape sequence is invalid"));
     CHECK(cause("{end}") == "{end} has no matching {range} at the end");
-    CHECK(cause("{.items[?(@.role==master)]}") == "text must be in quotes: 'master' before 'master)]}'");
+    CHECK(cause("{.items[?(@.role==master)]}") == "strings must be quoted, for example 'master' before 'master)]}'");
     CHECK(cause("") == "a path is missing at the end");
     std::string deep;
     for (int i = 0; i < 100'000; i++) deep += "{range .a}";

@@ -57,7 +57,7 @@ TEST_CASE("Only the newest password is kept, and only if the user's replicas log
     PasswordFacts state = with_passwords(FactsWorld(), {"old", "new"});
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") == "ok: yes");
     CHECK(verdict(*finish_checks(state, keeping("old")), "new-password")
-              .starts_with("block: the newest password is not in use"));
+              .starts_with("block: the password to keep is not the newest one"));
     state.nodes[1].sends = Secret("other");
     CHECK(verdict(*finish_checks(state, keeping("new")), "new-password") ==
           "block: these nodes log in with a different password: redis-1");

@@ -105,23 +105,23 @@ TEST_CASE("a long reply is decoded from many pieces") {
 TEST_CASE("sizes that the peer announces are refused before anything is kept") {
     const std::string hint = "check that the address points to a Redis server or Sentinel";
     CHECK(error_of("*2000000000\r\n") ==
-          "REPLY_TOO_LARGE: the reply is too large: it announces an array of 2000000000 elements | the limit is "
-          "1000000 elements | " +
+          "REPLY_TOO_LARGE: the reply is too large: it declares an array of 2000000000 elements | the limit is 1000000 "
+          "elements | " +
               hint);
     CHECK(error_of("*2\r\n:1\r\n*1000001\r\n") ==
-          "REPLY_TOO_LARGE: the reply is too large: it announces an array of 1000001 elements | the limit is 1000000 "
+          "REPLY_TOO_LARGE: the reply is too large: it declares an array of 1000001 elements | the limit is 1000000 "
           "elements | " +
               hint);
     CHECK(error_of("$2000000000\r\n") ==
-          "REPLY_TOO_LARGE: the reply is too large: it announces a string of 2000000000 bytes | the limit is 67108864 "
+          "REPLY_TOO_LARGE: the reply is too large: it declares a string of 2000000000 bytes | the limit is 67108864 "
           "bytes | " +
               hint);
     CHECK(error_of("*1\r\n$67108865\r\n") ==
-          "REPLY_TOO_LARGE: the reply is too large: it announces a string of 67108865 bytes | the limit is 67108864 "
+          "REPLY_TOO_LARGE: the reply is too large: it declares a string of 67108865 bytes | the limit is 67108864 "
           "bytes | " +
               hint);
     CHECK(error_of("$9223372036854775807\r\n") ==
-          "REPLY_TOO_LARGE: the reply is too large: it announces a string of 9223372036854775807 bytes | the limit is "
+          "REPLY_TOO_LARGE: the reply is too large: it declares a string of 9223372036854775807 bytes | the limit is "
           "67108864 bytes | " +
               hint);
     check_decode("$67108864\r\n", {"…"});

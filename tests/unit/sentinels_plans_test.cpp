@@ -231,7 +231,7 @@ TEST_CASE("a sync points a Sentinel that watches something else at the master") 
           Lines{"s1> SENTINEL REMOVE mymaster", "s1> SENTINEL MONITOR mymaster 10.0.0.9 6379 2",
                 "s1> SENTINEL SET mymaster down-after-milliseconds 5000",
                 "s1> SENTINEL SET mymaster failover-timeout 10000", "s1> SENTINEL SET mymaster parallel-syncs 1",
-                "s1> SENTINEL SET mymaster auth-pass …: the password of m, if it needs one"});
+                "s1> SENTINEL SET mymaster auth-pass …: the password of m, if one is required"});
     CHECK(lines_of(plan.steps[0].undo.at(0)).at(1) == "s1> SENTINEL MONITOR mymaster 10.9.9.9 6379 2");
     CHECK(lines_of(plan.steps[2].action).at(0) == "s2> SENTINEL MONITOR mymaster 10.0.0.9 6379 2");
     CHECK(lines_of(plan.steps[2].undo.at(0)) == Lines{"s2> SENTINEL REMOVE mymaster"});

@@ -105,7 +105,7 @@ TEST_CASE("what is remembered is here, silent, gone, elsewhere or another instan
     told.back().host = "10.9.9.9";
     CHECK(standing() == Standing::crossed);
     CHECK(sitting.message("SENTINEL_CROSSED") ==
-          "Sentinel redis-sentinel-5c-a lists nodes of another instance as its own: default/other/other-0 at "
+          "Sentinel redis-sentinel-5c-a lists nodes that belong to another instance: default/other/other-0 at "
           "10.9.9.9:26379");
     // The pod is there: it may come back.
     told.pop_back();
@@ -196,8 +196,9 @@ TEST_CASE("the master is the one that calls itself so and that most Sentinels na
     CHECK(!council.members[2].on_master);
     CHECK(council.members[0].votes == 2);
     CHECK(sitting.codes() == Codes{"SENTINEL_CROSSED redis-sentinel-5c-c", "SENTINEL_DISAGREEMENT"});
-    CHECK(sitting.message("SENTINEL_CROSSED") ==
-          "Sentinel redis-sentinel-5c-c monitors 10.9.9.9:6379, which is default/other/other-0 of another instance");
+    CHECK(
+        sitting.message("SENTINEL_CROSSED") ==
+        "Sentinel redis-sentinel-5c-c monitors 10.9.9.9:6379, which is node default/other/other-0 of another instance");
 
     Sitting dead;
     for (size_t i = 0; i < 3; i++) {
@@ -236,9 +237,8 @@ TEST_CASE("each difference between Sentinels has its finding") {
         {[](auto& s) { s.memory(0).sentinels.pop_back(); },
          {"SENTINEL_UNKNOWN_PEER redis-sentinel-5c-a"},
          "SENTINEL_UNKNOWN_PEER",
-         "Sentinel redis-sentinel-5c-a has not discovered redis-sentinel-5c-c; they find each other within seconds if "
-         "both "
-         "can reach the master"},
+         "Sentinel redis-sentinel-5c-a has not discovered redis-sentinel-5c-c; Sentinels discover each other within "
+         "seconds if they can reach the master"},
         {[](auto& s) {
              s.memory(1).my_id = "id-2";
              for (size_t i = 0; i < 3; i++) s.memory(i).sentinels.resize(1);

@@ -87,8 +87,8 @@ TEST_CASE("Each trouble with a node has its finding") {
              w.view("redis-1").link_up = false;
              w.view("redis-1").link_down_seconds = 12;
          },
-         {"REPLICA_LINK_DOWN", Severity::critical, "redis-1", "redis-1 has no link to its master redis-0 for 12 s",
-          "redisctl doctor" + at_redis},
+         {"REPLICA_LINK_DOWN", Severity::critical, "redis-1",
+          "redis-1 is disconnected from its master redis-0 (for 12 s)", "redisctl doctor" + at_redis},
          Health::critical},
         {[](auto& w) {
              w.view("redis-1").link_up = false;
@@ -113,8 +113,8 @@ TEST_CASE("Each trouble with a node has its finding") {
          Health::degraded},
         {[](auto& w) { w.view("redis-1").read_only = false; },
          {"WRITABLE_REPLICA", Severity::warning, "redis-1",
-          "redis-1 is a replica that accepts writes (replica-read-only no): they are never replicated and are lost at "
-          "its next full resync",
+          "redis-1 is a writable replica (replica-read-only no): writes made on it are never replicated and are lost "
+          "at its next full resync",
           "redisctl config set replica-read-only yes --node redis-1" + at_redis +
               "\nthen discard the writes made on the replica: redisctl resync-replica redis-1 --full" + at_redis},
          Health::degraded},
@@ -152,11 +152,10 @@ TEST_CASE("Two masters are a split, and every witness is named") {
     world.promote("redis-1");
     auto picture = world.look();
     CHECK(codes(picture) == Texts{"SPLIT_BRAIN", "MASTER_DISAGREEMENT"});
-    check(
-        picture,
-        {"SPLIT_BRAIN", Severity::critical, "",
-         "split brain: redis-0, redis-1 are masters at the same time, and none of them receives writes from the others",
-         "redisctl heal" + at_redis});
+    check(picture,
+          {"SPLIT_BRAIN", Severity::critical, "",
+           "split brain: redis-0, redis-1 are masters at the same time, and do not replicate writes to each other",
+           "redisctl heal" + at_redis});
     check(picture, {"MASTER_DISAGREEMENT", Severity::critical, "",
                     "nodes, Sentinels and Services disagree on the master: role redis-0, role redis-2, service redis, "
                     "service redis-master report redis-0; role redis-1 reports redis-1",
@@ -336,7 +335,8 @@ TEST_CASE("Each trouble with Sentinels has its finding") {
          {"SENTINEL_MASTER_DOWN", Severity::critical, "", "the Sentinels agree that the master is down", status}},
         {[](auto& w) { w.sentinel(1).masters.clear(); },
          {"SENTINEL_WATCHES_NOTHING", Severity::warning, "redis-sentinel-5c-b",
-          "Sentinel redis-sentinel-5c-b monitors no master of this instance", "redisctl sentinel sync" + at_redis}},
+          "Sentinel redis-sentinel-5c-b is not monitoring this instance's master",
+          "redisctl sentinel sync" + at_redis}},
         {[](auto& w) {
              for (size_t i = 0; i < 3; i++) w.sentinel(i).masters[0].known_sentinels = 4;
          },

@@ -62,8 +62,8 @@ TEST_CASE("Too few pods, two masters, and a resource that is gone or not to be r
     few.add();
     REQUIRE(few.codes() == Lines{"OPERATOR_COUNT"});
     CHECK(few.picture.findings.front().message ==
-          "the RedisFailover specifies 5 Redis pods, but there are 3: the operator makes no repairs until the counts "
-          "match");
+          "the RedisFailover specifies 5 Redis pods, but the actual count is 3: the operator makes no repairs until "
+          "the counts match");
     CHECK(few.picture.health == topology::Health::degraded);
 
     Operated two;

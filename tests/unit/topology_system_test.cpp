@@ -132,7 +132,7 @@ TEST_CASE("Masters behind one Service that never followed one another are unrela
     auto picture = world.look();
     CHECK(picture.system == "unrelated-masters");
     CHECK(picture.evidence.back() ==
-          "Service redis routes to 3 masters that share no history, and no node is a replica");
+          "Service redis routes to 3 masters that share no replication history, and no node is a replica");
     CHECK(picture.master == "");
     CHECK(codes(picture) == Texts{"UNRELATED_MASTERS"});
     CHECK(picture.findings[0].message ==

@@ -56,7 +56,7 @@ TEST_CASE("A journal of 97d5470 is read whole") {
     // Displayed text, which is not read back but made from the step.
     for (const size_t step : {size_t{3}, size_t{5}})
         plan["steps"][step]["action"]["commands"][0] =
-            "wait at most 3000 ms until 127.0.0.1:27312 has applied all writes of 127.0.0.1:27311";
+            "wait at most 3000 ms until 127.0.0.1:27312 has applied all writes from 127.0.0.1:27311";
     CHECK(lost(plan, to_json(recorded->plan)) == "");
 }
 

@@ -98,7 +98,7 @@ class Performer {
                     not_saved += (not_saved.empty() ? "" : ", ") + send.to[i].node;
                     if (worst && worst->reason != not_saved_reason) continue;
                     worst = Error{error.code,
-                                  fmt::format("CONFIG REWRITE failed on {} ({}), so a restart undoes the change",
+                                  fmt::format("CONFIG REWRITE failed on {} ({}), so the change will be lost on restart",
                                               not_saved, error.cause),
                                   error.cause,
                                   "make the configuration file and its directory writable, then: " +
@@ -140,7 +140,8 @@ class Performer {
         // have returned to the old master.
         if (readings_.window_opened) {
             if (const Answer role = client_.ask_one({promote.node, {{"ROLE"}}}, promotion_precheck_timeout); !role)
-                return fail(ErrorCode::timeout, fmt::format("{} does not respond, and was not promoted", promote.node),
+                return fail(ErrorCode::timeout,
+                            fmt::format("{} was not promoted because it is not responding", promote.node),
                             role.error().message, Hint("status"));
         }
         readings_.last_blocked = SteadyClock::now();
@@ -182,7 +183,7 @@ class Performer {
         }
         return fail(ErrorCode::timeout,
                     fmt::format("{} did not catch up within {} ms", catch_up.replica, catch_up.timeout_ms),
-                    gap ? fmt::format("it is {} bytes behind", *gap) : "one of the two nodes does not respond",
+                    gap ? fmt::format("it is {} bytes behind", *gap) : "the master or the replica is not responding",
                     Hint("replica-lag"));
     }
 

@@ -207,7 +207,7 @@ class ConditionEvaluator {
     Result<Holds> operator()(const SentinelsSeeReplica& c) const {
         return check_sentinel_entries(c.sentinels, c.master, c.node, [&](const redis::Remembered& replica) {
             return Holds::yes_if(replica.reported_role != "master",
-                                 fmt::format("a Sentinel still lists {} with the role master", c.node));
+                                 fmt::format("a Sentinel still lists {} as a master", c.node));
         });
     }
 

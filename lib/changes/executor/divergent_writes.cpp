@@ -93,7 +93,8 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
     if (!database) database = only_database(client, node);
     // redis-cli starts in database 0.
     if (database && *database != 0) result.text.insert(0, redis::encode({"SELECT", std::to_string(*database)}));
-    if (!database && divergent.reason.empty()) divergent.reason = "the target database of the first writes is unknown";
+    if (!database && divergent.reason.empty())
+        divergent.reason = "cannot determine which database the first writes went to";
     return result;
 }
 

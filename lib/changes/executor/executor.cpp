@@ -102,7 +102,7 @@ class PlanExecution {
         for (const std::string& sentinel : std::exchange(report_.readings.unsaved_sentinels, {}))
             report_.warnings.push_back(
                 {ErrorCode::server,
-                 fmt::format("Sentinel {} could not save its configuration file, so a restart undoes the change",
+                 fmt::format("Sentinel {} could not save its configuration file, so the change will be lost on restart",
                              sentinel),
                  "",
                  "make the file and its directory writable, then: " +
@@ -205,7 +205,8 @@ class PlanExecution {
                 return fail(
                     Error{ErrorCode::timeout,
                           fmt::format("a command that timed out may still be executed on {}", fmt::join(nodes, ", ")),
-                          "its connection could not be closed on the server", Hint("abort"), std::string(uncertain)});
+                          "the connection that sent the command could not be closed on the server", Hint("abort"),
+                          std::string(uncertain)});
         }
     }
 

@@ -155,15 +155,15 @@ class HandOverSupervisor {
         const bool ended = old->role == Role::master && (old->failover_state == "no-failover");
         if (old->failover_state == "waiting-for-sync") waiting_replid_ = old->replid;
         if (ended && target_role_ == Role::replica)
-            return fail(Error{
-                ErrorCode::server, fmt::format("{} aborted FAILOVER", over_.from),
-                !unanswered_.empty()
-                    ? fmt::format("the command may not have arrived: {}", unanswered_)
-                    : fmt::format("{} had not received all data within {} ms, or rejected the old master's handshake",
-                                  over_.to, over_.timeout_ms),
-                fmt::format("check {}, then try again, with a longer --handover-timeout if needed",
-                            Hint("replica-lag")),
-                gave_up});
+            return fail(
+                Error{ErrorCode::server, fmt::format("{} aborted FAILOVER", over_.from),
+                      !unanswered_.empty()
+                          ? fmt::format("the command may not have arrived: {}", unanswered_)
+                          : fmt::format("{} did not catch up within {} ms, or it rejected the old master's handshake",
+                                        over_.to, over_.timeout_ms),
+                      fmt::format("check {}, then try again, with a longer --handover-timeout if needed",
+                                  Hint("replica-lag")),
+                      gave_up});
         // The server's TIMEOUT does not apply if another run or another user started the FAILOVER.
         const bool under_way = !old->failover_state.empty() && old->failover_state != "no-failover";
         const Millis own_limit = Millis(over_.timeout_ms) + server_timeout_margin;
@@ -190,7 +190,7 @@ class HandOverSupervisor {
     Error promotion_unknown() const {
         return uncertain_error(
             fmt::format("it is unknown whether {} was promoted", over_.to),
-            fmt::format("that node does not respond; until it does, {} accepts no writes", over_.from));
+            fmt::format("that node is not responding; until it responds, {} will reject writes", over_.from));
     }
 
     // The server has no time limit for its handshake. Writes stay paused until the target confirms that it is still a

@@ -87,10 +87,11 @@ class SentinelNotifier {
         if (epoch < notification_.epoch || word.host.empty()) return {};
         // A later failover to a third node is not overruled.
         if (named->host != word.from_host || port != word.from_port)
-            return fail(ErrorCode::conflict, fmt::format("{} reports a different master", word.sentinel),
-                        fmt::format("it reports {} with epoch {}, but was notified that {} is the master", address,
-                                    epoch, notification_.node),
-                        Hint("status"));
+            return fail(
+                ErrorCode::conflict, fmt::format("{} reports a different master", word.sentinel),
+                fmt::format("it reports {} as the master (epoch {}), although it was notified that {} is the master",
+                            address, epoch, notification_.node),
+                Hint("status"));
         if (!refusing_.contains(word.sentinel)) notification_.epoch = epoch + 1;
         return {};
     }

@@ -108,15 +108,15 @@ Result<void> watch_logins(InstanceClient& client, const WatchLogins& watch) {
         const std::chrono::duration<double> elapsed = SteadyClock::now() - started;
         TRY_ASSIGN(const std::vector<redis::Value> replies, client.ask_one(ask, Millis(3'000)));
         if (replies[0].is_error() || redis::config_get_value(replies[1]) == "0")
-            return fail(ErrorCode::refused, fmt::format("cannot read failed logins on {}", watch.node),
+            return fail(ErrorCode::refused, fmt::format("cannot check for failed logins on {}", watch.node),
                         replies[0].is_error() ? replies[0].text : "acllog-max-len is 0", Hint::again("--trial", "0s"));
         for (const redis::AclDenial& denial : redis::read_acl_log(replies[0]))
             if (denial.reason == "auth" && denial.user == watch.user && denial.age_seconds < elapsed.count())
-                return fail(
-                    Error{ErrorCode::conflict,
-                          fmt::format("{} cannot log in to {} without the old password", denial.client, watch.node),
-                          "a short-lived client still uses it, such as HAProxy's health check or a cron job",
-                          "give that client the new password, and try again", "LOGINS_FAIL"});
+                return fail(Error{
+                    ErrorCode::conflict,
+                    fmt::format("{} cannot log in to {} without the old password", denial.client, watch.node),
+                    "a short-lived client, such as HAProxy's health check or a cron job, still uses the old password",
+                    "give that client the new password, and try again", "LOGINS_FAIL"});
     }
     return {};
 }

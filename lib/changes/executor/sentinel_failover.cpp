@@ -101,7 +101,8 @@ class SentinelFailoverSupervisor {
         started_late_ = fenced_;
         if (pause_is_half_over() && (!fenced_ || pause_is_over()))
             return fail(ErrorCode::timeout, fmt::format("the write pause on {} is about to expire", failover_.from),
-                        fmt::format("at least {} ms of the pause must remain", failover_.held_ms), Hint("status"));
+                        fmt::format("a promotion needs at least {} ms of the pause to remain", failover_.held_ms),
+                        Hint("status"));
         // The outage limit has passed. Accept a promotion that has happened meanwhile, but do not start one.
         if (outage_deadline().passed()) {
             poll();
@@ -242,7 +243,8 @@ class SentinelFailoverSupervisor {
                                 failover_.to),
                     failover_.from.empty()
                         ? "the Sentinel preferred that replica"
-                        : fmt::format("writes on {} stay blocked, because they would be lost", failover_.from)));
+                        : fmt::format("writes on {} remain blocked, because any new writes there would be lost",
+                                      failover_.from)));
         return {};
     }
 

@@ -56,7 +56,7 @@ Millis duration_of(const kube::Lease& lease) {
 
 Error lease_held_error(const std::string& instance, const kube::Lease& lease) {
     return lock_held(instance,
-                     fmt::format("{} has held the lock since {}, last renewed at {}", printable(lease.holder),
+                     fmt::format("{} has held the lock since {} (last renewed at {})", printable(lease.holder),
                                  printable(lease.acquired), printable(lease.renewed)),
                      duration_of(lease));
 }

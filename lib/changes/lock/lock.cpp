@@ -26,7 +26,7 @@ std::string operation_of_holder(const std::string& holder) {
 Error lock_held(const std::string& instance, std::string by_whom, Millis lifetime) {
     return {ErrorCode::refused, fmt::format("another change to {} is in progress", printable(instance)),
             std::move(by_whom),
-            fmt::format("{}; if its process was killed, the lock expires after {} s", Hint("history"),
+            fmt::format("{}; if the lock holder was killed, the lock expires after {} s", Hint("history"),
                         lifetime.count() / 1000),
             reasons::locked};
 }

@@ -39,7 +39,7 @@ std::vector<std::string> lines_of_monitor(const Monitor& monitor) {
     std::vector<std::string> lines;
     for (const Words& words : monitor_words(monitor)) lines.push_back(command_line(monitor.node, words));
     if (!monitor.auth_of.empty())
-        lines.push_back(fmt::format("{}> SENTINEL SET {} auth-pass …: the password of {}, if it needs one",
+        lines.push_back(fmt::format("{}> SENTINEL SET {} auth-pass …: the password of {}, if one is required",
                                     monitor.node, shell_word(monitor.master), monitor.auth_of));
     return lines;
 }
@@ -160,8 +160,8 @@ std::vector<std::string> lines_of(const Action& action) {
             },
             [](const TakeBack& back) {
                 return Lines{
-                    fmt::format("if FAILOVER is running: {} FAILOVER ABORT; writes wait until {} reports that it is "
-                                "still a replica",
+                    fmt::format("if FAILOVER is running: {}> FAILOVER ABORT; writes stay paused until {} reports that "
+                                "it is still a replica",
                                 back.from, back.to)};
             },
             [](const Promote& promote) {
@@ -170,7 +170,7 @@ std::vector<std::string> lines_of(const Action& action) {
                 return lines;
             },
             [](const CatchUp& catch_up) {
-                return Lines{fmt::format("wait at most {} ms until {} has applied all writes of {}",
+                return Lines{fmt::format("wait at most {} ms until {} has applied all writes from {}",
                                          catch_up.timeout_ms, catch_up.replica, catch_up.master)};
             },
             [](const PatchSelector& patch) {
@@ -221,8 +221,8 @@ std::vector<std::string> lines_of(const Action& action) {
                 if (save.all)
                     return Lines{fmt::format("{}> PSYNC: save all its data as an RDB in {}", save.node,
                                              save.file.substr(0, save.file.rfind('/')))};
-                return Lines{
-                    fmt::format("{}> PSYNC: save the writes that {} lacks in {}", save.node, save.versus, save.file)};
+                return Lines{fmt::format("{}> PSYNC: save the writes that {} does not have (file: {})", save.node,
+                                         save.versus, save.file)};
             },
             [](const Monitor& monitor) { return lines_of_monitor(monitor); },
             [](const LogInAs& login) {
@@ -245,7 +245,8 @@ std::vector<std::string> lines_of(const Action& action) {
                 Lines lines;
                 for (const auto& [to, from] : copy.to_from)
                     lines.push_back(from.empty() ? fmt::format("Secret {}: remove key {}", copy.secret, to)
-                                                 : fmt::format("Secret {}: key {} = key {}", copy.secret, to, from));
+                                                 : fmt::format("Secret {}: set key {} to the value of key {}",
+                                                               copy.secret, to, from));
                 return lines;
             },
             [](const CopyUsers& copy) {
@@ -253,7 +254,8 @@ std::vector<std::string> lines_of(const Action& action) {
                 for (const std::string& node : copy.to)
                     for (const std::string& user : copy.users)
                         lines.push_back(command_line(node, {"ACL", "SETUSER", user}) +
-                                        (copy.only_passwords ? " …: its passwords on " : " …: its rules on ") +
+                                        (copy.only_passwords ? " …: copy the user's passwords from "
+                                                             : " …: copy the user's rules from ") +
                                         copy.from);
                 return lines;
             },

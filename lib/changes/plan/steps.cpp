@@ -135,7 +135,7 @@ std::string drift_text(const std::string& pod, const std::string& home, const st
 void add_drift(Plan& plan, const std::string& service, const std::string& text) {
     Step& step = add_step(
         plan, "annotate-" + service,
-        text.empty() ? "Remove the annotation that marks the master as different from the chart's initial master."
+        text.empty() ? "Remove the annotation that records that the master differs from the chart's initial master."
                      : "Annotate the Service to record that the master differs from the chart's initial master.",
         "", Annotate{service, {{drift_annotation, text}}});
     step.already = step.after = {AnnotationIs{service, drift_annotation, text}};

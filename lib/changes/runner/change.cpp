@@ -204,7 +204,7 @@ Result<void> Change::open_journal(const Plan& plan, const Proposal& proposal, bo
     if (journal) {
         held.journal = std::move(*journal);
     } else {
-        journal.error().message += ": this change is missing from the history, and cannot be resumed";
+        journal.error().message += ": this change will not appear in the history and cannot be resumed";
         result_.report.warnings.push_back(journal.error());
     }
     return {};
@@ -273,8 +273,8 @@ Result<void> none_unfinished(const Environment& environment, const Plan& plan, c
             recorded.last_step.empty() ? "the first step" : std::string_view(recorded.last_step);
         if (recorded.running)
             return fail(Error{ErrorCode::refused, fmt::format("another change to {} is in progress", plan.instance),
-                              fmt::format("operation {} is running (at {})", recorded.operation, at), Hint("history"),
-                              reasons::locked});
+                              fmt::format("operation {} is running (current step: {})", recorded.operation, at),
+                              Hint("history"), reasons::locked});
         if (recorded.unreadable)
             return fail(
                 Error{ErrorCode::refused,
@@ -288,7 +288,7 @@ Result<void> none_unfinished(const Environment& environment, const Plan& plan, c
         if (!recorded.continue_command.empty()) continue;
         return fail(Error{ErrorCode::refused,
                           fmt::format("operation {} of {} is not finished", recorded.operation, plan.instance),
-                          fmt::format("{}{} stopped at {}, on {}", other.command,
+                          fmt::format("{}{} stopped at {} (operation started {})", other.command,
                                       other.from.empty() ? "" : fmt::format(" from {} to {}", other.from, other.to), at,
                                       recorded.started),
                           fmt::format("{}\n{}", Hint("resume", recorded.operation), Hint("abort", recorded.operation)),

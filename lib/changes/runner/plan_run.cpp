@@ -124,14 +124,14 @@ void measure(InstanceClient& client, const Plan& plan, const FinalState& state, 
     if (planned_switch && !state.confirmed && report.outcome != Outcome::refused && result.lost_bytes == 0) {
         result.lost_bytes.reset();
         result.lost_reason = state.two_masters
-                                 ? "two masters accept writes"
-                                 : fmt::format("could not confirm that {} is the master for all clients", plan.to);
+                                 ? "two masters are accepting writes"
+                                 : fmt::format("could not confirm that all clients use {} as the master", plan.to);
     }
     if (emergency && result.proof->resyncs[plan.from] == Resync::none)
         result.report.warnings.push_back(Error{
             ErrorCode::refused, fmt::format("{} may come back as a second master", plan.from),
             plan.sentinels.empty()
-                ? "its role depends on its own configuration, and two masters must never accept writes at the same time"
+                ? "there are no Sentinels to demote it: if it comes back as a master, both nodes will accept writes"
                 : "the Sentinels will demote it after about 10 s, and any writes it accepts until then will be lost",
             plan.sentinels.empty() ? heal_with_all_nodes(plan) : Hint("status"), reasons::old_master_away});
 }

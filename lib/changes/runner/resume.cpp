@@ -47,7 +47,7 @@ const char* command_for(Continue how) {
 // A change made of tasks is continued by its own command. abort cannot undo it, but it may have saved the old data.
 Error needs_own_command(const Recorded& recorded, Continue how) {
     Error error{ErrorCode::refused,
-                fmt::format("redisctl {} does not support operation {}, a {} of {}", command_for(how),
+                fmt::format("redisctl {} does not support operation {} ({} of {})", command_for(how),
                             recorded.operation, recorded.plan.command, recorded.plan.instance),
                 "run the original command again to continue it", recorded.continue_command, "OWN_COMMAND"};
     if (how == Continue::forward) return error;
@@ -109,7 +109,7 @@ Result<Recorded> recorded_on_lease(Context& context, const fleet::Instance& inst
                LeaseLock::peek(*context.client(), instance.ns, instance.name, Deadline::after(Millis(10'000))));
     TRY_ASSIGN(std::optional<LockNote> noted, read_lock_note(holder.note));
     if (!noted)
-        return fail(ErrorCode::not_found, fmt::format("no unfinished operation of {} found", instance.full_name()),
+        return fail(ErrorCode::not_found, fmt::format("no unfinished operation found for {}", instance.full_name()),
                     "none is recorded on this machine or in the Lease", Hint("status"));
     Recorded recorded;
     recorded.operation = std::move(noted->operation);
@@ -263,8 +263,8 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     if (!same_system(system_of(recorded->plan), system_of(one.facts.instance, one.facts.picture)))
         return fail(Error{ErrorCode::refused,
                           fmt::format("operation {} belongs to another instance", recorded->operation),
-                          fmt::format("it is a {} of {}, which shares no servers with {}", recorded->plan.command,
-                                      recorded->plan.instance, one.facts.picture.full_name()),
+                          fmt::format("the operation ({} of {}) has no servers in common with {}",
+                                      recorded->plan.command, recorded->plan.instance, one.facts.picture.full_name()),
                           Hint(command_for(how), recorded->operation), "OTHER_SYSTEM"});
     change.resume(*recorded, how);
     change.examined(one.facts.instance, one.facts.picture);
