@@ -40,7 +40,7 @@ Watchers watchers_of(const Facts& facts) {
         }
         watchers.found.insert(node.company->sentinels.begin(), node.company->sentinels.end());
         if (node.company->listeners.value_or(0) > 0)
-            watchers.found.insert(fmt::format("{} at {}", *node.company->listeners, name));
+            watchers.found.insert(fmt::format("{} hello subscribers on {}", *node.company->listeners, name));
     }
     if (facts.picture.traits().has_sentinels()) watchers.found.insert(facts.picture.system);
     return watchers;

@@ -39,9 +39,10 @@ std::optional<Error> judge(const fleet::Node& master, const Compared& compared) 
                  evicted > 0 ? "raise maxmemory" : "", reasons::keys_missing};
 }
 
-bool has_applied(const Holding& replica, const redis::NodeView& master) {
+// `master` is its current state: a master changes its replication ID when the first replica attaches.
+bool has_applied(const Holding& replica, const redis::NodeView& master, std::optional<int64_t> offset) {
     return replica.view.role == redis::Role::replica && replica.view.replid == master.replid &&
-           replica.view.applied_offset && master.master_offset && *replica.view.applied_offset >= *master.master_offset;
+           replica.view.applied_offset && offset && *replica.view.applied_offset >= *offset;
 }
 
 // nullopt: the writes of clients between the two replies can explain the difference.
@@ -86,7 +87,7 @@ Compared compare_restored(Context& context, const fleet::Node& master, const std
         for (size_t i = 1; i < nodes.size(); i++) {
             ReplicaCompared& replica = compared.replicas[nodes[i]->name];
             if (!is_in_sync(replica) && holdings[i])
-                replica = {has_applied(*holdings[i], *when_done), sum_of(holdings[i]->keys),
+                replica = {has_applied(*holdings[i], now.view, when_done->master_offset), sum_of(holdings[i]->keys),
                            has_same_keys(*holdings[i], now)};
             if (!is_in_sync(replica)) pending = "waiting for " + nodes[i]->name;
         }

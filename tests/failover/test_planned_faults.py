@@ -53,7 +53,7 @@ class TheTarget(Faults):
         answer = running.finish()
         target.process.send_signal(signal.SIGCONT)
         self.assertEqual(answer.code, 8, answer)
-        change = self.gave_up(running, nodes, writer, f"{target.address} did not catch up within 1000 ms", "does not respond", code="TIMEOUT")[0]
+        change = self.gave_up(running, nodes, writer, f"{target.address} did not catch up within 1000 ms", "is not responding", code="TIMEOUT")[0]
         self.assertEqual(change.steps("undone"), ["fence"])
 
     def test_row_16_frozen_while_the_master_is_parked(self):

@@ -171,6 +171,19 @@ class InTheMiddle(Restoring):
             change = self.incomplete(running, "ROLE_CHANGED")
             self.assert_says(change, "ROLE_CHANGED", "is now a replica", hint="redisctl master-info .*\nredisctl restore rdb .* --resume")
 
+    def test_the_first_replica_attaches_after_the_last_key(self):
+        master, replica = self.nodes
+        replica.command("CONFIG", "SET", "masterauth", "refused")
+        master.stop()
+        master.start()
+        running = self.begin("--wait", "20s")
+        eventually("all keys are restored", lambda: self.keys(master) >= 4000)
+        replica.command("CONFIG", "RESETSTAT")
+        eventually("the comparison has begun", lambda: "cmdstat_role" in replica.info("commandstats"))
+        replica.command("CONFIG", "SET", "masterauth", "")
+        self.assertNotIn("REPLICA_BEHIND", str(self.finished(running, 0, "done").result))
+        self.assert_holds(replica)
+
     def test_the_master_is_restarted(self):
         with Throttle(self.nodes[0], rate=4 << 20) as way:
             running = self.begin(at=way.address)

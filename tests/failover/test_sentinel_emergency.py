@@ -203,7 +203,7 @@ class TheyCannot(Dead):
         self.kill(nodes)
         self.silence()
         change = self.emergency(nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: sentinels", "not monitored by any Sentinel", "specify a reachable Sentinel: --sentinel HOST:PORT")
+        self.assert_says(change, "CHECK_FAILED", "the failover was refused by preflight checks: sentinels", "no Sentinel monitors the master", "specify a reachable Sentinel: --sentinel HOST:PORT")
 
 
 class LostRole(Dead):

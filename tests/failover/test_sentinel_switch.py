@@ -77,7 +77,7 @@ class Planned(BySentinel):
         nodes = self.system()
         self.silence()
         change = self.change("failover", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(change, "CHECK_FAILED", "sentinels", "not monitored by any Sentinel", "--sentinel HOST:PORT")
+        self.assert_says(change, "CHECK_FAILED", "sentinels", "no Sentinel monitors the master", "--sentinel HOST:PORT")
         self.assert_untouched(nodes)
 
 

@@ -385,7 +385,7 @@ TEST_CASE("The surroundings: who else is at work, and what our user may do") {
          "unknown: unknown: redis-2: NOPERM: the node does not allow this user to run CLIENT LIST"},
         {"sentinels", [](auto& w) { w.node("redis-0").company->sentinels = {"sentinel-1-cmd"}; },
          "block: sentinel-1-cmd"},
-        {"sentinels", [](auto& w) { w.node("redis-0").company->listeners = 3; }, "block: 3 at redis-0"},
+        {"sentinels", [](auto& w) { w.node("redis-0").company->listeners = 3; }, "block: 3 hello subscribers on redis-0"},
         {"sentinels", [](auto& w) { w.facts.picture.system = "spotahome"; }, "block: spotahome"},
         {"cluster-mode", [](auto& w) { w.view("redis-0").mode = "cluster"; }, "block: redis-0"},
         {"cluster-mode", [](auto& w) { w.node("redis-2").info["cluster_enabled"] = "1"; }, "block: redis-2"},
