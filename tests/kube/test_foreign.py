@@ -85,7 +85,7 @@ class UnknownChart(Looking):
         findings = self.look(self.cluster, *replica, "--json", command="status").document["findings"]
         self.assertEqual([one["code"] for one in findings], ["MASTER_NOT_SELECTED"])
         self.assertIn(f"{NAME}-0", findings[0]["message"])
-        for command, *flags in (("heal",), ("failover", "--accept-data-loss", "--confirm", NAME)):
+        for command, *flags in (("heal", "--apply"), ("failover", "--accept-data-loss", "--confirm", NAME)):
             answer = self.look(self.cluster, *replica, "--yes", *flags, command=command, code=6)
             self.assertIn("label selector excludes", " ".join((answer.out + answer.err).split()))
         self.assertEqual(self.replica.info()["role"], "slave")

@@ -173,7 +173,7 @@ class Sources(Backup):
         """6.0 would count us: it would take writes that no replica has."""
         with Server("min-replicas-to-write 1", version="6.0") as server:
             error = self.failed("--host", server.address, code=6)
-            self.assertIn("would count redisctl as a replica", error["cause"])
+            self.assertIn("would count redisctl as one of them", error["cause"])
         with Server("min-replicas-to-write 1") as server:
             self.back_up("--host", server.address)
 

@@ -92,7 +92,7 @@ class Sentinels(Diagnosing):
             council.add(Server("replica-announce-ip localhost", replica_of=council.master)).wait_linked()
             found = self.finding("SENTINEL_CANNOT_FAIL_OVER", "status", *council.flags())
             self.assertEqual(found["severity"], "critical")
-            self.assertIn("resolve-hostnames no", found["message"])
+            self.assertIn("resolve-hostnames is disabled", found["message"])
             self.paste(found["hint"], council.sentinels[0].address)
             eventually("it is healthy", lambda: redisctl("status", *council.flags(), "--fail-on", "warning").code == 0, every=0.2)
 
@@ -158,7 +158,7 @@ class Lockouts(Diagnosing):
             main.command("CONFIG", "SET", "tls-ciphersuites", "TLS_AES_128_CCM_SHA256")
             found = self.findings("status", "--host", replica.address, "--tls", "--cacert", authority["ca.crt"], "--cert", authority["client.crt"],
                                   "--key", authority["client.key"])["NODE_UNREACHABLE"]
-            self.assertIn(f"""tls-ciphersuites ''" in redis.conf on {main.address}, and restart it\nit is a master""", found["hint"])
+            self.assertIn(f"""tls-ciphersuites ''" in redis.conf on {main.address}, and restart it\nthis node is a master""", found["hint"])
             self.assertNotIn("failover", found["hint"])
 
     def test_a_dead_node_is_no_lockout_and_only_a_typed_host_can_be_left_out(self):
