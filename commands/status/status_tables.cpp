@@ -25,6 +25,7 @@ std::string sentence(const topology::Picture& picture) {
         replicas += node.view ? node.view->role == redis::Role::replica : node.name != picture.master;
         linked += node.view && node.view->role == redis::Role::replica && node.view->link_up.value_or(false);
     }
+    if (picture.nodes.empty()) return "only Sentinels were found or selected";
     if (silent == picture.nodes.size()) return "no node answered";
     // Of the worst one about all of them, when there is one: "no node is a master", not which link that cost.
     const auto weight = [](const Finding& finding) { return std::pair(finding.severity, finding.node.empty()); };

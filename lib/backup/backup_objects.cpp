@@ -240,7 +240,11 @@ class Adding {
         std::vector<json*> objects;
         for (auto& [plural, items] : lists_)
             for (json& object : items) objects.push_back(&object);
-        for (const std::string& object : hide_passwords(objects, passwords_in_use(context_, instance_)))
+        PasswordsInUse in_use = passwords_in_use(context_, instance_);
+        if (!in_use.complete)
+            context_.messages().note(
+                "not every server reported its passwords, so a password in an unusual place may not be hidden");
+        for (const std::string& object : hide_passwords(objects, std::move(in_use)))
             context_.messages().note(fmt::format(
                 "{} contains a password that no server uses; it was treated as a placeholder and saved unchanged",
                 printable(object)));

@@ -180,14 +180,16 @@ class Findings {
         else if (access.way == Way::none)
             add(Severity::warning, "CLIENTS_NO_MASTER",
                 upstream_.master.empty()
-                    ? "clients have no address for the master, because the nodes disagree about which node is the "
-                      "master"
+                    ? "clients have no address for the master, because the master is unknown"
                     : fmt::format("the master {} is not a node of this instance, so its address for clients is unknown",
                                   upstream_.master),
                 Hint("master-info"));
         if (access.way == Way::service && !service->leads_there)
             add(Severity::warning, "CLIENTS_SERVICE_ASTRAY",
-                fmt::format("Service {} should route to the master, but currently does not", service->name),
+                upstream_.master.empty()
+                    ? fmt::format("cannot verify that Service {} routes to the master, because the master is unknown",
+                                  service->name)
+                    : fmt::format("Service {} should route to the master, but currently does not", service->name),
                 Hint("status"));
         if (access.way == Way::host && (upstream_.nodes.size() > 1 || upstream_.replicated))
             add(Severity::warning, "CLIENTS_FOLLOW_NO_SWITCH",

@@ -128,7 +128,14 @@ Result<Found> find_in_kubernetes(kube::Client& client, const Selection& selectio
         TRY_ASSIGN(const std::vector<kube::Pod> matching, selected->take());
         std::set<std::string> names;
         for (const kube::Pod& pod : matching) names.insert(pod.meta.ns + "/" + pod.meta.name);
+        const bool has_instances = !found.inventory.instances.empty();
         keep_selected(found.inventory, names);
+        if (has_instances && found.inventory.instances.empty())
+            return fail(
+                ErrorCode::not_found,
+                fmt::format("no Redis found that matches the label selector '{}'", printable(selection.selector)), {},
+                selection.ns.empty() ? Hint::kubectl("get pods", "-A", "--show-labels")
+                                     : Hint::kubectl("get pods", "-n", selection.ns, "--show-labels"));
     }
     TRY(select_instance(found.inventory, selection, for_redis));
     return found;

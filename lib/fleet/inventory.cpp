@@ -110,10 +110,17 @@ bool would_select(const kube::Labels& selector, const std::vector<const kube::Po
     return rest.empty() ? pinned : selects_any(rest, pods);
 }
 
-// One that selects nobody is still a Service of the release that it was installed with.
+// A Service that selects no pod still belongs to the release that it was installed with. A proxy is often an
+// application of its own within the release.
 bool of_release(const kube::Service& service, const std::vector<const kube::Pod*>& pods) {
-    return !service.selector.empty() &&
-           std::ranges::any_of(pods, [&](const kube::Pod* pod) { return same_application(service.meta, pod->meta); });
+    const auto names_proxy = [](const auto& pair) { return pair.second.ends_with("proxy"); };
+    const bool names_application =
+        service.selector.contains("app.kubernetes.io/name") || service.selector.contains("app");
+    const bool may_be_proxy = std::ranges::count(service.ports, 6379, &kube::ServicePort::port) > 0 &&
+                              (!names_application || std::ranges::any_of(service.selector, names_proxy));
+    return !service.selector.empty() && std::ranges::any_of(pods, [&](const kube::Pod* pod) {
+        return same_application(service.meta, pod->meta) || (may_be_proxy && same_release(service.meta, pod->meta));
+    });
 }
 
 void add_services(std::vector<Instance>& instances, const Listed& listed) {

@@ -162,13 +162,17 @@ std::string unselected_master(const fleet::Instance& instance, const Answers& an
     Answers unasked;
     unasked.nodes.resize(whole.nodes.size());
     const AddressBook book(whole, unasked);
-    for (size_t i = 0; i < instance.nodes.size(); i++) {
-        const auto& view = answers.nodes[i];
-        if (!view || view->role != redis::Role::replica) continue;
-        const auto master = book.find(view->master_host, view->master_port.value_or(0), instance.nodes[i]);
-        if (master && *master >= instance.nodes.size()) return whole.nodes[*master].name;
-    }
-    return {};
+    std::string name;
+    const auto follow = [&](const std::string& host, std::optional<int64_t> port, const fleet::Node& speaker) {
+        const auto master = book.find(host, port.value_or(0), speaker);
+        if (master && *master >= instance.nodes.size()) name = whole.nodes[*master].name;
+    };
+    for (size_t i = 0; i < instance.nodes.size(); i++)
+        if (const auto& view = answers.nodes[i]) follow(view->master_host, view->master_port, instance.nodes[i]);
+    for (size_t i = 0; i < instance.sentinels.size() && instance.nodes.empty(); i++)
+        if (const auto& view = answers.sentinels[i]; view && view->masters.size() == 1)
+            follow(view->masters.front().host, view->masters.front().port, instance.sentinels[i]);
+    return name;
 }
 
 bool are_different_servers(const std::set<std::string>& names, const Picture& picture) {

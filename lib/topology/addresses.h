@@ -28,7 +28,8 @@ std::string plain_host(std::string_view host);
 const fleet::Instance* monitored_instance(const std::vector<fleet::Instance>& instances, const fleet::Node& sentinel,
                                           const std::vector<redis::SentinelMaster>& masters);
 
-// The name of a server that the label selector excludes and a selected replica follows; empty if there is none.
+// The name of a server that the label selector excludes and a selected replica follows; empty if there is none. If only
+// Sentinels are selected, it is their master.
 std::string unselected_master(const fleet::Instance& instance, const Answers& answers);
 
 // Whether these node names and addresses ("host:port") certainly are more than one server. A DNS name and an IP address

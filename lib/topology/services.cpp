@@ -35,16 +35,17 @@ bool selects_workload(const kube::Service& service, const fleet::Instance& insta
     });
 }
 
-// Which process a Service port leads to. A named targetPort is looked up in the pods that the Service selects, or in
-// any pod while it selects none.
+// Which process a Service port leads to. A named targetPort is looked up in the pods that the Service selects. While it
+// selects none, a well-known port number decides, and otherwise any pod: different pods can use one name.
 fleet::NodeKind process_behind(const kube::Service& service, const kube::ServicePort& port,
                                const fleet::Instance& instance) {
     uint16_t target = 0;
     for (const kube::Pod* pod : instance.pods) {
         const uint16_t found = fleet::target_port(port, *pod);
-        if (found == 0) continue;
+        const bool is_selected = fleet::selects(service.selector, pod->meta.labels);
+        if (found == 0 || (!is_selected && (port.port == 6379 || port.port == 26379))) continue;
         target = found;
-        if (fleet::selects(service.selector, pod->meta.labels)) break;
+        if (is_selected) break;
     }
     if (target == 0) target = parse_port(port.target_port).value_or(port.port);
     const auto listens = [&](const fleet::Node& node) { return node.address.port == target; };

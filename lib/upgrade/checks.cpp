@@ -36,7 +36,8 @@ std::string shown(const redis::Release& release) {
 // A replica that restarts follows the pod that its chart makes the master, whoever is the master now.
 void check_home_pod(const UpgradeQuestion& question, std::vector<Check>& checks) {
     const std::string home = topology::home_pod(question.facts.instance, question.facts.picture.system);
-    if (home.empty() || question.gates.empty()) return;
+    // An unknown master fails the check "master".
+    if (home.empty() || question.gates.empty() || question.facts.picture.master.empty()) return;
     const bool at_home = question.facts.picture.master == home;
     checks.push_back({"home", changes::verdict_if(at_home), question.facts.picture.master,
                       at_home ? "on the chart's initial master pod" : "not on " + home,

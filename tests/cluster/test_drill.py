@@ -138,8 +138,8 @@ class Drill(Drilling):
         eventually("it renews the lock", lambda: lease().get("renewTime", "")[:19] > taken["renewTime"][:19], 20, 1)
         end = eventually("the Job has ended", ended, 180, 2)
         log = kubectl("logs", "-n", namespace, "job/monday", "-c", "drill")
-        self.assertIn("expected away<=30s of sentinel, no-timeout: yes\n", log)
-        self.assertEqual(end, {"Complete" if "expected lost=0 of sentinel, no-timeout: yes" in log else "Failed"}, log)
+        self.assertIn("expected away<=30s for sentinel, no-timeout: yes\n", log)
+        self.assertEqual(end, {"Complete" if "expected lost=0 for sentinel, no-timeout: yes" in log else "Failed"}, log)
         if "DRILL_LOST_WRITES" in log:
             self.assertRegex(log, f"redisctl [^\n]* --namespace {namespace} --instance ant\n")
 

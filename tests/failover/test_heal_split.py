@@ -33,7 +33,7 @@ class Split(Healing):
         self.assertIn(f"{one.address}, {other.address} are masters at the same time", plan["notes"])
         shown = {each["node"]: each["why"] for each in plan["candidates"]}
         self.assertIn(f"{other.address} is missing 3 writes ({lost['bytes']} bytes): 3 SET; keys: 3 lost:*", shown[one.address])
-        self.assertRegex(shown[other.address], rf"replication ID [0-9a-f]{{8}}, offset \d+; 6 keys in db0; 0 replicas; {one.address} does not have 1 write \(\d+ bytes\): 1 SET; keys: 1 kept")
+        self.assertRegex(shown[other.address], rf"replication ID [0-9a-f]{{8}}, offset \d+; 6 keys in db0; 0 replicas; {one.address} is missing 1 write \(\d+ bytes\): 1 SET; keys: 1 kept")
         after = [node.info() for node in nodes]
         for was, now in zip(before, after):
             for name in ("role", "master_replid", "connected_slaves"):

@@ -93,7 +93,7 @@ class Rights(Coordinated):
         self.assertEqual(plan["engine"], "sentinel")
         self.assertIn("COORDINATED is not used: the Sentinels lack the ACL permissions +failover +client|pause +client|unpause", str(plan["notes"]))
         refused = self.change("failover", "--engine", "sentinel-coordinated", "--yes", nodes=nodes, code=6, outcome="refused")
-        self.assert_says(refused, "CHECK_FAILED", "refused by preflight checks: engine", "the Sentinels lack .* as user watcher",
+        self.assert_says(refused, "CHECK_FAILED", "refused by preflight checks: engine", "the Sentinels lack .*user watcher",
                          r"ACL SETUSER watcher \+failover \+client\|pause \+client\|unpause")
         self.assert_untouched(nodes)
         writer = self.writing(nodes)

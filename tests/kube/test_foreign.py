@@ -43,6 +43,12 @@ class LoneSentinels(Looking):
                 self.assertEqual(self.instances(*arguments), [(NAME, "sentinel", 3, 3)])
         self.assertIn("watch-2", self.look(self.cluster, *DIRECT, "--instance", NAME, command="pods").out)
 
+    def test_a_selector_for_them_alone_or_for_nothing(self):
+        out = self.look(self.cluster, *DIRECT, "-l", "app=watch", command="status").out
+        self.assertIn("only Sentinels were found or selected", out)
+        self.assertIn("MASTER_NOT_SELECTED", out)
+        self.assertIn("label selector 'app=none'", self.look(self.cluster, *DIRECT, "-l", "app=none", command="status", code=3).err)
+
     def test_they_stay_while_the_master_is_gone(self):
         del self.cluster.objects["pods", self.cluster.names[0]]
         self.cluster.reconcile()

@@ -119,6 +119,20 @@ TEST_CASE("The DNS name and the IP address of a deleted master are no disagreeme
     CHECK(disagree("store-3.store", "store-4.store"));
 }
 
+TEST_CASE("A proxy of the release that is scaled to zero is still a finding") {
+    auto listed = shop(true);
+    for (auto& one : listed.pods) one.containers.back().ports = {{"tcp", 26379}};
+    listed.services = {service("front", {{"release", "shop"}, {"component", "proxy"}})};
+    listed.services[0].meta.labels = {{"release", "shop"}};
+    listed.services[0].ports[0].target_port = "tcp";
+    const auto picture = world_of(listed).look();
+    CHECK(types_in(picture)["front"] == "proxy");
+    CHECK(finding(picture, "PROXY_DOWN"));
+
+    listed.services[0].selector = {{"release", "shop"}, {"app", "another-store"}};
+    CHECK(world_of(listed).look().services.empty());
+}
+
 TEST_CASE("A Service's type comes from its selector and targetPort, whatever its name") {
     auto listed = shop(true);
     for (auto& one : listed.pods) {
