@@ -132,8 +132,9 @@ Agreement agreement_of(const GroupFacts& facts, const std::string& like) {
     std::map<std::string, std::map<std::string, size_t>> values;
     for (size_t i = 0; i < facts.picture.sentinels.size(); i++) {
         const SentinelPicture& sentinel = facts.picture.sentinels[i];
-        const bool on_own_node = sentinel.view && sentinel.master && !sentinel.master_node.empty();
-        if (!members[i].on_master && !(none_on_master && on_own_node)) continue;
+        // A deleted pod's address belongs to no node, but its Sentinels still have the name and the settings.
+        const bool is_outdated = sentinel.master && (!sentinel.master_node.empty() || is_unreachable(*sentinel.master));
+        if (!members[i].on_master && !(none_on_master && is_outdated)) continue;
         const SentinelMaster& master = *sentinel.master;
         voters++;
         if (members[i].on_master) agreement.agreeing++;

@@ -55,6 +55,25 @@ class LoneSentinels(Looking):
         self.assertEqual(self.instances(code=1), [(NAME, "sentinel", 2, 3)])
 
 
+class OutdatedSentinels(Looking):
+    def test_sync_keeps_the_name_of_a_master_whose_pod_is_gone(self):
+        with Council() as council, Cluster([council.master, *council.replicas]) as cluster:
+            gone = free_port()
+            for i, sentinel in enumerate(council.sentinels):
+                name = sentinel.command("SENTINEL", "MASTERS")[0][1]
+                sentinel.command("SENTINEL", "REMOVE", name)
+                sentinel.command("SENTINEL", "MONITOR", "shop", "127.0.0.1", gone, 2)
+                ports = [{"name": "sentinel", "containerPort": sentinel.port}]
+                container = {"name": "watch", "image": "redis:7", "command": ["redis-sentinel"], "ports": ports}
+                cluster.store("pods", other_pod(f"watch-{i}", {"kind": "StatefulSet", "name": "watch"}, dict(LABELS), container))
+            for name in cluster.names:
+                cluster.change("pods", name, lambda pod: pod["spec"]["containers"][0].pop("env"))
+            # These pods have a loopback address, which is the only thing left to object to.
+            plan = json.loads(self.look(cluster, "sync", *DIRECT, "--dry-run", "--json", command="sentinel", code=6).out.splitlines()[0])
+        self.assertEqual({one["name"] for one in plan["checks"] if one["verdict"] == "block"}, {"address"})
+        self.assertIn(f"monitor shop at 127.0.0.1:{council.master.port}", json.dumps(plan))
+
+
 class UnknownChart(Looking):
     """One StatefulSet without Sentinels, and with no mark of a known chart."""
 
