@@ -227,7 +227,8 @@ class EarlyWarnings(Diagnosing):
                 (server.folder / "server.conf").unlink()
                 (server.folder / "server.conf" / "x").mkdir(parents=True)
             answer = self.ask("failover", "--host", main.address, "--yes")
-            self.assertRegex(answer.out + answer.err, rf"CONFIG REWRITE failed on {replica.address}, {main.address} \(.+\), so the change will be lost on restart")
+            self.assertRegex(answer.out + answer.err,
+                             rf"CONFIG REWRITE failed on {replica.address}, {main.address} \(.+\), so the change will be lost on restart")
             document = self.document("doctor", "Doctor", "--host", main.address)
             self.assertIn(("CONFIG_NOT_SAVED", "warning"), codes(document))
 
