@@ -58,7 +58,6 @@ std::string reply_text(const redis::Value& reply) {
 }
 
 nlohmann::ordered_json reply_json(const redis::Value& reply) {
-    using Json = nlohmann::ordered_json;
     switch (reply.type) {
         case Type::nil:
             return nullptr;
