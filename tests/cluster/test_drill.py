@@ -24,6 +24,7 @@ def setUpModule():
     kubectl("apply", "-f", "-", text_in=volumes.on_volumes(systems.rendered(SENTINEL, *SENTINEL.parts[0]), None))
     systems.need(SB)
     eventually("the Sentinels' pods are ready", lambda: sum(map(ready, pods(SENTINEL.namespace).values())) == SENTINEL.pods, 180)
+    systems.wait_until_linked(SENTINEL)
 
 
 def obeys_policies() -> bool:

@@ -17,7 +17,7 @@ class Healthy(Switching):
         with redis.writer_direct(PODS[0], rate=200) as writer:
             looking.check_healthy(self, looking.Healthy(
                 redis.namespace, "my-redis", "sb-replica", PODS[0], PODS[1:], services={**{name: "master" for name in SERVICES}, "my-redis-headless": "headless"},
-                doctor=[("MASTER_NOT_PERSISTENT", PODS[0])], password=systems.PASSWORD))
+                doctor=[("DATA_WITHOUT_VOLUME", pod) for pod in PODS], password=systems.PASSWORD))
             self.assertEqual(writer.stop(f"{redis.ip(PODS[0])}:6379").lost, 0)
 
     @unittest.skipUnless(OWN, "pods' addresses are reachable only in the cluster's own network")

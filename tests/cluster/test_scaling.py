@@ -72,8 +72,7 @@ class Chart(Scaling):
         self.addCleanup(systems.end, CHART)
         systems.make_namespace(CHART)
         text = systems.rendered(CHART, "bitnami-sentinel.yaml", systems.bitnami_sentinel("bug"))
-        # The chart's own probe counts nobody.
-        kubectl("apply", "-f", "-", text_in=text.replace("slaves=2,sentinels=3", "name=mymaster,status=ok"))
+        kubectl("apply", "-f", "-", text_in=text)
         eventually("ready", lambda: sum(map(ready, pods(CHART.namespace).values())) == 3, 180)
         self.redis = Switched(CHART, "bug", systems.PASSWORD)
         eventually("the Sentinels know each other", lambda: self.counts() == {(2, 2)}, 60)

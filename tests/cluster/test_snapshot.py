@@ -30,6 +30,7 @@ def setUpModule():
             kubectl("apply", "-f", "-", text_in=volumes.on_volumes(systems.rendered(system, *part), user))
     for system in SB, SENTINEL:
         eventually(f"the pods of {system.namespace} are ready", lambda: sum(map(ready, pods(system.namespace).values())) == system.pods, 180)
+        systems.wait_until_linked(system)
 
 
 class Keeping(Switching):
@@ -42,7 +43,7 @@ class Keeping(Switching):
         super().setUp()
         self.redis = Switched(self.system, self.instance, systems.PASSWORD, home=self.home)
         self.master = self.the_master()
-        self.redis.ask(self.master, "FLUSHALL")
+        self.redis.delete_all_keys(self.master)
         self.write("before", 1000)
         self.begun = self.everything()
 

@@ -125,7 +125,8 @@ class Switch(Switching):
         self.redis.fresh(self.MASTER)
         looking.check_healthy(self, looking.Healthy(
             TLS.namespace, "secure", "bitnami-replication", self.MASTER, [self.REPLICA], services={self.SERVICE: "master", "secure-redis-headless": "headless"},
-            doctor=[("MASTER_NOT_PERSISTENT", self.MASTER)], flags=self.redis.flags, password=systems.TLS_PASSWORD, reachable=False))
+            doctor=[("DATA_WITHOUT_VOLUME", pod) for pod in (self.MASTER, self.REPLICA)],
+            flags=self.redis.flags, password=systems.TLS_PASSWORD, reachable=False))
 
     def test_there_and_back(self):
         """Every link of the way speaks TLS: ours, the servers' to each other, the writer's. Nothing is lost."""

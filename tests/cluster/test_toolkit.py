@@ -137,6 +137,8 @@ class InCluster(Chart):
 
     def test_the_job(self):
         """It fails, for what is critical here: nothing of this system is on a disk."""
+        self.addCleanup(self.redis.ask, "my-redis-0", "CONFIG", "SET", "save", self.redis.ask("my-redis-0", "CONFIG", "GET", "save")[1])
+        self.redis.ask("my-redis-0", "CONFIG", "SET", "save", "")
         self.apply(mounted((MANIFESTS / "job.yaml").read_text(), NAMESPACE))
         self.assertIn("MASTER_NOT_PERSISTENT", self.log_of("redisctl-doctor", "Failed"))
 

@@ -31,7 +31,10 @@ def setUpModule():
     if not OWN:
         raise unittest.SkipTest("needs images of several Redis versions: only the tests' own cluster has them")
     kubectl("apply", "-f", "-", text_in=systems.items([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": system.namespace}} for system in ALL]))
-    kubectl("apply", "-f", "-", text_in="\n---\n".join(systems.rendered(system, *part) for system in ALL for part in system.parts))
+    manifests = "\n---\n".join(systems.rendered(system, *part) for system in ALL for part in system.parts)
+    # The chart is installed as a cache, so that `upgrade check` has a critical finding to refuse.
+    manifests = manifests.replace("    save 900 1\n    save 300 10\n    save 60 10000\n", '    save ""\n')
+    kubectl("apply", "-f", "-", text_in=manifests)
     kubectl("apply", "-n", CHART.namespace, "-f", str(ROOT / "docs" / "rbac.yaml"))
     for account, roles in ACCOUNTS.items():
         kubectl("create", "serviceaccount", account, "-n", CHART.namespace)
@@ -39,6 +42,7 @@ def setUpModule():
             kubectl("create", "rolebinding", f"{account}-{role}", "-n", CHART.namespace, f"--role={role}", f"--serviceaccount={CHART.namespace}:{account}")
     for system in ALL:
         eventually(f"{system.pods} pods ready in {system.namespace}", lambda: sum(map(ready, pods(system.namespace).values())) == system.pods, 120)
+        systems.wait_until_linked(system)
 
 
 def tearDownModule():

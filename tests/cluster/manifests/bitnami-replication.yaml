@@ -1,6 +1,8 @@
 # The Bitnami chart, architecture=replication without Sentinel: the master is a StatefulSet of its own, its Service selects
 # component=master, which never moves. Replicas are told their master by REDIS_MASTER_HOST at every start.
+# The headless Service publishes ready pods only, so the master's name does not resolve while its pod is away or starting.
 # The data outlive the container, not the pod: the chart's are on a PersistentVolume.
+# include: bitnami-health.yaml
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
@@ -16,9 +18,11 @@ metadata: {name: @FULLNAME@-scripts, namespace: @NAMESPACE@, labels: {app.kubern
 data:
   start-master.sh: |
     set -- --bind 0.0.0.0 --save "" --appendonly yes --repl-diskless-sync-delay 0
+    set -- "$@" --rename-command FLUSHDB "" --rename-command FLUSHALL ""
     exec redis-server "$@" --requirepass "$REDIS_PASSWORD" --masterauth "$REDIS_PASSWORD"
   start-replica.sh: |
     set -- --bind 0.0.0.0 --save "" --appendonly yes --repl-diskless-sync-delay 0 --replicaof "$REDIS_MASTER_HOST" 6379
+    set -- "$@" --rename-command FLUSHDB "" --rename-command FLUSHALL ""
     exec redis-server "$@" --requirepass "$REDIS_PASSWORD" --masterauth "$REDIS_PASSWORD"
 ---
 apiVersion: v1
@@ -26,7 +30,6 @@ kind: Service
 metadata: {name: @FULLNAME@-headless, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true
   selector: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}
   ports: [{name: tcp-redis, port: 6379, targetPort: redis}]
 ---
@@ -74,13 +77,22 @@ spec:
         env:
         - {name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: @FULLNAME@, key: redis-password}}}
         ports: [{name: redis, containerPort: 6379}]
-        startupProbe:
-          exec: {command: [sh, -c, 'redis-cli -a "$REDIS_PASSWORD" --no-auth-warning ping']}
-          periodSeconds: 1
-          timeoutSeconds: 5
-          failureThreshold: 120
-        volumeMounts: [{name: scripts, mountPath: /opt/bitnami/scripts/start-scripts}, {name: data, mountPath: /data}]
-      volumes: [{name: scripts, configMap: {name: @FULLNAME@-scripts, defaultMode: 0755}}, {name: data, emptyDir: {}}]
+        livenessProbe:
+          exec: {command: [sh, -ec, /health/ping_liveness_local.sh 5]}
+          initialDelaySeconds: 20
+          periodSeconds: 5
+          timeoutSeconds: 6
+          failureThreshold: 5
+        readinessProbe:
+          exec: {command: [sh, -ec, /health/ping_readiness_local.sh 1]}
+          periodSeconds: 5
+          timeoutSeconds: 2
+          failureThreshold: 5
+        volumeMounts: [{name: scripts, mountPath: /opt/bitnami/scripts/start-scripts}, {name: health, mountPath: /health}, {name: data, mountPath: /data}]
+      volumes:
+      - {name: scripts, configMap: {name: @FULLNAME@-scripts, defaultMode: 0755}}
+      - {name: health, configMap: {name: @FULLNAME@-health, defaultMode: 0755}}
+      - {name: data, emptyDir: {}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -90,7 +102,6 @@ metadata:
   labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm, helm.sh/chart: redis-17.15.2}
 spec:
   serviceName: @FULLNAME@-headless
-  podManagementPolicy: Parallel
   replicas: 2
   selector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/component: replica}}
   template:
@@ -109,9 +120,23 @@ spec:
         - {name: REDIS_MASTER_HOST, value: @FULLNAME@-master-0.@FULLNAME@-headless.@NAMESPACE@.svc.cluster.local}
         ports: [{name: redis, containerPort: 6379}]
         startupProbe:
-          exec: {command: [sh, -c, 'redis-cli -a "$REDIS_PASSWORD" --no-auth-warning info replication | grep -q master_link_status:up']}
+          tcpSocket: {port: redis}
           periodSeconds: 1
           timeoutSeconds: 5
-          failureThreshold: 120
-        volumeMounts: [{name: scripts, mountPath: /opt/bitnami/scripts/start-scripts}, {name: data, mountPath: /data}]
-      volumes: [{name: scripts, configMap: {name: @FULLNAME@-scripts, defaultMode: 0755}}, {name: data, emptyDir: {}}]
+          failureThreshold: 230
+        livenessProbe:
+          exec: {command: [sh, -ec, /health/ping_liveness_local_and_master.sh 5]}
+          initialDelaySeconds: 20
+          periodSeconds: 5
+          timeoutSeconds: 6
+          failureThreshold: 5
+        readinessProbe:
+          exec: {command: [sh, -ec, /health/ping_readiness_local_and_master.sh 1]}
+          periodSeconds: 5
+          timeoutSeconds: 2
+          failureThreshold: 5
+        volumeMounts: [{name: scripts, mountPath: /opt/bitnami/scripts/start-scripts}, {name: health, mountPath: /health}, {name: data, mountPath: /data}]
+      volumes:
+      - {name: scripts, configMap: {name: @FULLNAME@-scripts, defaultMode: 0755}}
+      - {name: health, configMap: {name: @FULLNAME@-health, defaultMode: 0755}}
+      - {name: data, emptyDir: {}}

@@ -1,6 +1,7 @@
 # Bitnami's chart 23.x with Sentinel: Redis and Sentinel in each pod, both behind the password of a file, announced by FQDN.
 # No Service leads to the master alone; bitnami-ismaster.yaml adds one. The data outlive the container, not the pod.
 # As in the chart all scripts stand in a ConfigMap, the pods have a ServiceAccount of their own, and a master hands over before it ends.
+# include: bitnami-health.yaml
 apiVersion: v1
 kind: Secret
 metadata: {name: @FULLNAME@, namespace: @NAMESPACE@}
@@ -21,6 +22,8 @@ data:
     dir /data
     save ""
     appendonly yes
+    rename-command FLUSHDB ""
+    rename-command FLUSHALL ""
     repl-diskless-sync-delay 0
     requirepass $REDISCLI_AUTH
     masterauth $REDISCLI_AUTH
@@ -85,7 +88,6 @@ kind: StatefulSet
 metadata: {name: @FULLNAME@-node, namespace: @NAMESPACE@}
 spec:
   serviceName: @FULLNAME@-headless
-  podManagementPolicy: Parallel
   replicas: 3
   selector: {matchLabels: {app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/name: redis, app.kubernetes.io/component: node}}
   template:
@@ -102,25 +104,55 @@ spec:
         command: [sh, /opt/bitnami/scripts/start-scripts/start-node.sh]
         lifecycle: {preStop: {exec: {command: [sh, /opt/bitnami/scripts/start-scripts/prestop-redis.sh]}}}
         ports: [{name: redis, containerPort: 6379}]
-        volumeMounts: [{name: password, mountPath: /opt/bitnami/redis/secrets}, {name: scripts, mountPath: /opt/bitnami/scripts/start-scripts}, {name: data, mountPath: /data}]
+        volumeMounts:
+        - {name: password, mountPath: /opt/bitnami/redis/secrets}
+        - {name: scripts, mountPath: /opt/bitnami/scripts/start-scripts}
+        - {name: health, mountPath: /health}
+        - {name: data, mountPath: /data}
         startupProbe:
-          exec: {command: [sh, -c, 'REDISCLI_AUTH=$(cat $REDIS_PASSWORD_FILE) redis-cli info replication | grep -q -e role:master -e master_link_status:up']}
+          exec: {command: [sh, -ec, /health/ping_liveness_local.sh 5]}
           periodSeconds: 1
           timeoutSeconds: 5
-          failureThreshold: 120
+          failureThreshold: 230
+        livenessProbe:
+          exec: {command: [sh, -ec, /health/ping_liveness_local.sh 5]}
+          initialDelaySeconds: 20
+          periodSeconds: 5
+          timeoutSeconds: 5
+          failureThreshold: 5
+        readinessProbe:
+          exec: {command: [sh, -ec, /health/ping_readiness_local.sh 1]}
+          periodSeconds: 5
+          timeoutSeconds: 1
+          failureThreshold: 5
       - name: sentinel
         image: @IMAGE@
         imagePullPolicy: @PULL@
         env: [{name: REDIS_PASSWORD_FILE, value: /opt/bitnami/redis/secrets/redis-password}]
         command: [sh, /opt/bitnami/scripts/start-scripts/start-sentinel.sh]
         ports: [{name: redis-sentinel, containerPort: 26379}]
-        volumeMounts: [{name: password, mountPath: /opt/bitnami/redis/secrets}, {name: scripts, mountPath: /opt/bitnami/scripts/start-scripts}]
+        volumeMounts:
+        - {name: password, mountPath: /opt/bitnami/redis/secrets}
+        - {name: scripts, mountPath: /opt/bitnami/scripts/start-scripts}
+        - {name: health, mountPath: /health}
         startupProbe:
-          exec: {command: [sh, -c, 'REDISCLI_AUTH=$(cat $REDIS_PASSWORD_FILE) redis-cli -p 26379 info sentinel | grep -q "slaves=2,sentinels=3"']}
+          exec: {command: [sh, -ec, /health/ping_sentinel.sh 5]}
           periodSeconds: 1
           timeoutSeconds: 5
-          failureThreshold: 120
+          failureThreshold: 230
+        livenessProbe:
+          exec: {command: [sh, -ec, /health/ping_sentinel.sh 5]}
+          initialDelaySeconds: 20
+          periodSeconds: 10
+          timeoutSeconds: 5
+          failureThreshold: 6
+        readinessProbe:
+          exec: {command: [sh, -ec, /health/ping_sentinel.sh 1]}
+          periodSeconds: 5
+          timeoutSeconds: 1
+          failureThreshold: 6
       volumes:
       - {name: password, secret: {secretName: @FULLNAME@}}
       - {name: scripts, configMap: {name: @FULLNAME@-scripts, defaultMode: 0755}}
+      - {name: health, configMap: {name: @FULLNAME@-health, defaultMode: 0755}}
       - {name: data, emptyDir: {}}

@@ -1,6 +1,7 @@
 # The Bitnami chart, architecture=replication, with TLS on: 6379 speaks only TLS and wants a client's certificate. The chart's own
 # start script turns the env into arguments; here the arguments stand beside the env. As in the chart only the replicas have tls-replication. The certificates
 # are made at test time, with the chart's names.
+# include: bitnami-health.yaml
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: @FULLNAME@, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
@@ -15,7 +16,6 @@ kind: Service
 metadata: {name: @FULLNAME@-headless, namespace: @NAMESPACE@, labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true
   selector: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}
   ports: [{name: tcp-redis, port: 6379}]
 ---
@@ -53,6 +53,7 @@ spec:
         args:
         - |
           set -- --port 0 --tls-port 6379 --tls-auth-clients yes --bind 0.0.0.0 --protected-mode no --save "" \
+            --appendonly yes --rename-command FLUSHDB "" --rename-command FLUSHALL "" \
             --tls-cert-file "$REDIS_TLS_CERT_FILE" --tls-key-file "$REDIS_TLS_KEY_FILE" --tls-ca-cert-file "$REDIS_TLS_CA_FILE" \
             --requirepass "$REDIS_PASSWORD" --masterauth "$REDIS_PASSWORD" --repl-diskless-sync-delay 0
           case $HOSTNAME in *-master-0) ;; *) set -- "$@" --replicaof @FULLNAME@-master-0.@FULLNAME@-headless.@NAMESPACE@.svc.cluster.local 6379 ;; esac
@@ -66,19 +67,22 @@ spec:
         - {name: REDIS_TLS_KEY_FILE, value: /opt/bitnami/redis/certs/tls.key}
         - {name: REDIS_TLS_CA_FILE, value: /opt/bitnami/redis/certs/ca.crt}
         ports: [{name: redis, containerPort: 6379}]
-        startupProbe:
-          exec:
-            command:
-            - sh
-            - -c
-            - >-
-              redis-cli --tls --cacert "$REDIS_TLS_CA_FILE" --cert "$REDIS_TLS_CERT_FILE" --key "$REDIS_TLS_KEY_FILE" -a "$REDIS_PASSWORD"
-              --no-auth-warning info replication | grep -q -e role:master -e master_link_status:up
-          periodSeconds: 1
-          timeoutSeconds: 5
-          failureThreshold: 120
-        volumeMounts: [{name: redis-certificates, mountPath: /opt/bitnami/redis/certs, readOnly: true}]
-      volumes: [{name: redis-certificates, secret: {secretName: @FULLNAME@-crt}}]
+        livenessProbe:
+          exec: {command: [sh, -ec, /health/ping_liveness_local.sh 5]}
+          initialDelaySeconds: 20
+          periodSeconds: 5
+          timeoutSeconds: 6
+          failureThreshold: 5
+        readinessProbe:
+          exec: {command: [sh, -ec, /health/ping_readiness_local.sh 1]}
+          periodSeconds: 5
+          timeoutSeconds: 2
+          failureThreshold: 5
+        volumeMounts: [{name: redis-certificates, mountPath: /opt/bitnami/redis/certs, readOnly: true}, {name: health, mountPath: /health}, {name: data, mountPath: /data}]
+      volumes:
+      - {name: redis-certificates, secret: {secretName: @FULLNAME@-crt}}
+      - {name: health, configMap: {name: @FULLNAME@-health, defaultMode: 0755}}
+      - {name: data, emptyDir: {}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -104,6 +108,7 @@ spec:
         args:
         - |
           set -- --port 0 --tls-port 6379 --tls-auth-clients yes --tls-replication yes --bind 0.0.0.0 --protected-mode no --save "" \
+            --appendonly yes --rename-command FLUSHDB "" --rename-command FLUSHALL "" \
             --tls-cert-file "$REDIS_TLS_CERT_FILE" --tls-key-file "$REDIS_TLS_KEY_FILE" --tls-ca-cert-file "$REDIS_TLS_CA_FILE" \
             --requirepass "$REDIS_PASSWORD" --masterauth "$REDIS_PASSWORD" --repl-diskless-sync-delay 0
           case $HOSTNAME in *-master-0) ;; *) set -- "$@" --replicaof @FULLNAME@-master-0.@FULLNAME@-headless.@NAMESPACE@.svc.cluster.local 6379 ;; esac
@@ -116,17 +121,26 @@ spec:
         - {name: REDIS_TLS_CERT_FILE, value: /opt/bitnami/redis/certs/tls.crt}
         - {name: REDIS_TLS_KEY_FILE, value: /opt/bitnami/redis/certs/tls.key}
         - {name: REDIS_TLS_CA_FILE, value: /opt/bitnami/redis/certs/ca.crt}
+        - {name: REDIS_MASTER_HOST, value: @FULLNAME@-master-0.@FULLNAME@-headless.@NAMESPACE@.svc.cluster.local}
         ports: [{name: redis, containerPort: 6379}]
         startupProbe:
-          exec:
-            command:
-            - sh
-            - -c
-            - >-
-              redis-cli --tls --cacert "$REDIS_TLS_CA_FILE" --cert "$REDIS_TLS_CERT_FILE" --key "$REDIS_TLS_KEY_FILE" -a "$REDIS_PASSWORD"
-              --no-auth-warning info replication | grep -q -e role:master -e master_link_status:up
+          tcpSocket: {port: redis}
           periodSeconds: 1
           timeoutSeconds: 5
-          failureThreshold: 120
-        volumeMounts: [{name: redis-certificates, mountPath: /opt/bitnami/redis/certs, readOnly: true}]
-      volumes: [{name: redis-certificates, secret: {secretName: @FULLNAME@-crt}}]
+          failureThreshold: 230
+        livenessProbe:
+          exec: {command: [sh, -ec, /health/ping_liveness_local_and_master.sh 5]}
+          initialDelaySeconds: 20
+          periodSeconds: 5
+          timeoutSeconds: 6
+          failureThreshold: 5
+        readinessProbe:
+          exec: {command: [sh, -ec, /health/ping_readiness_local_and_master.sh 1]}
+          periodSeconds: 5
+          timeoutSeconds: 2
+          failureThreshold: 5
+        volumeMounts: [{name: redis-certificates, mountPath: /opt/bitnami/redis/certs, readOnly: true}, {name: health, mountPath: /health}, {name: data, mountPath: /data}]
+      volumes:
+      - {name: redis-certificates, secret: {secretName: @FULLNAME@-crt}}
+      - {name: health, configMap: {name: @FULLNAME@-health, defaultMode: 0755}}
+      - {name: data, emptyDir: {}}

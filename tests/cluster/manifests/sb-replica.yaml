@@ -19,7 +19,9 @@ data:
     port 6379
     protected-mode no
     dir /data
-    save ""
+    save 900 1
+    save 300 10
+    save 60 10000
     appendonly no
     repl-diskless-sync yes
     repl-diskless-sync-delay 0
@@ -67,7 +69,6 @@ metadata:
   labels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm, helm.sh/chart: redis-0.4.0}
 spec:
   serviceName: @FULLNAME@-headless
-  podManagementPolicy: Parallel # the chart's is OrderedReady; nobody has to wait for that here
   replicas: @REPLICAS@
   selector: {matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/instance: @RELEASE@}}
   template:
@@ -103,13 +104,22 @@ spec:
         ports: [{name: redis, containerPort: 6379, protocol: TCP}]
         env:
         - {name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: @FULLNAME@, key: redis-password}}}
-        # The chart's probes are PINGs. This one says when the state that the tests start from is reached, and then costs nothing:
-        # probes that go on would keep this machine busier than all the tests.
         startupProbe:
-          exec: {command: [sh, -c, 'redis-cli -a "$REDIS_PASSWORD" --no-auth-warning info replication | grep -q -e role:master -e master_link_status:up']}
+          tcpSocket: {port: redis}
           periodSeconds: 1
           timeoutSeconds: 5
-          failureThreshold: 120
+          failureThreshold: 310
+        livenessProbe:
+          tcpSocket: {port: redis}
+          initialDelaySeconds: 30
+          periodSeconds: 10
+          timeoutSeconds: 5
+          failureThreshold: 6
+        readinessProbe:
+          exec: {command: [sh, -c, 'REDISCLI_AUTH=$REDIS_PASSWORD redis-cli ping | grep -q PONG']}
+          periodSeconds: 10
+          timeoutSeconds: 5
+          failureThreshold: 3
         volumeMounts: [{name: redis-config, mountPath: /etc/redis, readOnly: true}, {name: data, mountPath: /data}]
       volumes:
       - {name: config, configMap: {name: @FULLNAME@}}

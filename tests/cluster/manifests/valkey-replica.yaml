@@ -72,7 +72,7 @@ metadata:
   labels: {app.kubernetes.io/name: valkey, app.kubernetes.io/instance: @RELEASE@, app.kubernetes.io/managed-by: Helm, helm.sh/chart: valkey-0.11.0}
 spec:
   serviceName: @FULLNAME@-headless
-  podManagementPolicy: Parallel # the chart's is OrderedReady; nobody has to wait for that here
+  podManagementPolicy: OrderedReady
   replicas: 3
   selector: {matchLabels: {app.kubernetes.io/name: valkey, app.kubernetes.io/instance: @RELEASE@}}
   template:
@@ -98,6 +98,16 @@ spec:
         command: [valkey-server]
         args: [/data/conf/valkey.conf]
         ports: [{name: tcp, containerPort: 6379, protocol: TCP}]
+        startupProbe:
+          exec: {command: [valkey-cli, ping]}
+          periodSeconds: 1
+          timeoutSeconds: 1
+          failureThreshold: 30
+        livenessProbe:
+          exec: {command: [valkey-cli, ping]}
+          periodSeconds: 10
+          timeoutSeconds: 1
+          failureThreshold: 3
         volumeMounts:
         - {name: valkey-data, mountPath: /data}
         - {name: valkey-acl, mountPath: /etc/valkey}

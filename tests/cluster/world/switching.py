@@ -273,6 +273,17 @@ class Switched:
         eventually(f"another {pod} is ready", another, 60)
         self.addresses.pop(pod, None)
 
+    def delete_all_keys(self, master: str) -> None:
+        """Also where FLUSHALL is disabled, as in Bitnami's chart."""
+        with self.client(master) as client:
+            if client.command("COMMAND", "INFO", "FLUSHALL") != [None]:
+                client.command("FLUSHALL")
+                return
+            for database in re.findall(r"^db(\d+):", client.command("INFO", "keyspace").decode(), re.MULTILINE):
+                client.command("SELECT", database)
+                if keys := client.command("KEYS", "*"):
+                    client.command("DEL", *keys)
+
     def reset(self, master: str) -> None:
         """By hand, whatever was left behind: this pod is the empty master, the others follow it, the Services select as at home."""
         eventually(f"all pods of {self.namespace} answer", lambda: list(map(bool, self.roles().values())) == [True] * self.system.pods, 90)
@@ -281,7 +292,7 @@ class Switched:
             self.ask(name, "CONFIG", "SET", "min-replicas-to-write", "0")
             if name != master:
                 self.ask(name, "REPLICAOF", self.ip(master), 6379)
-        self.ask(master, "FLUSHALL")
+        self.delete_all_keys(master)
         for name, selector in self.home.items():
             if self.selectors(name)[name] != selector or self.drift(name):
                 whole = [{"op": "replace", "path": "/spec/selector", "value": selector}]

@@ -3,7 +3,6 @@ so modules can run at the same time."""
 import atexit
 import json
 import os
-import re
 import secrets
 import shutil
 import sys
@@ -12,8 +11,9 @@ import unittest
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from fixtures import render
 from onenode import keys
-from onenode.places import ROOT, SOURCE
+from onenode.places import ROOT
 
 from .kubectl import OWN, eventually, kubectl, pods, ready
 
@@ -51,13 +51,9 @@ def plain(name: str, image_name: str, replicas: int) -> tuple:
     return "plain-replication.yaml", {"NAME": name, "REPLICAS": replicas, "SERVER": f"{kind}-server", "CLIENT": f"{kind}-cli", **image(image_name)}
 
 
-def alone(release: str, chart: str, replicas: int = 1) -> tuple:
-    """Without replication. Bitnami's has a component and a governing Service of its own; sb-helm-charts' StatefulSet, Service and pods are called alike."""
-    fullname = f"{release}-redis"
-    words = {"RELEASE": release, "FULLNAME": fullname, "CHART": chart, "REPLICAS": replicas, "PASSWORD": PASSWORD, **image("redis:7.0")}
-    if chart.startswith("redis-0."):
-        return "alone.yaml", dict(words, SERVICE=fullname, GOVERNING=fullname, COMPONENT="")
-    return "alone.yaml", dict(words, SERVICE=f"{fullname}-master", GOVERNING=f"{fullname}-headless", COMPONENT=", app.kubernetes.io/component: master")
+def alone(release: str, manifest: str, replicas: int = 1) -> tuple:
+    """A chart without replication."""
+    return manifest, {"RELEASE": release, "FULLNAME": f"{release}-redis", "REPLICAS": replicas, "PASSWORD": PASSWORD, **image("redis:7.0")}
 
 
 def bitnami_sentinel(release: str) -> dict:
@@ -85,7 +81,7 @@ SWITCHED = System("switched", 3, own_only=True, parts=[sb("my-redis", "my-redis"
 BITNAMI = System("bitnami", 3, own_only=True, parts=[("bitnami-replication.yaml", {"RELEASE": "shop", "FULLNAME": "shop-redis", "PASSWORD": PASSWORD, **image("redis:7.0")})])
 ISMASTER = System("ismaster", 3, own_only=True, parts=[("bitnami-sentinel.yaml", bitnami_sentinel("bee")), ("bitnami-ismaster.yaml", bitnami_sentinel("bee"))])
 NODES = System("nodes", 3, own_only=True, parts=[("bitnami-sentinel.yaml", bitnami_sentinel("ant"))])
-ALONE = System("alone", 4, [alone("shop", "redis-17.15.2"), alone("cache", "redis-0.4.0"), alone("scaled", "redis-0.4.0", 2)])
+ALONE = System("alone", 4, [alone("shop", "bitnami-standalone.yaml"), alone("cache", "sb-standalone.yaml"), alone("scaled", "sb-standalone.yaml", 2)])
 LABELLED = System("labelled", 3, own_only=True, parts=[("labelled.yaml", {"NAME": "db", **image("redis:7.0")})])
 WATCHED = System("watched", 6, own_only=True, parts=[("sentinel.yaml", image("redis:7.0"))])
 PARTS = System("parts", 2, own_only=True, parts=[("cluster-mode.yaml", {"NAME": "parts", **image("redis:7.0")})])
@@ -96,7 +92,7 @@ LEFT = System("left", 3, own_only=True, parts=[("bitnami-sentinel.yaml", bitnami
 ENTERED = System("entered", 3, own_only=True, parts=[("valkey-replica.yaml", {"RELEASE": "oak", "FULLNAME": "oak-valkey", "PASSWORD": OTHER_PASSWORD, **image("valkey:8.1")})])
 LED = System("led", 6, own_only=True, parts=[("spotahome.yaml", {"NAME": "ash", "PASSWORD": PASSWORD, **image("redis:7.0")})])
 UNLED = System("unled", 2, own_only=True, parts=[sb("fir", "fir-redis", 2, OTHER_PASSWORD)])
-GROWN = System("grown", 4, own_only=True, parts=[alone("cart", "redis-17.15.2"), ("bitnami-sentinel.yaml", bitnami_sentinel("big"))])
+GROWN = System("grown", 4, own_only=True, parts=[alone("cart", "bitnami-standalone.yaml"), ("bitnami-sentinel.yaml", bitnami_sentinel("big"))])
 NEIGHBOURS = System("neighbours", 2, own_only=True, parts=[plain("old", "redis:8.0", 1), plain("new", "valkey:8.1", 1)])
 SECLUDED = System("secluded", 2, own_only=True, parts=[sb("yew", "yew-redis", 2, PASSWORD), ("secluded.yaml", {})])
 ENCLOSED = System("enclosed", 3, own_only=True, parts=[
@@ -108,16 +104,41 @@ atexit.register(shutil.rmtree, FOLDER, ignore_errors=True)
 
 _begun = []
 
+# Shell scripts for a chart's Redis container, which exit early if the condition does not hold.
+LINKED = """
+export REDISCLI_AUTH=${REDIS_PASSWORD:-$(cat "$REDIS_PASSWORD_FILE")}
+tls=${REDIS_TLS_CA_FILE:+--tls --cacert $REDIS_TLS_CA_FILE --cert $REDIS_TLS_CERT_FILE --key $REDIS_TLS_KEY_FILE}
+redis-cli $tls info replication | grep -q -e role:master -e master_link_status:up || exit
+"""
+SENTINELS_MET = """
+redis-cli -p 26379 info sentinel | grep -q slaves=2,sentinels=3 || exit
+"""
+
 
 def need(system: System) -> System:
     """Starts the system where that is its first need, and waits until it is as its tests expect it."""
     if system.own_only and not OWN:
         raise unittest.SkipTest("needs images of several Redis versions, or the pods' own network: only the tests' own cluster has them")
     with setting_up():
-        if system not in _begun:
+        is_new = system not in _begun
+        if is_new:
             begin(system)
         eventually(f"{system.pods} pods ready in {system.namespace}", lambda: sum(map(ready, pods(system.namespace).values())) == system.pods, 180)
+        if is_new:
+            wait_until_linked(system)
     return system
+
+
+def wait_until_linked(system: System) -> None:
+    """Waits until replicas have synced and Sentinels know each other. The charts' probes call a pod ready before that."""
+    for name, pod in pods(system.namespace).items():
+        is_from_chart = pod["metadata"].get("labels", {}).get("helm.sh/chart", "").startswith("redis-")
+        containers = [container["name"] for container in pod["spec"]["containers"]]
+        if not is_from_chart or "redis" not in containers:
+            continue
+        script = LINKED + (SENTINELS_MET if "sentinel" in containers else "") + "echo linked"
+        command = ["exec", "-n", system.namespace, name, "-c", "redis", "--", "sh", "-c", script]
+        eventually(f"{name} is linked", lambda command=command: "linked" in kubectl(*command, check=False), 90, 1)
 
 
 def make_namespace(system: System) -> None:
@@ -155,8 +176,7 @@ def items(objects: list) -> str:
 
 
 def rendered(system: System, manifest: str, words: dict) -> str:
-    known = dict(words, NAMESPACE=system.namespace)
-    return re.sub(r"@([A-Z_]+)@", lambda word: str(known[word[1]]), (SOURCE / "manifests" / manifest).read_text())
+    return render(manifest, dict(words, NAMESPACE=system.namespace))
 
 
 def certificates_secret() -> str:
