@@ -10,7 +10,8 @@ data:
       export REDISCLI_AUTH="$REDIS_PASSWORD"
       [ -z "$REDIS_PASSWORD_FILE" ] || read -r REDISCLI_AUTH <"$REDIS_PASSWORD_FILE"
       tls=${REDIS_TLS_CA_FILE:+--tls --cacert $REDIS_TLS_CA_FILE --cert $REDIS_TLS_CERT_FILE --key $REDIS_TLS_KEY_FILE}
-      timeout "$1" redis-cli $tls -h "$2" -p "$3" ping | grep -q -E "^($4)"
+      # BusyBox's timeout leaves an orphan for each call. Redis, as PID 1, reaps one per tick, which would delay the end of every BGSAVE.
+      perl -e 'alarm shift; exec @ARGV' "$1" redis-cli $tls -h "$2" -p "$3" ping | grep -q -E "^($4)"
     }
   ping_liveness_local.sh: |
     #!/bin/sh
