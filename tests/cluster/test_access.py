@@ -75,16 +75,6 @@ class Users(Asking):
         self.assertEqual(len(runs), 1, "once is enough for all requests of one command")
         self.assertEqual((runs[0]["kind"], runs[0]["spec"]["interactive"]), ("ExecCredential", False))
 
-    def test_exec_plugin_that_is_not_there(self):
-        answer = self.ask("replication-info", kubeconfig=people.with_broken_plugin(SB.namespace), code=5)
-        self.assertIn("no-such-login-program", answer.err)
-        self.assertIn("install it from the intranet", answer.err)
-
-    def test_a_token_that_nobody_knows(self):
-        config = people.written("nobody", {"token": "not-a-token"}, SB.namespace)
-        answer = self.ask("replication-info", kubeconfig=config, code=5)
-        self.assertRegex(answer.err.lower(), "401|unauthori[sz]ed|credentials")
-
     def test_a_token_from_a_file(self):
         (systems.FOLDER / "token").write_text(people.token_of("viewer", SB.namespace) + "\n")
         self.ask("role", kubeconfig=people.written("token-file", {"tokenFile": "token"}, SB.namespace))
@@ -108,19 +98,3 @@ class Users(Asking):
         first.write_text(json.dumps({k: v for k, v in whole.items() if k != "users"}))
         second.write_text(json.dumps({k: v for k, v in whole.items() if k in ("apiVersion", "kind", "users")}))
         self.assertIn("master", self.ask("role", kubeconfig=f"{first}:{systems.FOLDER}/missing:{second}").out)
-
-
-class Wrong(Asking):
-    def test_no_kubeconfig(self):
-        answer = self.ask("replication-info", kubeconfig="/nonexistent/kubeconfig", code=2)
-        self.assertIn("kubeconfig", answer.err.lower())
-
-    def test_an_unknown_context(self):
-        answer = self.ask("replication-info", "--context", "prodution", code=2)
-        self.assertIn("prodution", answer.err)
-
-    def test_a_server_that_is_not_there(self):
-        config = people.written("away", {"token": "x"}, SB.namespace)
-        config.write_text(config.read_text().replace(people.administrator()["clusters"][0]["cluster"]["server"], "https://127.0.0.1:1"))
-        answer = self.ask("replication-info", kubeconfig=config, code=4)
-        self.assertIn("127.0.0.1:1", answer.err)

@@ -1,5 +1,7 @@
-"""The Spotahome operator, v1.2.4, the real one: recognised, switched in peace there and back, an emergency that it and its Sentinels sit out, two masters that make
-it stand still, a Sentinel that is gone and still known. It heals every 30 s; afterwards it has nothing to change."""
+"""The real Spotahome operator, v1.2.4: recognised, switched there and back, and an emergency that it and its Sentinels sit out.
+
+It reconciles every 30 s, and must find nothing to change afterwards.
+"""
 import contextlib
 import json
 import os
@@ -7,11 +9,9 @@ import re
 import signal
 import socket
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
-from pathlib import Path
 from typing import NamedTuple
 
 from onenode.places import LOG, SOURCE
@@ -19,7 +19,7 @@ from world import looking, systems
 from world.charts import Switching
 from world.kubectl import OWN, eventually, kubectl, pods, ready
 from world.program import redisctl
-from world.switching import Client, ReplyError, Switched, change_of
+from world.switching import Client, ReplyError, Switched
 
 NAME = "cache"
 PASSWORD = "pa55-of-the-cache"
@@ -34,10 +34,14 @@ BOOTSTRAPPED = systems.System("bootstrapped", 2, own_only=True, parts=[
                                   "ELSEWHERE": OUTSIDE.namespace, **systems.image("redis:7.0")})])
 
 
-def setUpModule():
+def start_operator() -> None:
     if not OWN:
         raise unittest.SkipTest("the operator is started beside the tests' own cluster only")
     subprocess.run([SOURCE / "cluster", "operator"], check=True)
+
+
+def setUpModule():
+    start_operator()
     systems.make_namespace(OUTSIDE)
     systems.begin(BOOTSTRAPPED)
     systems.need(OPERATED)
@@ -54,7 +58,9 @@ class Seen(NamedTuple):
     named: set  # whom they call the master
 
 
-class Operated(Switching):
+class OperatedCase(Switching):
+    """Each test begins with a calm system. The tests are in three modules, because most of them wait for the operator's next pass."""
+
     def setUp(self):
         super().setUp()
         self.redis = Switched(OPERATED, NAME, PASSWORD)
@@ -122,6 +128,11 @@ class Operated(Switching):
             time.sleep(1)
         return True
 
+    def logged_since(self, offset: int) -> str:
+        """The operator's log without the lines about other modules' systems. A line that names no namespace may be about ours."""
+        others = re.compile(rf" namespace=(?!{re.escape(self.redis.namespace)} )")
+        return "\n".join(line for line in operator_log()[offset:].splitlines() if not others.search(line))
+
     def assert_no_fight(self, master: str, seconds: float = RECONCILED) -> None:
         """Nobody is of another mind, the operator's next look included; and it had nothing to correct."""
         began = len(operator_log())
@@ -130,10 +141,7 @@ class Operated(Switching):
             seen = self.seen()
             self.assertEqual((seen.roles, seen.labels, seen.named), (self.redis.settled(master), self.labelled(master), {master}))
             time.sleep(2)
-        # It also looks after the systems of other modules. A line that names no namespace may be about ours.
-        others = re.compile(rf" namespace=(?!{re.escape(self.redis.namespace)} )")
-        ours = "\n".join(line for line in operator_log()[began:].splitlines() if not others.search(line))
-        self.assertNotRegex(ours, "Slave not associated|not monitoring the correct|more than one master|No master")
+        self.assertNotRegex(self.logged_since(began), "Slave not associated|not monitoring the correct|more than one master|No master")
 
     def status(self, code: int) -> dict:
         return self.only(self.document("status", "Status", "-n", self.redis.namespace, code=code)["items"])
@@ -144,8 +152,8 @@ class Operated(Switching):
     def change(self, command: str, *arguments, **how):
         return self.redis.change(command, *arguments, XDG_STATE_HOME=self.state, **how)
 
-    # The tests
 
+class Operated(OperatedCase):
     def test_it_is_recognised(self):
         item = self.status(0)
         self.assertEqual((item["system"], item["health"], item["master"]), ("spotahome", "healthy", self.master), item)
@@ -162,44 +170,6 @@ class Operated(Switching):
 
     def test_nobody_is_led_home(self):
         self.check_no_home(self.redis, "spotahome")
-
-    def test_restored_with_an_aof_and_without(self):
-        """No role changes and no pod restarts, so there is nothing that it or its Sentinels could undo."""
-        target = ["-n", self.redis.namespace, "--instance", NAME]
-        before = self.redis.roles(), {name: pod["metadata"]["uid"] for name, pod in pods(self.redis.namespace).items()}
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.redis.ask(self.master, "FLUSHALL")
-        self.addCleanup(self.redis.ask, self.master, "FLUSHALL")
-        for aof in ("no", "yes"):
-            with self.subTest(aof=aof):
-                for name in MEMBERS:
-                    self.redis.ask(name, "CONFIG", "SET", "appendonly", aof)
-                    self.addCleanup(self.redis.ask, name, "CONFIG", "SET", "appendonly", "no")
-                for i in range(50):
-                    self.redis.ask(self.master, "SET", f"key:{i}", aof)
-                self.assertEqual(self.redis.ask(self.master, "WAIT", 2, 5000), 2)
-                saved = self.only(self.document("backup rdb", "Backup", *target, "--dir", folder)["items"])
-                self.redis.ask(self.master, "FLUSHALL")
-                self.redis.ask(self.master, "SET", "since", 1)
-                done = change_of(redisctl("restore", "rdb", saved["id"], "--dir", folder, *target, "--replace-all", "--confirm", NAME, "--json", XDG_STATE_HOME=self.state))
-                self.check_result(done, 0, "done", True)
-                self.assertEqual({(self.redis.ask(name, "DBSIZE"), self.redis.ask(name, "GET", "key:49")) for name in MEMBERS}, {(50, aof.encode())})
-        time.sleep(RECONCILED)
-        self.assertEqual((self.redis.roles(), {name: pod["metadata"]["uid"] for name, pod in pods(self.redis.namespace).items()}), before)
-        self.assertEqual({self.redis.ask(name, "DBSIZE") for name in MEMBERS}, {50})
-
-    def test_the_printed_patch_keeps_a_setting(self):
-        planned = self.document("config set", "ConfigChange", "slowlog-max-len", "77", "--dry-run", "-n", self.redis.namespace, "--instance", NAME)
-        line = next(note.partition(": ")[2] for note in self.only(planned["items"])["notes"] if "kubectl patch" in note)
-        subprocess.run(["sh", "-c", line], check=True, stdout=subprocess.DEVNULL)
-        self.addCleanup(kubectl, "patch", "redisfailover", NAME, "-n", self.redis.namespace, "--type=json", "-p", '[{"op": "remove", "path": "/spec/redis/customConfig"}]')
-
-        def everywhere() -> set:
-            return {self.redis.ask(name, "CONFIG", "GET", "slowlog-max-len")[1] for name in MEMBERS}
-
-        eventually("the operator has set it", lambda: everywhere() == {b"77"}, 2 * RECONCILED, 1)
-        time.sleep(60)
-        self.assertEqual(everywhere(), {b"77"})
 
     def test_its_pods_are_not_upgraded_behind_its_back(self):
         uids = {name: pod["metadata"]["uid"] for name, pod in pods(self.redis.namespace).items()}
@@ -299,66 +269,6 @@ class Operated(Switching):
     def document_code(self) -> int:
         return redisctl("status", "-n", self.redis.namespace).code
 
-    def test_it_is_frozen_by_two_masters(self):
-        """Somebody promotes one by hand, as often as the Sentinels demote it. The operator says so in its log and does nothing. It is found, named, and repaired at
-        once, what was written there saved; then the operator goes on."""
-        began = len(operator_log())
-        other = next(name for name in MEMBERS if name != self.master)
-
-        def promote(*then: str) -> None:
-            """Where they have demoted it."""
-            with contextlib.suppress(ConnectionError):  # who demotes it closes its connections
-                if self.redis.ask(other, "ROLE")[0] != b"master":
-                    self.redis.ask(other, "REPLICAOF", "NO", "ONE")
-                    if then:
-                        self.redis.ask(other, *then)
-
-        def stands_still() -> bool:
-            promote()
-            return "more than one master" in operator_log()[began:].lower()
-
-        eventually("the operator saw two masters", stands_still, 90, 0.2)
-        looking.told(self, self.redis)
-        # The Sentinels saw it too, and would demote it sooner now: once more, when all have seen that it is a replica again.
-        eventually("all is calm", self.calm, 120, 1)
-        eventually("they have seen it as a replica", lambda: self.reported_roles() == {"slave"}, 30, 0.5)
-        mine = ("SET", "mine", "1")  # again, where this machine was so slow that they have demoted it meanwhile
-        promote(*mine)
-        self.assertLessEqual({"SPLIT_BRAIN", "OPERATOR_STANDS_STILL"}, self.codes(1))
-        promote(*mine)
-        refused = self.change("failover")
-        self.check_result(refused, 6, "refused", False)
-        self.assertEqual((refused.result["errors"][0]["code"], refused.result["errors"][0]["hint"].split(" --")[0]), ("NO_MASTER", "redisctl heal"), refused)
-        promote(*mine)
-        healed = self.change("heal", "--apply", "--keep", self.master, "--confirm", NAME)
-        self.check_result(healed, 0, "done", True)
-        self.assertEqual(healed.result["to"], self.master, healed)
-        self.assertRegex(healed.result["lostReason"], f"1 write that existed only on {other}, saved in ", healed)
-        eventually("all follow it", lambda: self.redis.roles() == self.redis.settled(self.master), 30)
-        self.assertEqual(self.redis.ask(self.master, "GET", "mine"), None)
-        eventually("all is calm", self.calm, 60, 1)
-        self.assert_no_fight(self.master)
-        self.status(0)
-
-    def test_a_sentinel_that_is_gone_is_still_known(self):
-        gone = self.sentinels()[0]
-        kubectl("delete", "pod", gone, "-n", self.redis.namespace, "--wait=false")
-        eventually("the others know one too many", lambda: "SENTINEL_GHOSTS" in {finding["code"] for finding in self.any_status()["findings"]}, 60, 0.5)
-        eventually("the operator made them forget", self.calm, 120, 1)
-        self.status(0)
-
-    def any_status(self) -> dict:
-        return redisctl("status", "--json", "-n", self.redis.namespace).document
-
-    def test_what_a_drill_says_of_its_prestop_script(self):
-        """It forces a failover while clients write: no fence would help. The last one here, as it takes a pod away."""
-        flags = ["-n", self.redis.namespace, "--context", "test", "--via", "direct", "--confirm", NAME, "--json"]
-        self.assertEqual(redisctl("drill", "allow", *flags).code, 0)
-        answer = redisctl("drill", "kill", *flags, "--override", "backup", "--override", "persistence", "--baseline", "1s", "--hold", "4s", "--settle", "1s",
-                          timeout=120, XDG_STATE_HOME=self.state)
-        hints = {finding["code"]: finding["hint"] for finding in answer.document["findings"]}
-        self.assertRegex(hints.get("DRILL_LOST_WRITES", ""), f"^the master's preStop script .*\nredisctl switchover --namespace {self.redis.namespace} ", answer)
-
 
 class Bootstrapped(Switching):
     """No node is the master, and that is right: the operator keeps them replicas of the one outside."""
@@ -405,39 +315,3 @@ class Bootstrapped(Switching):
         self.check_result(refused, 6, "refused", False)
         self.assertEqual(refused.result["errors"][0]["code"], "BOOTSTRAP", refused)
         self.assertEqual(redis.roles(), roles)
-
-
-class Seeing(Switching):
-    """What is known of the operator itself."""
-
-    def codes(self) -> set:
-        return {finding["code"] for finding in redisctl("status", "--json", "-n", OPERATED.namespace).document["findings"]}
-
-    def test_it_runs_outside(self):
-        self.assertIn("OPERATOR_UNKNOWN", self.codes())
-
-    def deployed(self, **pod) -> None:
-        """What is called like the operator."""
-        labels = {"app.kubernetes.io/name": "redis-operator"}
-        deployment = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "redis-operator", "namespace": "default", "labels": labels},
-                      "spec": {"replicas": 1, "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}}
-        kubectl("apply", "-f", "-", text_in=json.dumps(deployment))
-        self.addCleanup(kubectl, "delete", "deployment", "redis-operator", "-n", "default", "--wait=false")
-
-    def test_its_deployment_is_not_ready(self):
-        """Nobody heals."""
-        self.deployed(containers=[{"name": "operator", "image": "docker.io/local/none:1", "imagePullPolicy": "Never"}], nodeSelector={"nowhere": "true"})
-        eventually("it is found", lambda: "OPERATOR_NOT_READY" in self.codes(), 20, 1)
-
-    def test_its_binding_is_missing(self):
-        def forbidden() -> list:
-            document = redisctl("doctor", "--json", "-n", OPERATED.namespace).document
-            return [finding["message"] for finding in document["findings"] if finding["code"] == "OPERATOR_FORBIDDEN"]
-
-        words = systems.image("pause:1")
-        self.deployed(containers=[{"name": "operator", "image": words["IMAGE"], "imagePullPolicy": words["PULL"]}])
-        message, = eventually("it is said", forbidden, 30, 1)
-        self.assertIn("list redisfailovers", message)
-        kubectl("create", "clusterrolebinding", "redis-operator", "--clusterrole=cluster-admin", "--serviceaccount=default:default")
-        self.addCleanup(kubectl, "delete", "clusterrolebinding", "redis-operator")
-        eventually("it is over", lambda: not forbidden(), 30, 1)

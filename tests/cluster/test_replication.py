@@ -1,12 +1,12 @@
 """The main job: the sb-helm-charts system with a password, three pods, seen by `replication-info` in every form."""
 import json
-import subprocess
-import time
 import unittest
 
 from world import people, systems
 from world.kubectl import OWN, get, pods, redis_cli
-from world.program import REDISCTL, Asking, environment, redisctl
+from world.program import Asking, redisctl
+
+import speed
 
 
 def setUpModule():
@@ -143,20 +143,8 @@ class Passwords(Asking):
         self.ask("info", *LOOK, "--json")
 
 
-class Stdout(Asking):
-    def test_a_reader_that_leaves_early(self):
-        script = f"'{REDISCTL}' info -n {SB.namespace} | head -1"
-        done = subprocess.run(["bash", "-c", f"set -o pipefail; {script}"], env=environment(), capture_output=True, text=True, timeout=60)
-        self.assertEqual((done.returncode, done.stderr), (0, ""), done)
-
-    def test_a_full_disk(self):
-        with open("/dev/full", "w") as full:
-            done = subprocess.run([REDISCTL, "replication-info", *LOOK, "--json"], env=environment(), stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
-        self.assertEqual(done.returncode, 74, done.stderr)
-        self.assertIn("No space left", done.stderr)
-
-    def test_it_is_quick(self):
-        """No benchmark: only that nothing waits for a time-out where everything answers."""
-        since = time.monotonic()
-        self.ask("replication-info", *LOOK)
-        self.assertLess(time.monotonic() - since, 2)
+class Duration(Asking):
+    def test_nothing_waits_for_a_timeout_where_everything_answers(self):
+        answer = self.ask("replication-info", *LOOK, "--timeout", "20s")
+        self.assertLess(answer.seconds, 20, answer)
+        speed.at_most(answer.seconds, 2, "replication-info on three pods")

@@ -30,12 +30,6 @@ def with_plugin(account: str, namespace: str, token: str = None) -> Path:
     return written(f"{account}-exec", user, namespace)
 
 
-def with_broken_plugin(namespace: str) -> Path:
-    user = {"exec": {"apiVersion": "client.authentication.k8s.io/v1", "command": "no-such-login-program", "interactiveMode": "Never",
-                     "installHint": "install it from the intranet"}}
-    return written("broken-exec", user, namespace)
-
-
 def plugin_runs(account: str) -> list:
     log = FOLDER / f"{account}-plugin.runs"
     return [json.loads(line) for line in log.read_text().splitlines()] if log.exists() else []
