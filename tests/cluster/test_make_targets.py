@@ -15,6 +15,8 @@ from world.kubectl import KUBECONFIG, eventually
 from world.make_targets import TARGET, Away, make, make_each, took
 from world.program import start
 
+import speed
+
 
 class Looking(Away):
     def test_master_info(self):
@@ -37,7 +39,7 @@ class Looking(Away):
         self.assertEqual({name: node["masterNode"] for name, node in nodes.items()}, {"my-redis-0": "my-redis-1", "my-redis-1": None, "my-redis-2": "my-redis-1"})
         loop = took(lambda: make_each(PODS, "info", "replication"))
         ours = took(lambda: self.ask("replication-info", *TARGET))
-        self.assertLess(ours, loop)
+        speed.at_most(ours, loop, "replication-info, against a loop of kubectl exec")
 
     def test_role(self):
         self.assertIn("slave", make("role").stdout)

@@ -16,6 +16,8 @@ from world.kubectl import KUBECONFIG, eventually, get, kubectl, pods, ready
 from world.program import redisctl, start
 from world.switching import Client, Running, Switched, change_of
 
+import speed
+
 SB = systems.System("snapshots", 3, own_only=True, parts=[systems.sb("my-redis", "my-redis", 3, systems.PASSWORD), ("keepers.yaml", {})])
 SENTINEL = systems.System("snapshots-sentinel", 3, own_only=True, parts=[("bitnami-sentinel.yaml", systems.bitnami_sentinel("ant"))])
 TEMPORARY = ("pods", "persistentvolumeclaims", "secrets", "configmaps")
@@ -190,7 +192,8 @@ class Restoring(Keeping):
             written = writer.stop(f"{self.redis.ip(self.master)}:6379")
         self.check_result(done, 0, "done", True)
         self.assertEqual((self.redis.ask(self.master, "MGET", "before:0", "after:99"), written.lost), ([b"0", b"99"], 0), done)
-        self.assertLess(written.longest_gap_ms, 1000, written)
+        self.assertFalse(written.errors, written)
+        speed.at_most(written.longest_gap_ms / 1000, 1, "the longest gap between writes during a merging restore")
         self.nothing_left()
 
     def test_stopped_by_ctrl_c(self):

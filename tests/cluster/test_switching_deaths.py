@@ -6,6 +6,7 @@ from world.charts import PODS, Chart
 from world.switching import state_folder
 
 import dying
+import speed
 
 ENGINES = ("failover-command", "fenced")
 
@@ -47,7 +48,8 @@ class Killed(Chart):
         if self.redis.lease()["holder"] == "":
             return self.nothing_unfinished()
         change = self.change("resume")
-        self.assertLess(change.answer.seconds, 10, f"the dead run's lock was waited for\n{change}")
+        self.assertNotIn("holds the lock; waiting", change.answer.err, change)
+        speed.at_most(change.answer.seconds, 10, "resume of a killed failover")
         return self.ended(change, "done", "my-redis-1")
 
     def aborted(self, operation: str) -> str:

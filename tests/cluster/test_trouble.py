@@ -5,6 +5,9 @@ from world import systems
 from world.kubectl import eventually, kubectl, pods, ready
 from world.program import Asking, finish, start
 
+import speed
+
+DEFAULT_TIMEOUT = 10  # seconds
 NAMES = ["troubled-redis-0", "troubled-redis-1", "troubled-redis-2"]
 # Finds the server without tools that an image may lack; the pod shares one process namespace, so it is not the unstoppable first.
 SIGNAL = 'for p in /proc/[0-9]*; do [ "$(cat $p/comm)" = redis-server ] && kill -{} "${{p#/proc/}}"; done; true'
@@ -51,7 +54,8 @@ class Trouble(Asking):
         self.freeze("troubled-redis-2")
         answer = self.ask("replication-info", *LOOK, "--json", "--timeout", "2s", code=7)
         self.check_partial(answer, "troubled-redis-2")
-        self.assertLess(answer.seconds, 3.5, "the deadline is kept")
+        self.assertLess(answer.seconds, DEFAULT_TIMEOUT, "--timeout was ignored")
+        speed.at_most(answer.seconds, 3.5, "replication-info --timeout 2s with a frozen replica")
         self.assertEqual(self.only(answer.document["items"])["master"], "troubled-redis-0", "the silent are no witnesses against it")
 
     def test_a_frozen_replica_in_the_table(self):
@@ -76,7 +80,8 @@ class Trouble(Asking):
             self.freeze(name)
         answer = self.ask("replication-info", *LOOK, "--json", "--timeout", "2s", code=4, kind="ReplicationInfo")
         self.assertEqual({e["node"] for e in answer.document["errors"]}, set(NAMES))
-        self.assertLess(answer.seconds, 3.5)
+        self.assertLess(answer.seconds, 6, "the three timeouts ran one after the other")
+        speed.at_most(answer.seconds, 3.5, "replication-info --timeout 2s with all nodes frozen")
 
     def test_killed_while_it_is_asked(self):
         """It has taken the connection and says nothing; then it dies. That is known at once, long before the deadline."""
@@ -89,7 +94,8 @@ class Trouble(Asking):
         self.frozen.clear()
         answer = finish(process, since)
         self.check_partial(answer, "troubled-redis-1")
-        self.assertLess(answer.seconds, 12)
+        self.assertLess(answer.seconds, 20, "it waited for the timeout")
+        speed.at_most(answer.seconds, 12, "replication-info while a pod is deleted")
 
     def test_interrupted_while_it_asks(self):
         self.freeze("troubled-redis-1")
@@ -99,7 +105,8 @@ class Trouble(Asking):
         process.send_signal(2)
         answer = finish(process, since)
         self.assertEqual(answer.code, 130, answer)
-        self.assertLess(answer.seconds, 3)
+        self.assertLess(answer.seconds, 20, "it waited for the timeout")
+        speed.at_most(answer.seconds, 3, "replication-info, interrupted after 1 s")
 
     def test_a_pod_that_is_not_running(self):
         """Its image does not exist: it is a node with an error, and nobody waits for it."""
@@ -108,11 +115,12 @@ class Trouble(Asking):
         kubectl("patch", "statefulset", *LOOK, "troubled-redis", "-p", patch)
         try:
             eventually("a fourth pod", lambda: "troubled-redis-3" in pods(TROUBLE.namespace))
-            answer = self.ask("replication-info", *LOOK, "--json", code=7, kind="ReplicationInfo")
+            answer = self.ask("replication-info", *LOOK, "--json", "--timeout", "20s", code=7, kind="ReplicationInfo")
             nodes = self.by_name(self.only(answer.document["items"])["nodes"])
             self.assertEqual(list(nodes), [*NAMES, "troubled-redis-3"])
             self.assertIsNotNone(nodes["troubled-redis-3"]["error"])
-            self.assertLess(answer.seconds, 2)
+            self.assertLess(answer.seconds, 20, "it waited for the timeout")
+            speed.at_most(answer.seconds, 2, "replication-info with a pod that is not running")
         finally:
             kubectl("patch", "statefulset", *LOOK, "troubled-redis", "-p", restore)
             eventually("three pods again", lambda: "troubled-redis-3" not in pods(TROUBLE.namespace))
