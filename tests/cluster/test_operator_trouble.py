@@ -71,4 +71,5 @@ class Trouble(OperatedCase):
         answer = redisctl("drill", "kill", *flags, "--override", "backup", "--override", "persistence",
                           "--baseline", "1s", "--hold", "4s", "--settle", "1s", timeout=120, XDG_STATE_HOME=self.state)
         hints = {finding["code"]: finding["hint"] for finding in answer.document["findings"]}
-        self.assertRegex(hints.get("DRILL_LOST_WRITES", ""), f"^the master's preStop script .*\nredisctl switchover --namespace {self.redis.namespace} ", answer)
+        expected = f"^the master's preStop script .*\nredisctl switchover --namespace {self.redis.namespace} "
+        self.assertRegex(hints.get("DRILL_LOST_WRITES", ""), expected, answer)

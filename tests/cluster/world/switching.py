@@ -114,7 +114,7 @@ class Switched:
 
     def words(self, command: str) -> list:
         # How late this machine lets a server answer is no matter of these tests.
-        late = ["--override", "latency"] if command in ("failover", "return-home") else []
+        late = ["--override", "latency"] if command in ("failover", "switchover", "promote-replica", "return-home") else []
         return [command, "-n", self.namespace, "--instance", self.instance, "--json", "--yes", *late, *self.flags]
 
     # The truth
@@ -168,6 +168,11 @@ class Switched:
     def settled(self, master: str) -> dict:
         """One master, everybody else linked to it."""
         return {name: "master" if name == master else master for name in self.names}
+
+    def wait_until_online(self, master: str) -> None:
+        """Waits until the master lists every replica as online. After a full resync, the replica reports its link as up before that."""
+        count = len(self.names) - 1
+        eventually(f"{master} lists {count} replicas as online", lambda: self.ask(master, "INFO", "replication").count(b"state=online") == count, 30, 0.05)
 
     def service(self, name: str) -> dict:
         return get("service", name, "-n", self.namespace)
@@ -300,6 +305,7 @@ class Switched:
                 kubectl("annotate", "service", name, "-n", self.namespace, f"{DRIFT}-")
         kubectl("delete", "lease", "-n", self.namespace, f"redisctl-{self.instance}", f"redisctl-guard-{self.instance}", "--ignore-not-found")
         eventually(f"all follow {master}", lambda: self.roles() == self.settled(master), 30)
+        self.wait_until_online(master)
         eventually(f"all pods of {self.namespace} are ready", lambda: sum(map(ready, pods(self.namespace).values())) == self.system.pods, 90)
 
 
