@@ -2,12 +2,16 @@
 roles at every start, and its master's Service never moves by itself."""
 import os
 import signal
+import time
 
 from world import charts, looking, systems
 from world.charts import SHOP_PODS, SHOP_SERVICE, Switching
 from world.kubectl import eventually, kubectl, pods, ready
 
+from failures import known_fault
+
 MASTER, *REPLICAS = SHOP_PODS
+LIVENESS_SECONDS = 60  # more than the probe's initial delay of 20 s and five failures 5 s apart
 
 
 class Shop(Switching):
@@ -86,6 +90,7 @@ class Killed(Shop):
             healed = self.change("heal", "--apply", "--keep", new, "--confirm", "shop")
             self.check_result(healed, 0, "done", True)
             eventually("all follow it", lambda: self.shop.roles() == self.shop.settled(new), 30)
+            self.shop.wait_until_online(new)
             self.assertEqual(self.shop.leads_to(SHOP_SERVICE), [new])
             self.assertEqual(self.codes(1), {"HOME_DRIFT"})
             eventually("its pod is ready", lambda: ready(pods(self.shop.namespace)[MASTER]), 60)
@@ -95,6 +100,30 @@ class Killed(Shop):
             written = writer.stop(f"{self.shop.ip(MASTER)}:6379")
         self.assertLessEqual(written.lost, 20, written)
         self.assertGreater(written.acked, 500)
+
+
+class Promoted(Shop):
+    @known_fault("the replicas' liveness probe pings master-0, so the kubelet kills the promoted replica while that pod is away")
+    def test_it_stays_the_master_while_the_old_pod_is_away(self):
+        self.addCleanup(self.restore)
+        self.scale(0)
+        eventually("both have noticed", lambda: {self.shop.field(pod, "replication", "master_link_status") for pod in REPLICAS} == {"down"}, 30)
+        done = self.change("failover", "--accept-data-loss", "--confirm", "shop")
+        self.check_result(done, 0, "done", True)
+        new = done.result["to"]
+        restarts = self.restarts(new)
+        end = time.monotonic() + LIVENESS_SECONDS
+        while time.monotonic() < end:
+            self.assertEqual(self.restarts(new), restarts, f"the kubelet restarted {new}")
+            time.sleep(1)
+        self.assertEqual((self.shop.roles()[new], self.shop.leads_to(SHOP_SERVICE)), ("master", [new]))
+
+    def restarts(self, pod: str) -> int:
+        return pods(self.shop.namespace)[pod]["status"]["containerStatuses"][0]["restartCount"]
+
+    def restore(self) -> None:
+        self.scale(1)
+        self.shop.reset(MASTER)
 
 
 class Astray(Shop):

@@ -10,6 +10,9 @@ from world.kubectl import OWN, eventually, kubectl
 from world.program import Asking
 from world.switching import Client, Switched
 
+import speed
+from failures import known_fault
+
 FILES = systems.FOLDER
 
 
@@ -67,7 +70,7 @@ class Tls(Asking):
         for error in answer.document["errors"]:
             text = f"{error['message']} {error['cause']}".lower()
             self.assertTrue(any(word in text for word in words), error)
-        self.assertLess(answer.seconds, 8, "a refusal is an answer, not a time-out")
+        speed.at_most(answer.seconds, 8, "replication-info with a refused TLS handshake")
 
 
 class OverTls(Switched):
@@ -145,6 +148,7 @@ class Switch(Switching):
             lost = [number for number in acknowledged if connection.command("GET", f"tls:{number}") != str(number).encode()]
         self.assertEqual(lost, [])
 
+    @known_fault("the replica's liveness probe pings the frozen master-0, so the kubelet kills the promoted replica", sometimes=True)
     def test_the_master_is_frozen(self):
         """Replaced when its replica has noticed; thawed, it is a second master: attached again, and led home."""
         self.redis.reset(self.MASTER)
@@ -165,6 +169,7 @@ class Switch(Switching):
         eventually("it is a second master", lambda: self.redis.roles() == {self.MASTER: "master", self.REPLICA: "master"})
         looking.told(self, self.redis)
         self.check_result(change("heal", "--apply", "--keep", self.REPLICA, "--confirm", "secure"), 0, "done", True)
+        self.redis.wait_until_online(self.REPLICA)
         self.check_lossless(change("return-home"), self.REPLICA, self.MASTER)
         self.assertEqual(self.redis.roles(), self.redis.settled(self.MASTER))
 
