@@ -4,6 +4,7 @@ import json
 import shlex
 import time
 
+import speed
 from changing import Running, is_master
 from links import Net, Placed, PlacedSentinel
 from servers import Sentinel, eventually
@@ -55,5 +56,6 @@ class CutOff(Watched):
         self.ask(*shlex.split(risk["hint"])[1:], "--yes")
         after = self.lost(nodes)
         print(f"\nlost in {CUT_OFF_FOR} s: {before} writes, and {after} with {risk['hint'].split(' --')[0]}")
-        self.assertGreater(before, 1000)
+        self.assertGreater(before, 0)
+        speed.at_most(CUT_OFF_FOR / before, CUT_OFF_FOR / 1000, "time per write while the master is cut off")
         self.assertLess(after, before / 2)

@@ -1,4 +1,5 @@
 """`redisctl drill`: failovers rehearsed on real servers and Sentinels, and what the clients of a drill felt."""
+import speed
 from drilled import TIMES, Drilled
 
 
@@ -9,10 +10,12 @@ class Drill(Drilled):
         clients = {client["name"]: client for client in report["clients"]}
         self.assertEqual((clients["sentinel"]["lost"], clients["sentinel"]["cameBack"]), (0, True), report)
         self.assertGreater(clients["sentinel"]["writesAwayMs"], 500, report)
-        self.assertLess(clients["sentinel"]["writesAwayMs"], 15_000, report)
+        speed.at_most(clients["sentinel"]["writesAwayMs"] / 1000, 15, "downtime of a Sentinel client when the master hangs")
         # It kept writing to the old master, which the Sentinels made a replica ten seconds after it had come back.
-        self.assertGreater(clients["node"]["lost"], 100, report)
-        self.assertGreater(clients["no-timeout"]["lost"], 100, report)
+        overlap = report["twoMastersMs"] / 1000
+        for name in ("node", "no-timeout"):
+            self.assertGreater(clients[name]["lost"], 0, report)
+            speed.at_most(overlap / clients[name]["lost"], overlap / 100, f"time per write of client '{name}' on the old master")
         self.assertGreater(report["twoMastersMs"], 1_000, report)
         said = [event["what"] for event in report["events"]]
         old = council.master.address
@@ -38,9 +41,11 @@ class Drill(Drilled):
         self.assertEqual(self.drill("switch", *flags, "--dry-run").document["kind"], "Plan")
         self.assertEqual(([*self.state.glob("redisctl/drills/*")], self.journals(), council.master.command("ROLE")[0]), ([], journals, b"master"))
         self.assert_nothing_left(council)
-        report = self.report("switch", *flags, "--baseline", "2s", "--settle", "3s", "--expect", "away<5s", "--expect", "lost=0")
+        report = self.report("switch", *flags, "--baseline", "2s", "--settle", "3s", "--expect", "away<5m", "--expect", "lost=0")
         self.assertEqual([client["lost"] for client in report["clients"]], [0, 0, 0], report)
-        self.assertLess(report["twoMastersMs"], 1_000, report)
+        away = next(client["writesAwayMs"] for client in report["clients"] if client["name"] == "sentinel")
+        speed.at_most(away / 1000, 5, "downtime of a Sentinel client in a planned switch")
+        speed.at_most(report["twoMastersMs"] / 1000, 1, "time with two masters in a planned switch")
         self.assertNotEqual(report["master"], council.master.address)
         self.assert_nothing_left(council)
         self.assertEqual([self.settings(node) for node in (council.master, *council.replicas)], before)

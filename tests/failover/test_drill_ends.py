@@ -4,6 +4,7 @@ import signal
 from pathlib import Path
 
 import dying
+import speed
 from drilled import MARK, TIMES, Drilled
 from servers import Server, eventually
 
@@ -125,10 +126,13 @@ class Ends(Drilled):
     def test_commands_that_do_not_end(self):
         council, flags = self.allowed()
         process = council.master.process.pid
-        fault, undo = f"kill -STOP {process}; sleep 40", f"kill -CONT {process}; sleep 40"
+        fault_ended, waited = self.state / "fault-ended", self.state / "waited"
+        fault = f"kill -STOP {process}; sleep 40; touch {fault_ended}"
+        undo = f"test -e {fault_ended} && touch {waited}; kill -CONT {process}; sleep 40"
         answer = self.drill("kill", *flags, "--override", "backup", *BRIEFLY, "--fault-command", fault, "--undo-command", undo,
                             "--expect", "lost<=10000")  # a frozen master may be replaced, and then loses writes
-        self.assertLess(answer.seconds, 30, answer)
+        speed.at_most(answer.seconds, 30, "drill with commands that do not end")
+        self.assertFalse(waited.exists(), "the drill waited for the end of --fault-command")
         self.assertRegex(answer.err, r"--undo-command is still running as process \d+ and will not be stopped")
         self.assertIn("--undo-command 'COMMAND &'", answer.err)
         self.assertTrue(council.master.command("PING"))

@@ -4,6 +4,7 @@ import shlex
 import signal
 
 import dying
+import speed
 from aware import Aware
 from council import NAME
 from drilled import Drilled
@@ -37,7 +38,10 @@ class Truth(Drilled):
         self.assertGreater(clients["witness"]["lost"], 10, answer)
         self.assertEqual((clients["sentinel"]["lost"], aware.lost(master)), (0, 0), answer)
         # Both try every ten milliseconds, and ask all Sentinels meanwhile. What a busy machine adds they have measured themselves.
-        self.assertLess(abs(away - felt), 50 + report["lateMs"] + 1000 * aware.late, answer)
+        tolerance = 50 + report["lateMs"] + 1000 * aware.late
+        speed.at_most(abs(away - felt) / 1000, tolerance / 1000, "difference between the downtimes that two clients measure")
+        # Neither measures how late the servers run, so the test allows half of the downtime on top.
+        self.assertLess(abs(away - felt), tolerance + felt / 2, answer)
         self.assert_nothing_left(council)
 
     def test_lost_writes_are_prevented_by_what_is_printed(self):

@@ -2,6 +2,7 @@
 import signal
 
 import dying
+import speed
 from changing import Changing, Running, is_master
 from links import Net
 from servers import Server, eventually
@@ -48,7 +49,7 @@ class Emergency(Changing):
                 # Asynchronous: what it acknowledged in its last moment, and no more than that.
                 self.assertLessEqual(result.lost, 20, result)
         # The machine may be busy once, not three times.
-        self.assertLess(min(took), 10)
+        speed.at_most(min(took) / 1000, 0.01, "promotion in an emergency, best of three")
 
     def test_a_master_that_wrote_nothing_since_the_copy(self):
         """Its replica stands where every history begins, and has all data."""

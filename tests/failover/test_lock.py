@@ -4,6 +4,7 @@ import signal
 import time
 
 import dying
+import speed
 from changing import Changing, is_master
 from servers import eventually
 
@@ -33,7 +34,9 @@ class Lock(Changing):
         nodes, running = self.slow_restore(LIFETIME_SECONDS + 8)
         time.sleep(LIFETIME_SECONDS + 2)
         self.assert_locked(nodes)
-        self.assertGreater(nodes[0].command("TTL", "redisctl:lock"), 15)
+        left = nodes[0].command("TTL", "redisctl:lock")
+        self.assertGreater(left, 0)
+        speed.at_most(LIFETIME_SECONDS - left, LIFETIME_SECONDS - 15, "time since the lock was renewed")
         self.finished(running)
         self.assertEqual(nodes[0].command("KEYS", "*"), [b"one"])
 

@@ -3,6 +3,7 @@ import signal
 import time
 
 import dying
+import speed
 from changing import FAILOVER_SENT, Changing, await_master, is_master
 from links import Net
 from servers import eventually
@@ -49,7 +50,8 @@ class Cables(Changing):
         self.net.mend()
         self.assert_one_master(nodes, master, seconds=20)
         result = self.assert_nothing_lost(writer, master)
-        self.assertLess(result.gap_between(since, ended), 2000, "writers waited for longer than the server's own limit")
+        self.assertEqual(int(self.sent(master, "FAILOVER")[0][-1]), 1000, "the server's own limit on the write pause")
+        speed.at_most(result.gap_between(since, ended) / 1000, 2, "write gap with --handover-timeout 1s")
 
     def test_row_19_engine_fenced(self):
         """Row 19: cut before the fence, the fence is taken back; cut behind it, the parked master is the master again when bytes are missing."""
@@ -152,7 +154,7 @@ class Cables(Changing):
         change = self.finished(running, 9, "unknown")
         self.assert_says(change, "UNCERTAIN", f"{master.address} has not responded since FAILOVER began")
         self.assertIsNone(change.result["lostBytes"])
-        self.assertLess(change.answer.seconds, 30)
+        speed.at_most(change.answer.seconds, 30, "failover that is cut off from all nodes")
         self.assertEqual([is_master(node) for node in nodes], [False, True, False])
         self.assert_nothing_lost(writer, target)
 

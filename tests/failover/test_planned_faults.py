@@ -4,6 +4,7 @@ import signal
 import time
 
 import dying
+import speed
 from changing import Changing, is_master
 from links import Relay
 from servers import Server, eventually
@@ -37,9 +38,9 @@ class TheTarget(Faults):
         target.process.send_signal(signal.SIGCONT)
         change, result = self.gave_up(running, nodes, writer, f"{master.address} aborted FAILOVER", f"{target.address} does not respond")
         self.assertIs(change.answer.code, answer.code)
-        self.assertLess(result.gap_between(since, ended), 1900, result)
+        speed.at_most(result.gap_between(since, ended) / 1000, 1.9, "write gap with --handover-timeout 1500ms")
         self.assertGreater(result.gap_between(since, ended), 1300, "the writers never waited: the target was not frozen in time")
-        self.assertLess(ended - since, 8)
+        speed.at_most(ended - since, 8, "rollback with a frozen target")
 
     def test_row_16_frozen_before_the_fence(self):
         """Row 16, engine fenced: the fence is taken back, and the old master takes writes again."""

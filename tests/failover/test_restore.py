@@ -33,7 +33,11 @@ class RoundTrip(Restoring):
         self.assertEqual(proof["replicas"], {nodes[1].address: {"caughtUp": True, "keys": proof["restored"], "same": True}})
         self.assertEqual(proof["functions"], 0 if version == "6.0" else 2)
         for question in (["PTTL", "expires"], ["PTTL", "number:12"]):
-            self.assertAlmostEqual(source.command(*question), nodes[0].command(*question), delta=100)
+            # Reading the source before and after makes the comparison independent of the time between the reads.
+            before = source.command(*question)
+            restored = nodes[0].command(*question)
+            after = source.command(*question)
+            self.assertTrue(after - 100 <= restored <= before + 100, (before, restored, after))
         for question in (["XINFO", "GROUPS", "stream:groups"], ["XLEN", "stream:groups"], ["XPENDING", "stream:groups", "readers"]):
             if version == (into or version):
                 self.assertEqual(source.command(*question), nodes[1].command(*question), question)

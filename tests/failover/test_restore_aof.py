@@ -112,11 +112,13 @@ class RoundTrip(Aof):
         change = self.load(item["id"], "--dir", self.folder, nodes=nodes, version=by or version)
         self.assertEqual(change.steps(), ["replay", "compare"])
         self.assertEqual((nodes[0].command("GET", "counted"), nodes[0].command("EXISTS", "gone"), nodes[0].command("GET", "since")), (b"42", 0, b"1"))
+        # Reading the source before and after makes the comparison independent of the time between the reads.
+        before = source.command("PTTL", "counted")
         left, at_source = nodes[1].command("PTTL", "counted"), source.command("PTTL", "counted")
         if version == "6.0":  # it sends EXPIRE as it was told: its time begins anew
             self.assertTrue(at_source <= left <= 500_000, (left, at_source))
         else:
-            self.assertAlmostEqual(left, at_source, delta=200)
+            self.assertTrue(at_source - 200 <= left <= before + 200, (before, left, at_source))
         self.assertEqual("start over when it is loaded" in change.answer.err, version == "6.0")
         if version == (by or version):
             for node in nodes:

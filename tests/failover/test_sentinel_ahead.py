@@ -5,6 +5,7 @@ import time
 from pathlib import Path
 
 import dying
+import speed
 from aware import Aware
 from changing import PASSWORD, is_master
 from servers import eventually
@@ -96,7 +97,7 @@ class Planned(Ahead):
         aware.stop()
         print(f"a client that asks Sentinels: longest gap {aware.longest_ms():.1f} ms; redisctl's own {change.result['writeOutageMs']} ms", flush=True)
         # A Sentinel's own failover takes more than a second for such a client.
-        self.assertLess(aware.longest_ms(), 700, change)
+        speed.at_most(aware.longest_ms() / 1000, 0.7, "write gap of a client that asks the Sentinels")
         self.assertEqual(aware.lost(nodes[1]), 0)
         # Sentinels that had been passed by would fight from down-after and two INFOs on.
         self.assert_peace(nodes, nodes[1], 40)

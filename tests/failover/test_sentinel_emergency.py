@@ -5,6 +5,7 @@ import signal
 import time
 
 import dying
+import speed
 from changing import is_master
 from council import known
 from servers import eventually
@@ -50,7 +51,8 @@ class TheyDoNotAct(Dead):
         self.assertRegex(" ".join(plan["notes"]), "the Sentinels will not mark the master as down for another [0-9]+ s")
         began = time.monotonic()
         change = self.emergency(nodes)
-        self.assertLess(time.monotonic() - began, 15, change)
+        speed.at_most(time.monotonic() - began, 15, "emergency failover before down-after")
+        self.assertIn("sentinel-failover", change.steps(), "it waited for the Sentinels' own failover")
         self.assertEqual((change.result["engine"], change.result["to"]), ("sentinel", plan["to"]), change)
         self.assert_unknown_loss(change)
         new = self.new_master(nodes, change)
@@ -230,7 +232,7 @@ class LostRole(Dead):
         self.assert_says(asked, "DATA_LOSS", f"{nodes[0].address} is down|was restarted and is no longer the master", "the old master was restarted", "redisctl failover --accept-data-loss")
         began = time.monotonic()
         change = self.emergency(nodes)
-        self.assertLess(time.monotonic() - began, 15, change)
+        speed.at_most(time.monotonic() - began, 15, "emergency failover after the master restarted as a replica")
         self.assertEqual((change.result["engine"], change.result["from"]), ("sentinel", nodes[0].address), change)
         self.assert_unknown_loss(change, "the old master was restarted, so it is unknown which of its last writes never reached a replica")
         new = self.new_master(nodes, change)

@@ -1,6 +1,7 @@
 """`redisctl sentinel set`: a setting on all real Sentinels, or on none."""
 import time
 
+import speed
 from changing import Changing, is_master
 from council import NAME, Council, master
 from servers import eventually
@@ -62,9 +63,9 @@ class Setting(Changing):
         self.assertEqual(self.values(council, "quorum"), ["2"] * 3)
 
     def test_a_dead_master_is_replaced_sooner(self):
-        council = self.council(down_after=60_000)
+        council = self.council(down_after=600_000)
         self.set(council, "down-after-milliseconds", "1s", "--yes")
         council.master.stop()
         began = time.monotonic()
-        eventually("a replica is the master", lambda: any(map(is_master, council.replicas)), 30)
-        self.assertLess(time.monotonic() - began, 30)
+        eventually("a replica is the master", lambda: any(map(is_master, council.replicas)), 120)
+        speed.at_most(time.monotonic() - began, 30, "failover with down-after lowered to 1 s")

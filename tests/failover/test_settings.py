@@ -3,6 +3,7 @@ import socket
 import unittest
 
 import dying
+import speed
 from changing import Changing
 from links import Relay
 from servers import Server, eventually
@@ -113,6 +114,8 @@ class Clock(Changing):
                     writer = self.writing(nodes)
                     change = self.change("failover", "--promote", nodes[1].address, "--engine", engine, "--yes", nodes=nodes, env=dying.env(clock_at_fsync=f"3:{offset}"))
                     self.assertEqual(change.result["lostBytes"], 0, change)
-                    self.assertLess(change.result["writeOutageMs"], 2000, change)
+                    outage = change.result["writeOutageMs"] / 1000
+                    self.assertTrue(0 <= outage < abs(offset) / 2, change)
+                    speed.at_most(outage, 2, "write outage while the clock jumps")
                     self.assert_one_master(nodes, nodes[1])
                     self.assert_nothing_lost(writer, nodes[1])

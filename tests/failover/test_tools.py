@@ -11,6 +11,7 @@ import unittest
 from pathlib import Path
 
 import dying
+import speed
 from links import DOWN, UP, Net, Relay
 from program import environment
 from resp import Client
@@ -112,6 +113,7 @@ class Writers(unittest.TestCase):
 
     def test_the_gap_is_the_gap(self):
         master, replica = self.pair()
+        began = time.monotonic()
         with Writer([master.address]) as writer:
             eventually("written", lambda: master.command("DBSIZE") > 200)
             since = time.monotonic()
@@ -119,9 +121,13 @@ class Writers(unittest.TestCase):
             until = time.monotonic()
             eventually("goes on", lambda: master.command("DBSIZE") > 1000)
             result = writer.stop()
-        self.assertAlmostEqual(result.longest_gap_ms, 300, delta=60)
-        self.assertEqual(result.gap_between(since, until), result.longest_gap_ms if result.longest_gap_ms > 1.5 else None)
-        self.assertTrue(since - 0.05 <= result.gap_at <= until + 0.05, result)
+        ended = time.monotonic()
+        # On a busy machine the longest gap can be another one than the pause.
+        pause = result.gap_between(since, until)
+        self.assertTrue(240 <= pause <= result.longest_gap_ms <= 1000 * (ended - began), result)
+        self.assertEqual(result.gap_between(result.gap_at, result.gap_at + 0.1), result.longest_gap_ms)
+        speed.at_most(result.longest_gap_ms / 1000, 0.36, "write gap of a 300 ms pause")
+        speed.at_most(max(since - result.gap_at, result.gap_at - until, 0), 0.05, "distance between the pause and the start of the gap")
         self.assertEqual((result.lost, result.errors, result.unknown), (0, {}, 0))
 
     def test_a_broken_connection_leaves_one_write_unknown(self):
@@ -282,7 +288,9 @@ class Relays(unittest.TestCase):
             since = time.monotonic()
             with Client(socket.create_connection(("127.0.0.1", relay.port), 5)) as client:
                 self.assertEqual(len(client.command("GET", "a")), 20000)
-            self.assertAlmostEqual(time.monotonic() - since, 0.2, delta=0.1)
+            took = time.monotonic() - since
+            self.assertGreaterEqual(took, 0.1)
+            speed.at_most(took, 0.3, "20 kB through a relay at 100 kB/s")
 
 
 class Networks(unittest.TestCase):

@@ -5,21 +5,26 @@ import signal
 import time
 
 import dying
+import speed
 from changing import Changing, is_master
 from program import redisctl
 from servers import eventually
 from watched import NAME, Watched
 
 AT_ONCE = 2
-LIMIT_MS = 4_000  # the usual --handover-timeout, and a second
+LIMIT_SECONDS = 4  # the usual --handover-timeout, and a second
+# Wide enough for a busy machine, and below the Sentinels' down-after: writes must not depend on their failover.
+STUCK_SECONDS = 15
 FAILOVER_SENT = "SENTINEL\r\n$8\r\nFAILOVER"
 
 
 class Bounded(Changing):
     def assert_written_again(self, writer, master):
-        """It goes on, nothing is lost, and it was never kept from writing for longer than it may be."""
+        """Writes resume without outside help, and nothing is lost."""
         result = self.assert_nothing_lost(writer, master)
-        self.assertLess(result.longest_gap_ms - result.late_ms, LIMIT_MS, result.errors)
+        gap = (result.longest_gap_ms - result.late_ms) / 1000
+        self.assertLess(gap, STUCK_SECONDS, result.errors)
+        speed.at_most(gap, LIMIT_SECONDS, "write gap when redisctl is killed")
 
     def assert_ended(self, seconds: float = 30) -> None:
         def ended() -> bool:

@@ -6,6 +6,7 @@ import time
 import unittest
 from pathlib import Path
 
+import speed
 from api_server import Answer, Fake, bridge, listing, status
 from looking import PODS, SECRET, SERVICES, SLICES, Looking
 from objects import pod
@@ -154,7 +155,7 @@ class Api(Looking):
             silent.listen(64)
             api = self.fake()
             answer = self.look(api, "--request-timeout", "1s", code=4, config=api.kubeconfig(server=f"http://127.0.0.1:{silent.getsockname()[1]}"), verify=False)
-        self.assertLess(answer.seconds, 4, answer)
+        speed.at_most(answer.seconds, 4, "a silent API server with --request-timeout 1s")
         self.assertIn("no response from the API server to list pods within 1 s", answer.err)
 
     def test_ctrl_c_while_the_list_is_under_way(self):
@@ -162,8 +163,10 @@ class Api(Looking):
             silent.bind(("127.0.0.1", 0))
             silent.listen(64)
             api = self.fake()
-            answer = self.look(api, code=130, config=api.kubeconfig(server=f"http://127.0.0.1:{silent.getsockname()[1]}"), interrupt_after=0.7, verify=False)
-        self.assertLess(answer.seconds, 3, answer)
+            config = api.kubeconfig(server=f"http://127.0.0.1:{silent.getsockname()[1]}")
+            # The timeout exceeds the test's limit on the process, so waiting for it fails the test.
+            answer = self.look(api, "--timeout", "10m", "--request-timeout", "10m", code=130, config=config, interrupt_after=0.7, verify=False)
+        speed.at_most(answer.seconds, 3, "a silent API server with Ctrl-C after 0.7 s")
 
 
 class Certificates(Looking):

@@ -6,6 +6,7 @@ import time
 import unittest
 from pathlib import Path
 
+import speed
 from api_server import Answer, Fake, status
 from calls import Calling
 from objects import pod
@@ -76,10 +77,14 @@ class Changes(Calling):
         self.sent()
 
     def test_no_answer_in_time_leaves_the_outcome_open(self):
-        self.on_patch(lambda request: time.sleep(1))
+        def never_answer(request):
+            request.close_connection = True
+            request.rfile.read(1)  # until the client disconnects
+
+        self.on_patch(never_answer)
         said = self.call(*PATCH, code=1, timeout_ms=300)
         self.assertEqual(said.lines[:2], ["error TIMEOUT UNKNOWN_OUTCOME", UNKNOWN])
-        self.assertLess(said.seconds, 0.9)
+        speed.at_most(said.seconds, 0.9, "a PATCH with a timeout of 300 ms")
         self.sent()
 
     def test_a_server_that_was_never_reached_is_tried_again_and_did_nothing(self):

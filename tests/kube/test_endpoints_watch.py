@@ -3,6 +3,7 @@ import json
 import time
 import unittest
 
+import speed
 from api_server import Answer, status
 from calls import Calling
 
@@ -77,9 +78,10 @@ class EndpointsWatch(Calling):
         self.assertEqual(said.lines[2], "the API server did not report the endpoints")
 
     def test_ctrl_c_ends_the_wait(self):
-        said = self.await_(listed(slice_of("redis-0")), self.stream(hold=True), code=1, interrupt_when=lambda: len(self.api.asked) == 2)
+        said = self.await_(listed(slice_of("redis-0")), self.stream(hold=True), code=1, timeout_ms=600_000,
+                           interrupt_when=lambda: len(self.api.asked) == 2)
         self.assertEqual(said.lines[1:3], ["error INTERRUPTED ", "interrupted"])
-        self.assertLess(said.seconds, 3)
+        speed.at_most(said.seconds, 3, "a watch of endpoints with Ctrl-C")
 
     def test_a_watch_that_is_not_permitted_names_the_rule(self):
         said = self.await_(listed(slice_of("redis-0")), status(403, "Forbidden", 'User "jane" cannot watch resource "endpointslices" in API group "discovery.k8s.io"'), code=1)

@@ -3,6 +3,7 @@ import json
 import unittest
 from pathlib import Path
 
+import speed
 from changing import is_master
 from cluster import broken, passed, refused
 from servers import Authority
@@ -124,7 +125,7 @@ class Login(Switching):
 
     def gives_up(self, second: str, why: str) -> None:
         change = self.left_open(self.expires(self.BEFORE, second), "unknown")
-        self.assertLess(change.answer.seconds, 40, change)
+        speed.at_most(change.answer.seconds, 40, "failover gives up after the login expired")
         self.assertIn(why, change.answer.err, change)
         self.assertEqual(is_master(self.server(FIRST)), True, "nobody was promoted by somebody who may not even undo")
         self.log_in_again()
@@ -143,7 +144,7 @@ class Login(Switching):
         running = self.switch("--settle", "1s")
         self.cluster.when(FIRST, b"*6\r\n$6\r\nCLIENT\r\n$4\r\nKILL", lambda *_: self.expire("exec sleep 1000"))
         change = self.read(running.finish())
-        self.assertLess(change.answer.seconds, 40, change)
+        speed.at_most(change.answer.seconds, 40, "failover with a login that hangs")
         self.assertEqual((change.code, change.result["outcome"], change.result["proof"]["nothingLost"]), (9, "unknown", True), change)
         self.assert_says(change, "UNCERTAIN", "it is unknown whether clients are directed to")
         self.assertEqual(len(change.result["warnings"]), 2, change)

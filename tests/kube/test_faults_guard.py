@@ -3,6 +3,7 @@ import signal
 import time
 import unittest
 
+import speed
 from cluster import refused
 from servers import eventually
 from switching import FIRST, SECOND, THIRD, Switching
@@ -60,7 +61,7 @@ class LeaseIsLost(Guard):
         running = self.watching()
         self.cluster.change("leases", LEASE, lambda lease: lease["spec"].update(holderIdentity="jane@laptop/7/op-2"))
         change = self.finished(running, 6, "refused")
-        self.assertLess(change.answer.seconds, 10, change)
+        speed.at_most(change.answer.seconds, 10, "guard ends after it lost its Lease")
         self.assert_says(change, "LOCK_LOST", "the lock on guard-my-redis was lost", "it is held by jane@laptop/7/op-2", "redisctl history")
         self.assertEqual(self.holder(), "jane@laptop/7/op-2")
         self.come_back()
@@ -91,7 +92,10 @@ class LeaseIsLost(Guard):
         failing = self.cluster.on("PUT", LEASE, refused(500, "InternalError"), for_ever=True)
         running.until_event("alarm", "failed", seconds=40)
         last = self.cluster.get("leases", LEASE)["spec"]
-        self.assertLess(time.monotonic() - valid_since[0], 30, "it was still ours")
+        # The Lease's lifetime is a safety limit, not a measure of speed: after it another guard may act.
+        unrenewed = time.monotonic() - valid_since[0]
+        self.assertLess(unrenewed, 30, "it was still ours")
+        speed.at_most(unrenewed, 30, "last renewal of the Lease until the alarm")
         event = next(each for each in running.events() if each["step"] == "alarm")
         self.assertIn("leases", event["error"]["message"], event)
         self.come_back()

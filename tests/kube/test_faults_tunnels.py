@@ -1,6 +1,7 @@
 """Port-forwards break, or talk nonsense, at the worst moments of a switch (protocols.md 7.9, row 13): it is done or undone, said truly, and nothing is lost."""
 import unittest
 
+import speed
 import tunnels
 from cluster import refused
 from switching import FIRST, SECOND, THIRD, Switching
@@ -139,7 +140,7 @@ class TargetIsNotHeard(Tunnels):
         self.cluster.when(FIRST, FAILOVER, self.lose(SECOND))
         running = self.switch()
         change = self.left_open(running, "unknown")
-        self.assertLess(change.answer.seconds, 20, change)
+        speed.at_most(change.answer.seconds, 20, "failover with the target's tunnels refused")
         self.assert_says(change, "UNCERTAIN", f"hand-over: .* of pod {SECOND} is unreachable")
         self.find_again()
         self.resume()
@@ -147,7 +148,7 @@ class TargetIsNotHeard(Tunnels):
     def test_neither_is_heard_any_more(self):
         self.cluster.when(FIRST, FAILOVER, self.lose(FIRST, SECOND))
         change = self.left_open(self.switch(), "unknown")
-        self.assertLess(change.answer.seconds, 20, change)
+        speed.at_most(change.answer.seconds, 20, "failover with both nodes' tunnels refused")
         self.find_again()
         self.resume()
 
@@ -208,7 +209,8 @@ class Fenced(Tunnels):
     def test_the_promotion_never_came_through(self):
         """There is no master then: it is told again, not left to a resume."""
         self.cluster.when(SECOND, REPLICAOF, tunnels.cut, passed_on=False)
-        self.assertLess(self.done(self.fenced()).answer.seconds, 5)
+        change = self.done(self.fenced())
+        speed.at_most(change.answer.seconds, 5, "failover that repeats a lost promotion")
 
     def test_the_promotion_was_done_and_the_new_master_stays_out_of_reach(self):
         self.cluster.when(SECOND, REPLICAOF, self.lose(SECOND))

@@ -4,6 +4,7 @@ import signal
 import time
 import unittest
 
+import speed
 from api_server import Answer, status
 from calls import Calling
 
@@ -85,7 +86,7 @@ class LeaseLock(Calling):
         self.assertEqual(said.lines, ["error REFUSED LOCKED", "another change to redis is in progress",
                                       "jane@laptop/7/op-2 has held the lock since 2026-01-01T00:00:00.000000Z (last renewed at 2026-01-01T00:00:05.000000Z)",
                                       "redisctl history; if the lock holder was killed, the lock expires after 30 s"])
-        self.assertLess(said.seconds, 1)
+        speed.at_most(said.seconds, 1, "refusal of a held lock")
         self.assertEqual(self.api.changes, [])
 
     def test_a_dead_holders_lock_is_taken_after_its_time_by_our_clock(self):
@@ -102,7 +103,10 @@ class LeaseLock(Calling):
                 self.lease["spec"]["renewTime"] = renewed
                 said = self.call("lock", "default", "redis", "me@here/1/op", "abandoned", code=0 if waits else 1)
                 self.assertEqual(said.lines[:2], ["waiting for jane@laptop/7/op-2", "acquired"] if waits else ["error REFUSED LOCKED", said.lines[1]])
-                self.assertEqual(said.seconds >= 2, waits)
+                if waits:
+                    self.assertGreaterEqual(said.seconds, 2)
+                else:
+                    speed.at_most(said.seconds, 2, "refusal of a lock with an unfinished operation")
 
     @staticmethod
     def from_now(seconds: int) -> str:
@@ -112,7 +116,7 @@ class LeaseLock(Calling):
         self.stands("jane@laptop/7/op-2", essence="half")
         said = self.call("lock", "default", "redis", "me@here/1/op", "dead:jane@laptop/7/op-2")
         self.assertEqual((said.lines, self.lease["metadata"]["annotations"]), (["acquired"], {"redisctl.io/operation": "half"}))
-        self.assertLess(said.seconds, 1)
+        speed.at_most(said.seconds, 1, "takeover of a dead holder's lock")
         self.stands("jane@laptop/8/op-2")
         self.assertEqual(self.call("lock", "default", "redis", "me@here/1/op", "dead:jane@laptop/7/op-2", code=1).lines[0], "error REFUSED LOCKED")
 

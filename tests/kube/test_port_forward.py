@@ -3,6 +3,7 @@ import struct
 import time
 import unittest
 
+import speed
 from api_server import Answer, Fake, bridge, frame, hold, port_frames, status
 from looking import SECRET, Looking
 from objects import pod
@@ -51,7 +52,7 @@ class PortForward(Looking):
         plain = self.enterContext(Server())
         api = self.fake(pod("redis-0"), pod("redis-1")).forward("redis-0", bridge(plain.port)).forward("redis-1", behaviour, refused)
         answer = self.look(api, "--json", "--timeout", "2s", code=7)
-        self.assertLess(answer.seconds, 5, answer)
+        speed.at_most(answer.seconds, 5, "a broken port-forward with --timeout 2s")
         error = self.error_of(answer, "redis-1")
         self.assertEqual(error["code"], code, error)
         for word in words:
@@ -133,9 +134,10 @@ class PortForward(Looking):
         api = self.fake(*pods).forward("redis-0", bridge(plain.port))
         for dead in range(1, 301):
             api.forward(f"redis-{dead}", hold)
+        # Asked one after another, they would take 20 minutes and exceed the test's limit on the process.
         since = time.monotonic()
         answer = self.look(api, "--json", "--timeout", "4s", code=7)
-        self.assertLess(time.monotonic() - since, 8)
+        speed.at_most(time.monotonic() - since, 8, "300 dead pods with --timeout 4s")
         nodes = answer.document["items"][0]["nodes"]
         self.assertEqual(len(nodes), 301)
         self.assertEqual([n["name"] for n in nodes if n["role"] == "master"], ["redis-0"])
@@ -143,8 +145,8 @@ class PortForward(Looking):
 
     def test_ctrl_c_while_it_waits(self):
         api = self.fake(pod("redis-0")).forward("redis-0", hold)
-        answer = self.look(api, code=130, interrupt_after=0.7)
-        self.assertLess(answer.seconds, 3, answer)
+        answer = self.look(api, "--timeout", "10m", "--request-timeout", "10m", code=130, interrupt_after=0.7)
+        speed.at_most(answer.seconds, 3, "a silent port-forward with Ctrl-C after 0.7 s")
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 import json
 import unittest
 
+import speed
 from changing import schema_of
 from cluster import NAME, refused
 from program import redisctl
@@ -220,7 +221,7 @@ class Snapshot(unittest.TestCase):
     def test_an_error_that_no_try_can_mend_ends_the_waiting(self):
         self.system().becomes = {"readyToUse": False, "error": {"message": "rpc error: code = Unimplemented desc = no"}}
         answer = self.ask("create", "--wait", "5m", "--json", code=9)
-        self.assertLess(answer.seconds, 20)
+        speed.at_most(answer.seconds, 20, "a snapshot that fails permanently")
         self.left("SNAPSHOT_FAILED", answer.document)
 
     def test_nobody_makes_it(self):

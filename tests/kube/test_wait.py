@@ -2,6 +2,7 @@
 import threading
 import unittest
 
+import speed
 from api_server import listing, status
 from asking import PASSWORD, schema_of
 from cluster import NAME, Cluster
@@ -36,13 +37,13 @@ class Wait(Looking):
         answer = self.wait(api, "--for", "healthy", "--timeout", "400ms", "--interval", "100ms", code=4, verify=False)
         self.assertEqual((answer.document["items"], [error["code"] for error in answer.document["errors"]]), ([], ["TIMEOUT"]))
         self.assertIn("default", answer.document["errors"][0]["cause"])
-        self.assertLess(answer.seconds, 3)
+        speed.at_most(answer.seconds, 3, "wait --timeout 400ms")
 
     def test_what_may_not_be_listed_is_not_waited_for(self):
         api = self.fake().on(PODS, status(403, "Forbidden", 'pods is forbidden: User "jane" cannot list resource "pods"'))
-        answer = self.wait(api, "--for", "healthy", "--timeout", "1m", code=5, verify=False)
+        answer = self.wait(api, "--for", "healthy", "--timeout", "10m", code=5, verify=False)
         self.assertEqual(answer.document["errors"][0]["code"], "FORBIDDEN")
-        self.assertLess(answer.seconds, 3)
+        speed.at_most(answer.seconds, 3, "wait without permission to list pods")
 
 
 if __name__ == "__main__":

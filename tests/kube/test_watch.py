@@ -2,6 +2,7 @@
 import time
 import unittest
 
+import speed
 from asking import PASSWORD, schema_of
 from cluster import NAME, Cluster, broken, meanwhile, refused
 from servers import Server, eventually
@@ -29,7 +30,7 @@ class Watch(unittest.TestCase):
 
     def watching(self, *arguments: str) -> Watching:
         """No look comes by itself."""
-        watching = self.enterContext(Watching("--kubeconfig", self.cluster.kubeconfig(), "--interval", "1m", *arguments))
+        watching = self.enterContext(Watching("--kubeconfig", self.cluster.kubeconfig(), "--interval", "10m", *arguments))
         watching.until("begin")
         return watching
 
@@ -56,7 +57,8 @@ class Watch(unittest.TestCase):
     def test_a_label_is_seen_at_once(self):
         watching = self.listening()
         # The best of a few: the machine may be busy.
-        self.assertLess(min(self.label(watching, value) for value in ("true", "false") * 2), 0.3)
+        delays = [self.label(watching, value) for value in ("true", "false") * 2]
+        speed.at_most(min(delays), 0.3, "watch reports a changed label")
         self.ended(watching)
 
     def test_endpoints_are_seen_at_once(self):
@@ -68,7 +70,7 @@ class Watch(unittest.TestCase):
         since = time.monotonic()
         self.cluster.change("services", NAME, lead_to_second)
         moved = watching.until("endpoints", subject=NAME)
-        self.assertLess(time.monotonic() - since, 5)
+        speed.at_most(time.monotonic() - since, 5, "watch reports changed endpoints")
         self.assertEqual((moved["from"], moved["to"]), (FIRST, SECOND))
         # The other Service still leads to the master: they do not agree.
         self.assertEqual(watching.until("master", **{"from": FIRST})["to"], None)

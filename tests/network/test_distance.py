@@ -2,6 +2,7 @@
 import re
 import unittest
 
+import speed
 from combinations import SETUPS, signature
 from faults import operator_cut
 from invariants import Verification
@@ -29,8 +30,8 @@ class RoundTripOf250Ms(unittest.TestCase):
 
             stated = [float(number) / (1000 if unit == "ms" else 1) for number, unit in re.findall(r"(\d+(?:\.\d+)?) ?(ms|s)\b", outage)]
             self.assertTrue(stated, f"the plan states no gap: {outage}")
-            # Wide, for a busy machine. A figure that ignores the round trip is off by more.
-            self.assertLess(gap, 1.5 * max(stated) + 0.5, outage)
+            self.assertGreaterEqual(max(stated), lab.uplink.round_trip, f"the plan ignores the round trip: {outage}")
+            speed.at_most(gap, 1.5 * max(stated) + 0.5, "write gap, against the plan's estimate")
 
     def test_failover_command(self):
         self.switch("failover-command")

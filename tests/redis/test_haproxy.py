@@ -7,6 +7,7 @@ import time
 import unittest
 from contextlib import ExitStack
 
+import speed
 from asking import PASSWORD, Asking, codes
 from haproxy import Haproxy, connect, first_write, require_haproxy, valid, writes_taken
 from program import redisctl
@@ -142,7 +143,7 @@ class Writing(WithHaproxy):
             result = writer.stop(master=nodes[1].address)
         say(f"a failover behind HAProxy: the writer's longest gap {result.longest_gap_ms:.0f} ms, {result.lost} of {result.acked} lost, refused: {result.errors}")
         self.assertEqual(result.lost, 0, result)
-        self.assertLess(result.longest_gap_ms, 1000, result)
+        speed.at_most(result.longest_gap_ms / 1000, 1, "write gap of a failover behind HAProxy")
 
         # Ours was closed, and comes to the new master when it connects again. Theirs stays where it was, for ever.
         with self.assertRaises(OSError):
@@ -179,7 +180,7 @@ class Writing(WithHaproxy):
             master, replica = replica, master
         say(f"from a promotion to the first write through HAProxy: {', '.join(f'{ms:.0f}' for ms in sorted(ours))} ms, "
             f"the usual check's sessions closed after {', '.join(f'{ms:.0f}' for ms in sorted(theirs))} ms")
-        self.assertLess(max(ours), 1000)
+        speed.at_most(max(ours) / 1000, 1, "promotion until the first write through HAProxy")
         self.assertGreater(max(theirs), 1000, "the usual check waits for timeout check")
 
     def closed(self, client) -> bool:

@@ -4,6 +4,7 @@ import threading
 import time
 import unittest
 
+import speed
 from asking import PASSWORD, Asking, by_name, problems, said, schema_of
 from following import Following
 from keyboard import Keyboard
@@ -72,17 +73,22 @@ class Inspecting(Asking):
         self.assertEqual(self.ask("keys", "nobody:*", *HOSTS, "--json", **WAY).err, "")
 
     def test_persistence_tells_the_age_by_the_servers_clock(self):
+        began = time.monotonic()
         MASTER.command("BGSAVE")
         eventually("it is saved", lambda: MASTER.info("persistence")["rdb_bgsave_in_progress"] == "0")
         MASTER.command("SET", "large", "x" * 100_000)
         master, _ = self.nodes("persistence", "Persistence")
-        self.assertLess(master["rdb"]["lastSaveAgeSeconds"], 30)
+        age = master["rdb"]["lastSaveAgeSeconds"]
+        self.assertLessEqual(age, time.monotonic() - began + 1)  # the server counts whole seconds
+        speed.at_most(age, 30, "age of a snapshot that was just saved")
         self.assertEqual((master["rdb"]["lastStatus"], master["rdb"]["schedule"], master["rdb"]["changesSinceLastSave"], master["rdb"]["inProgress"]), ("ok", "", 1, False))
         self.assertEqual((master["aof"]["enabled"], master["aof"]["bytes"]), (False, None))
 
     def test_stats_measures_rates(self):
+        began = time.monotonic()
         master, replica = self.nodes("stats", "Stats", "--over", "300ms")
-        self.assertTrue(0.3 <= master["overSeconds"] < 3, master)
+        self.assertTrue(0.3 <= master["overSeconds"] <= time.monotonic() - began, master)
+        speed.at_most(master["overSeconds"], 3, "sampling period of stats --over 300ms")
         # Our own few commands, at least.
         self.assertGreater(master["perSecond"]["commands"], 0)
         self.assertEqual((master["hitPercent"], master["total"]["fullSyncs"], replica["total"]["fullSyncs"]), (None, 1, 0))
@@ -103,27 +109,39 @@ class Inspecting(Asking):
         finally:
             over.set()
             burning.join()
-        self.assertGreater(master["cpuPercent"], 10 + replica["cpuPercent"], (master, replica))
+        # The share of a core that the master gets depends on the machine's load.
+        self.assertGreater(master["cpuPercent"], 2 * replica["cpuPercent"], (master, replica))
+        surplus = (master["cpuPercent"] - replica["cpuPercent"]) / 100
+        speed.at_most(1 / surplus, 10, "wall time per CPU second of a busy master")
         self.assertAlmostEqual(master["memoryBytes"], int(MASTER.info("memory")["used_memory_rss"]), delta=4 << 20)
         self.assertRegex(self.ask("top", *HOSTS, "--over", "50ms", **WAY).out, r"NODE +ROLE +CPU +RSS")
 
     def test_stats_over_nothing_is_a_wrong_word(self):
         self.assertIn("--interval 1s", self.ask("stats", *HOSTS, "--over", "0s", code=2, **WAY).err)
 
+    def repeated_stats(self, duration: float, marker: str, *arguments):
+        """Runs `stats --watch` until it prints `marker` twice, for longer each time. Returns the answer and the duration that was enough."""
+        for seconds in (duration, 4 * duration, 16 * duration):
+            answer = self.ask("stats", *HOSTS, "--watch", "--over", "200ms", "--duration", f"{1000 * seconds:.0f}ms", *arguments, **WAY)
+            if answer.out.count(marker) >= 2:
+                speed.at_most(seconds, duration, "--duration that stats --watch needs for two reports")
+                return answer, seconds
+        self.fail(f"fewer than two reports\n{answer}")
+
     def test_stats_again_and_again(self):
-        began = time.monotonic()
-        answer = self.ask("stats", *HOSTS, "--watch", "--over", "200ms", "--duration", "1s", "--json", **WAY)
-        self.assertTrue(1 <= time.monotonic() - began < 5, answer)
+        answer, duration = self.repeated_stats(1, "\n", "--json")
+        self.assertGreaterEqual(answer.seconds, duration, answer)
+        speed.at_most(answer.seconds, 5, "stats --watch --duration 1s")
         documents = [json.loads(line) for line in answer.out.splitlines()]
-        self.assertTrue(2 <= len(documents) <= 5, answer)
+        self.assertTrue(2 <= len(documents) <= 5 * duration, answer)
         for document in documents:
             self.assertEqual(problems(document, schema_of("Stats")), [], answer)
             for node in self.only(document["items"])["nodes"]:
-                self.assertTrue(0.15 <= node["overSeconds"] < 3, node)
+                self.assertTrue(0.15 <= node["overSeconds"] <= answer.seconds, node)
+                speed.at_most(node["overSeconds"], 3, "sampling period of stats --watch --over 200ms")
                 self.assertGreater(node["perSecond"]["commands"], 0)
-        tables = self.ask("stats", *HOSTS, "--watch", "--over", "200ms", "--duration", "500ms", **WAY).out
-        self.assertGreaterEqual(tables.count("COMMANDS/S"), 2)
-        self.assertNotIn("\x1b", tables)
+        tables, _ = self.repeated_stats(0.5, "COMMANDS/S")
+        self.assertNotIn("\x1b", tables.out)
 
     def test_stats_live(self):
         """The course of the last looks at the end of each line; Ctrl-C ends it well."""

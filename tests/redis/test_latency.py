@@ -2,6 +2,7 @@
 import re
 import unittest
 
+import speed
 from asking import PASSWORD, Asking, by_name
 from program import redisctl
 from servers import Server
@@ -17,13 +18,14 @@ class Latency(Asking):
         cls.master.command("DEBUG", "SLEEP", "0.05")
 
     def test_percentiles_of_each_node(self):
-        document = self.document("latency", "Latency", *self.hosts, "--duration", "500ms", "--interval", "5ms", **self.way)
+        document = self.document("latency", "Latency", *self.hosts, "--duration", "3s", "--interval", "5ms", **self.way)
         nodes = by_name(self.only(document["items"])["nodes"])
-        self.assertGreaterEqual(document["overSeconds"], 0.5)
+        self.assertGreaterEqual(document["overSeconds"], 3)
         for node, role in ((nodes[self.master.address], "master"), (nodes[self.replica.address], "replica")):
             trips = node["roundTrips"]
             self.assertEqual((node["role"], trips["lost"], node["error"]), (role, 0, None))
             self.assertGreater(trips["count"], 1)
+            speed.at_most(document["overSeconds"] / trips["count"], 0.25, "time per latency sample")
             self.assertTrue(0 < trips["minMs"] <= trips["p50Ms"] <= trips["p95Ms"] <= trips["p99Ms"] <= trips["maxMs"], trips)
 
     def test_what_made_a_server_wait(self):
@@ -40,9 +42,9 @@ class Latency(Asking):
         self.assertIn("times include the network latency from this machine", out.err)
 
     def test_ctrl_c_ends_it_with_what_was_measured(self):
-        answer = redisctl("latency", *self.hosts, "--duration", "20s", interrupt_after=3, **self.way)
+        answer = redisctl("latency", *self.hosts, "--duration", "10m", interrupt_after=3, **self.way)
         self.assertEqual(answer.code, 0, answer)
-        self.assertLess(answer.seconds, 15)
+        speed.at_most(answer.seconds, 15, "latency with Ctrl-C after 3 s")
         self.assertTrue(re.search(r"master +[1-9]\d* ", answer.out), answer)
 
     def test_a_node_that_stops_answering_loses_round_trips_and_holds_nobody_up(self):

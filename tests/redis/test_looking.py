@@ -1,6 +1,7 @@
 """The commands that look, against a master and two replicas: what they say is what the servers say."""
 import unittest
 
+import speed
 from asking import Asking, by_name, codes
 from servers import Sentinel, Server
 
@@ -85,7 +86,8 @@ class Looking(Asking):
         self.assertEqual({replica["name"] for replica in item["replicas"]}, {replica.address for replica in REPLICAS})
         for replica in item["replicas"]:
             self.assertLessEqual(replica["lagBytes"], 100)
-            self.assertLessEqual(replica["lagSeconds"], 2)
+            self.assertLessEqual(replica["lagSeconds"], 10)  # --max-seconds
+            speed.at_most(replica["lagSeconds"], 2, "lag of an idle replica")
 
     def test_role(self):
         nodes = by_name(self.only(self.document("role", "Role", *self.host)["items"])["nodes"])
@@ -105,7 +107,8 @@ class Looking(Asking):
         self.assertIn(MASTER.address, [node["name"] for node in nodes])
         for node in nodes:
             self.assertEqual((node["ok"], node["reply"], node["error"]), (True, "PONG", None))
-            self.assertLess(node["tookMs"], 2000)
+            self.assertGreaterEqual(node["tookMs"], 0)
+            speed.at_most(node["tookMs"] / 1000, 2, "PING")
 
     def test_status(self):
         answer = self.ask("status", *self.host)

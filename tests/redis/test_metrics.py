@@ -5,10 +5,13 @@ import socket
 import subprocess
 import unittest
 
+import speed
 from asking import PASSWORD, Asking
 from exposition import parse
 from program import REDISCTL, environment
 from servers import Server, free_port
+
+REPL_TIMEOUT = 60  # Redis drops a link that is silent for this many seconds
 
 
 class Metrics(Asking):
@@ -61,10 +64,14 @@ class Metrics(Asking):
         port = str(self.replica.port)
         self.assertEqual(self.value(families, "redis_connected_slave_offset_bytes", self.master, slave_port=port, slave_state="online"),
                          self.value(families, "redis_slave_repl_offset", self.replica))
-        self.assertLessEqual(self.value(families, "redis_connected_slave_lag_seconds", self.master, slave_port=port), 2)
+        lag = self.value(families, "redis_connected_slave_lag_seconds", self.master, slave_port=port)
+        self.assertTrue(0 <= lag < REPL_TIMEOUT, lag)
+        speed.at_most(lag, 2, "lag of an idle replica")
         for name, expected in (("redis_master_link_up", 1), ("redis_master_sync_in_progress", 0)):
             self.assertEqual(self.value(families, name, self.replica, master_port=str(self.master.port)), expected)
-        self.assertLessEqual(self.value(families, "redis_master_last_io_seconds_ago", self.replica), 11)
+        silence = self.value(families, "redis_master_last_io_seconds_ago", self.replica)
+        self.assertTrue(0 <= silence < REPL_TIMEOUT, silence)
+        speed.at_most(silence, 11, "time since the replica heard from its master")
 
     def test_a_dead_node_is_down_and_all_else_of_it_unknown(self):
         dead = f"127.0.0.1:{free_port()}"

@@ -7,6 +7,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import speed
 from asking import PASSWORD, Asking, schema_of
 from program import REDISCTL, Answer, environment, redisctl
 from servers import Sentinel, Server, eventually, free_port
@@ -81,7 +82,7 @@ class Monitor(Asking):
         self.assertEqual([(match[1], match[2]) for match in shown][1:], [(self.master.address, "3")] * 3)
         self.assertRegex(shown[0][3], r"^127\.0\.0\.1:\d+$")
         self.assertTrue(answer.err.endswith("ended after 4 commands: --limit was reached\n"), answer)
-        self.assertLess(answer.seconds, 8)
+        speed.at_most(answer.seconds, 8, "monitor until its limit of commands")
 
     def test_a_script_has_no_address_and_its_text_is_not_shown(self):
         answer = self.monitor(*self.hosts, "--master", "--max", "2", "--json", on=[self.master],
@@ -113,7 +114,9 @@ class Monitor(Asking):
         told = self.only(self.lines(answer))["time"]
         self.assertRegex(told, r"\.\d{6}Z$")
         stamp = time.strptime(told[:19], "%Y-%m-%dT%H:%M:%S")
-        self.assertLess(abs(time.mktime(stamp) - time.timezone - before), 20)
+        seconds = time.mktime(stamp) - time.timezone
+        self.assertTrue(int(before) <= seconds <= time.time(), told)
+        speed.at_most(seconds - int(before), 20, "start of monitor until its first command")
 
     def test_several_nodes_are_merged_by_time(self):
         def do():
@@ -157,7 +160,7 @@ class Monitor(Asking):
             answer = self.monitor("--host", only.address, "--master", "--duration", "25s", on=[only], do=only.freeze, code=4)
             self.assertIn("stopped responding to PING", answer.err)
             self.assertIn("ended after 0 commands: all connections were closed", answer.err)
-            self.assertLess(answer.seconds, 15)
+            speed.at_most(answer.seconds, 15, "monitor gives up a frozen node")
 
     def test_a_dead_node_holds_up_nobody(self):
         dead = f"127.0.0.1:{free_port()}"

@@ -3,6 +3,7 @@ import os
 import time
 import unittest
 
+import speed
 from asking import PASSWORD, Asking, by_name
 from servers import Server, eventually
 
@@ -72,7 +73,7 @@ class Saving(Asking):
             client.command("CONFIG", "SET", "rdb-key-save-delay", "100000")
         answer = self.ask("bgsave", *self.hosts, self.master.address, "--wait", "--timeout", "2s", code=4, **self.way)
         self.assertIn("the snapshot is still running", answer.err)
-        self.assertLess(answer.seconds, 20)
+        speed.at_most(answer.seconds, 20, "bgsave --wait --timeout 2s")
 
     def test_save_is_the_same_and_stops_nobody(self):
         self.assertRegex(self.ask("save", *self.hosts, self.master.address, "--wait", **self.way).out, r"master +done")

@@ -1,6 +1,7 @@
 """TLS straight to Redis: the server's name and our certificate are checked on both sides, and nothing is ever tried in the clear instead."""
 import unittest
 
+import speed
 from asking import Asking, by_name, said
 from servers import Authority, Server
 
@@ -20,7 +21,7 @@ class Tls(Asking):
 
     def refused(self, *arguments) -> dict:
         answer = self.ask("replication-info", *arguments, "--timeout", "3s", "--json", code=4)
-        self.assertLess(answer.seconds, 4)
+        speed.at_most(answer.seconds, 4, "a refused TLS connection")
         return self.error(answer)
 
     def test_the_whole_system_is_seen(self):

@@ -5,6 +5,7 @@ import threading
 import unittest
 from pathlib import Path
 
+import speed
 from asking import PASSWORD, Asking, by_name, codes, said
 from links import Relay
 from resp import Client
@@ -180,11 +181,12 @@ class Paused(Asking):
 class Silent(Asking):
     def test_a_dead_port(self):
         address = f"127.0.0.1:{free_port()}"
-        answer = self.ask("replication-info", "--host", address, "--json", code=4)
+        # The timeout exceeds the test's limit on the process, so waiting for it fails the test.
+        answer = self.ask("replication-info", "--host", address, "--timeout", "10m", "--json", code=4)
         error = self.error(answer)
         self.assertIn(address, said(error))
         self.assertEqual(error["code"], "UNREACHABLE")
-        self.assertLess(answer.seconds, 1.5, "a refused connection needs no waiting")
+        speed.at_most(answer.seconds, 1.5, "a refused connection")
 
     def test_a_name_that_does_not_exist(self):
         answer = self.ask("replication-info", "--host", "redis.invalid:6379", "--json", "--timeout", "3s", code=4)
@@ -197,7 +199,7 @@ class Silent(Asking):
             error = self.error(answer)
             self.assertEqual((error["code"], error["node"]), ("NO_ANSWER", server.address))
             self.assertIn("does not respond", error["cause"])
-            self.assertLess(answer.seconds, 2)
+            speed.at_most(answer.seconds, 2, "a frozen node with --timeout 1s")
 
     def test_one_of_three_is_frozen_and_the_others_answer(self):
         with Server() as master, Server(replica_of=master) as one, Server(replica_of=master) as other:
@@ -212,7 +214,7 @@ class Silent(Asking):
             self.assertEqual((nodes[other.address]["offset"], nodes[other.address]["role"]), (None, "unknown"))
             self.assertEqual(self.only(document["errors"])["node"], other.address)
             answer = self.ask("status", *asked, code=1)
-            self.assertLess(answer.seconds, 2)
+            speed.at_most(answer.seconds, 2, "status with a frozen replica and --timeout 1s")
 
     def test_one_of_two_hosts_is_dead(self):
         dead = f"127.0.0.1:{free_port()}"
@@ -225,8 +227,8 @@ class Silent(Asking):
     def test_ctrl_c_ends_it_at_once(self):
         with Server() as server:
             server.freeze()
-            answer = self.ask("replication-info", "--host", server.address, "--timeout", "20s", interrupt_after=0.5, code=130)
-            self.assertLess(answer.seconds, 2)
+            answer = self.ask("replication-info", "--host", server.address, "--timeout", "10m", interrupt_after=0.5, code=130)
+            speed.at_most(answer.seconds, 2, "a frozen node with Ctrl-C after 0.5 s")
 
     def test_a_dead_sentinel(self):
         address = f"127.0.0.1:{free_port()}"
@@ -244,7 +246,7 @@ class Strangers(Asking):
             self.assertEqual(error["code"], code, answer)
             for word in words:
                 self.assertIn(word, said(error))
-            self.assertLess(answer.seconds, 3)
+            speed.at_most(answer.seconds, 3, "a peer that is not Redis, with --timeout 2s")
             self.assertNotIn("\x1b", answer.out + answer.err)
 
     def test_a_web_server(self):

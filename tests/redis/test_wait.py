@@ -4,6 +4,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import speed
 from asking import PASSWORD, Asking
 from servers import Server, eventually
 
@@ -29,8 +30,10 @@ class Wait(Asking):
     def test_what_holds_is_not_waited_for(self):
         since = time.monotonic()
         asked = ("healthy", f"master={self.master.address}", "replicas=1", "lag<=1MiB")
-        self.assertEqual(self.conditions(*(word for each in asked for word in ("--for", each))), {each: (True, None) for each in asked})
-        self.assertLess(time.monotonic() - since, 2)
+        # The timeout exceeds the test's limit on the process, so waiting for it fails the test.
+        conditions = self.conditions(*(word for each in asked for word in ("--for", each)), "--timeout", "10m", "--interval", "5m")
+        self.assertEqual(conditions, {each: (True, None) for each in asked})
+        speed.at_most(time.monotonic() - since, 2, "wait for conditions that hold")
 
     def test_it_waits_for_a_replica(self):
         self.replica.command("REPLICAOF", "NO", "ONE")
@@ -43,7 +46,7 @@ class Wait(Asking):
     def test_what_is_still_missing_when_the_time_is_over(self):
         since = time.monotonic()
         conditions = self.conditions("--for", "replicas=2", "--for", "healthy", "--timeout", "600ms", "--interval", "100ms", code=4)
-        self.assertLess(time.monotonic() - since, 3)
+        speed.at_most(time.monotonic() - since, 3, "wait --timeout 600ms")
         self.assertEqual(conditions, {"replicas=2": (False, "1 of 2 replicas are connected"), "healthy": (True, None)})
         error = self.only(self.errors)
         self.assertEqual((error["code"], error["message"], error["cause"]),
@@ -68,14 +71,14 @@ class Wait(Asking):
             self.assertEqual(waiting.result(), {f"master={self.master.address}": (True, None)})
 
     def test_ctrl_c_ends_it_at_once(self):
-        answer = self.ask("wait", *self.host, "--for", "replicas=9", "--timeout", "1m", "--interval", "30s", interrupt_after=0.5, code=130)
-        self.assertLess(answer.seconds, 2)
+        answer = self.ask("wait", *self.host, "--for", "replicas=9", "--timeout", "10m", "--interval", "5m", interrupt_after=0.5, code=130)
+        speed.at_most(answer.seconds, 2, "wait with Ctrl-C after 0.5 s")
         self.assertIn("interrupted while waiting", answer.err)
 
     def test_a_password_that_is_missing_is_not_waited_for(self):
         locked = self.enterContext(Server(password=PASSWORD))
-        answer = self.ask("wait", "--host", locked.address, "--for", "healthy", "--timeout", "1m", code=5)
-        self.assertLess(answer.seconds, 3)
+        answer = self.ask("wait", "--host", locked.address, "--for", "healthy", "--timeout", "10m", code=5)
+        speed.at_most(answer.seconds, 3, "wait without the password")
         self.assertIn("needs a password, but none was given or found", answer.out)
 
     def test_conditions_that_are_none(self):

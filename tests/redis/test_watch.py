@@ -9,6 +9,7 @@ import subprocess
 import time
 import unittest
 
+import speed
 from asking import Asking, schema_of
 from program import REDISCTL, environment, redisctl
 from servers import Server
@@ -60,7 +61,7 @@ class Timeline(Asking):
         since = time.monotonic()
         answer = redisctl("watch", *self.flags, "--duration", "300ms", "--interval", "50ms")
         self.assertEqual(answer.code, 0, answer)
-        self.assertLess(time.monotonic() - since, 2)
+        speed.at_most(time.monotonic() - since, 2, "watch --duration 300ms")
         self.assertEqual([json.loads(line)["event"] for line in answer.out.splitlines()], ["begin"])
 
     def test_a_reader_that_goes_away_ends_it(self):

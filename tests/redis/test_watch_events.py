@@ -1,6 +1,7 @@
 """`watch` listens to the Sentinels: what they publish stands on the timeline as it comes, and is looked into at once, however long the interval."""
 import unittest
 
+import speed
 from asking import Asking, schema_of
 from council import NAME, Council
 from servers import eventually
@@ -11,7 +12,7 @@ from world.schema import problems
 class Listening(Asking):
     def listening(self, council: Council, *arguments: str) -> Watching:
         """To all Sentinels, with looks so seldom that none comes by itself."""
-        watching = self.enterContext(Watching(*council.flags(), "--interval", "1m", *arguments))
+        watching = self.enterContext(Watching(*council.flags(), "--interval", "10m", *arguments))
         watching.until("begin")
         for one in council.sentinels:
             watching.until("events", subject=one.address, to="yes")
@@ -50,7 +51,7 @@ class Listening(Asking):
             self.assertLessEqual(phases["electedMs"], phases["switchMasterMs"])
             self.assertLessEqual(phases["switchMasterMs"], phases["agreedMs"])
             self.assertEqual(settled["sinceMs"], phases["agreedMs"])
-            self.assertLess(phases["agreedMs"], 30_000, "nothing waited for the interval")
+            speed.at_most(phases["agreedMs"] / 1000, 30, "Sentinels agree after an ordered failover")
             self.check_all(watching)
 
     def test_a_master_that_dies(self):

@@ -10,6 +10,7 @@ import time
 import unittest
 from pathlib import Path
 
+import speed
 from api_server import Fake, listing, status
 from keyboard import Keyboard
 from objects import pod
@@ -133,7 +134,7 @@ class Live(Completing):
         plugin.chmod(0o755)
         authority = self.enterContext(Authority())
         silent = self.enterContext(Fake(authority))
-        silent.on(PODS, lambda request: time.sleep(5), optional=True)
+        silent.on(PODS, lambda request: request.rfile.read(1), optional=True)
         trust = {"certificate-authority": authority["ca.crt"]}
         slow = {"apiVersion": "client.authentication.k8s.io/v1", "command": str(plugin), "interactiveMode": "IfAvailable"}
         with Server() as frozen:
@@ -141,8 +142,10 @@ class Live(Completing):
             for what, (words, offered) in {"API server": (["--kubeconfig", silent.kubeconfig(trust), "ping", ""], []), "Redis": (["ping", "--host", frozen.address, ""], [frozen.address]),
                                            "plugin": (["--kubeconfig", silent.kubeconfig(trust, {"exec": slow}), "ping", ""], [])}.items():
                 with self.subTest(what):
-                    self.assertEqual(self.complete(*words), offered)
-                    self.assertLess(self.seconds, 1.3, "a second, and what starting it took")
+                    # The timeouts exceed the test's limit on the process, so waiting for them fails the test.
+                    line = [*words[:-1], "--timeout", "10m", "--request-timeout", "10m", ""]
+                    self.assertEqual(self.complete(*line), offered)
+                    speed.at_most(self.seconds, 1.3, f"completion with a silent {what}")
         pid = (self.home / "pid").read_text().strip()
         self.assertFalse(Path(f"/proc/{pid}").exists(), "the plugin was ended")
 

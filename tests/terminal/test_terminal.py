@@ -13,6 +13,7 @@ import termios
 import time
 import unittest
 
+import speed
 from program import REDISCTL, environment, redisctl
 from servers import Server, eventually
 
@@ -122,7 +123,7 @@ class Interrupts(unittest.TestCase):
                 running.type(b"\x03")
                 code, text = running.read()
         self.assertEqual(code, 130, text)
-        self.assertLess(time.monotonic() - since, 10)
+        speed.at_most(time.monotonic() - since, 10, "Ctrl-C on a terminal")
 
     def test_sigterm_ends_a_look_with_143(self):
         with silent_server() as server:
