@@ -5,6 +5,7 @@ project(redisctl VERSION 0.1.0 LANGUAGES CXX
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
 include(Settings)
+include(Incremental)
 include(Dependencies)
 include(Folders)
 configure_file(cmake/libraries.h.in generated/libraries.h @ONLY)

@@ -7,6 +7,9 @@ target_link_libraries(redisctl_code PUBLIC redisctl_libraries)
 
 option(REDISCTL_UNIT_PER_FOLDER "In a unity build, compile each folder separately: a slower first build, and faster rebuilds" OFF)
 
+set(REDISCTL_LARGE_HEADERS <fmt/format.h> <nlohmann/json.hpp> <tl/expected.hpp> <algorithm> <chrono> <filesystem> <functional> <map> <memory>
+                           <optional> <set> <string> <vector>)
+
 # redisctl_unit(NAME OPTIMIZE LEVEL FOLDERS…): the folders that a unity build compiles as one translation unit.
 # Most of the compiler's time goes to instances of std::vector, tl::expected and nlohmann::json that every folder needs. A large unit compiles them once.
 function(redisctl_unit name)
@@ -26,5 +29,8 @@ function(redisctl_unit name)
   target_include_directories(redisctl_${name} PRIVATE ${CMAKE_BINARY_DIR})
   target_link_libraries(redisctl_${name} PRIVATE redisctl_libraries redisctl_settings)
   target_compile_options(redisctl_${name} PRIVATE $<$<CONFIG:Release>:${arg_OPTIMIZE}>)
+  if(REDISCTL_INCREMENTAL)
+    target_precompile_headers(redisctl_${name} PRIVATE ${REDISCTL_LARGE_HEADERS})
+  endif()
   target_sources(redisctl_code PRIVATE $<TARGET_OBJECTS:redisctl_${name}>)
 endfunction()

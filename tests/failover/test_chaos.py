@@ -13,7 +13,6 @@ from servers import eventually, free_port
 from test_walk import Walking
 from watched import NAME, Watched
 
-AT_ONCE = 4
 EVENTS = int(os.environ.get("CHAOS_EVENTS", "16"))
 VERSIONS = os.environ.get("CHAOS_VERSIONS", "installed,6.0,8.0,valkey-8.1,valkey-9").split(",")
 SEEDS = [int(seed) for seed in os.environ.get("CHAOS_SEEDS", "1,2,3,4,5,6,7,8,9,10").split(",")]

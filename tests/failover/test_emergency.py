@@ -7,7 +7,6 @@ from changing import Changing, Running, is_master
 from links import Net
 from servers import Server, eventually
 
-AT_ONCE = 3
 DOWN = "its link to the master is down"
 
 

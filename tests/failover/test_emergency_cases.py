@@ -7,8 +7,6 @@ from program import redisctl
 from servers import eventually
 from watched import NAME, Watched
 
-AT_ONCE = 3
-
 
 class WithoutAMaster(Watched):
     down_after = 30_000

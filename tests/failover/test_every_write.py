@@ -5,7 +5,6 @@ from changing import Changing
 from versions import INSTALLED, VERSIONS
 from watched import Watched
 
-AT_ONCE = 2
 # Their servers know no FAILOVER.
 OLD = ("6.0",)
 # No functions, and no SENTINEL DEBUG, which the tests use to make Sentinels faster.

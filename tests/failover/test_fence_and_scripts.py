@@ -1,8 +1,6 @@
 """Scripts go on writing behind min-replicas-to-write before Redis 6.0.17 (and from 6.2.0 to 6.2.6): no switch loses their writes."""
 from watched import Watched
 
-AT_ONCE = 2
-
 
 class Scripts(Watched):
     engine = "sentinel"

@@ -5,8 +5,6 @@ from changing import Changing, is_master
 from program import redisctl
 from servers import eventually
 
-AT_ONCE = 2
-
 
 class Interrupted(Changing):
     def record(self, master, target):

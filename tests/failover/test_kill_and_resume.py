@@ -8,8 +8,6 @@ CHANGING = ("FAILOVER\r\n$2\r\nTO", "$9\r\nREPLICAOF", "CONFIG\r\n$3\r\nSET", "C
 ENGINES = ("failover-command", "fenced")
 
 
-AT_ONCE = 2
-
 
 class Killed(Changing):
     def each_death(self, moments, engine: str, then) -> int:

@@ -8,7 +8,6 @@ import speed
 from changing import Changing, is_master
 from servers import eventually
 
-AT_ONCE = 4
 LIFETIME_SECONDS = 30
 
 

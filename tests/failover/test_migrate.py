@@ -13,7 +13,6 @@ from links import Net
 from servers import Authority, Sentinel, Server, eventually
 from versions import INSTALLED
 
-AT_ONCE = 2
 BEFORE = {"start": (), "switch": ("start",), "cancel": ("start",), "back": ("start", "switch"), "finish": ("start", "switch")}
 BACKLOG = "repl-backlog-size 64mb"
 

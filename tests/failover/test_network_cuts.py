@@ -9,9 +9,6 @@ from links import Net
 from servers import eventually
 
 
-# They wait for limits of servers and of redisctl.
-AT_ONCE = 4
-
 
 class Cables(Changing):
     """Every server in a network namespace of its own; what is cut tells nobody."""

@@ -8,8 +8,6 @@ from watched import Watched
 PASSWORD = "pa55-of-the-test"
 
 
-AT_ONCE = 3
-
 
 class Refused(Changing):
     def refused(self, nodes: list, message: str, cause: str, *arguments, code: str = "CHECK_FAILED", hint: str = "", untouched: bool = True, **how):

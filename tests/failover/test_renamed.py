@@ -4,8 +4,6 @@ from program import redisctl
 from servers import eventually
 from watched import NAME, Watched
 
-AT_ONCE = 2
-
 
 class Renamed(Watched):
     down_after = 1_000

@@ -8,8 +8,6 @@ import dying
 from changing import PASSWORD, Changing, is_master
 from program import redisctl
 
-AT_ONCE = 3
-
 
 class Runner(Changing):
     def answer(self, command, *arguments, nodes=(), code=0, **how):

@@ -12,7 +12,6 @@ from servers import eventually
 from versions import INSTALLED
 from watched import NAME, Watched, Watching
 
-AT_ONCE = 2
 # What changes a server, as it is sent.
 CHANGING = ("FAILOVER\r\n$2\r\nTO", "__sentinel__:hello", "$9\r\nREPLICAOF", "CLIENT\r\n$4\r\nKILL", "CONFIG\r\n$7\r\nREWRITE")
 # What a Sentinel says of a master that a switch may not change.

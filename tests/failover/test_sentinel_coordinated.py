@@ -9,7 +9,6 @@ from servers import eventually
 from versions import INSTALLED, program
 from watched import NAME, Watched
 
-AT_ONCE = 2
 VALKEY = "valkey-9"
 
 

@@ -11,7 +11,6 @@ from council import known
 from servers import eventually
 from watched import NAME, Watched
 
-AT_ONCE = 2
 UNKNOWN = "the old master is unreachable, so it is unknown which of its last writes never reached a replica"
 
 

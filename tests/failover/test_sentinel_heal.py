@@ -5,8 +5,6 @@ from changing import is_master
 from servers import eventually
 from watched import NAME, Watched
 
-AT_ONCE = 2
-
 
 class TwoMasters(Watched):
     def split(self) -> list:

@@ -8,7 +8,6 @@ from changing import is_master
 from servers import eventually
 from watched import Watched
 
-AT_ONCE = 2
 FAILOVER_SENT = "SENTINEL\r\n$8\r\nFAILOVER"
 
 

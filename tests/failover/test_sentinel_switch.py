@@ -10,8 +10,6 @@ from changing import is_master
 from servers import eventually
 from watched import NAME, Watched
 
-AT_ONCE = 2
-
 
 class BySentinel(Watched):
     engine = "sentinel"

@@ -8,7 +8,6 @@ from changing import Changing
 from links import Relay
 from servers import Server, eventually
 
-AT_ONCE = 2
 ENGINES = ("failover-command", "fenced")
 
 

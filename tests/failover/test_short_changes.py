@@ -6,7 +6,6 @@ from drilled import Drilled
 from servers import eventually
 from test_migrate import Migrating
 
-AT_ONCE = 2
 BRIEFLY = ["--baseline", "1s", "--hold", "1s", "--settle", "1s"]
 
 

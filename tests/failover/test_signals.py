@@ -7,8 +7,6 @@ from changing import Changing, is_master
 from servers import eventually
 
 
-AT_ONCE = 3
-
 
 class Signals(Changing):
     def held(self, env: dict, *arguments):

@@ -9,8 +9,6 @@ from servers import eventually
 from versions import INSTALLED
 from watched import NAME, Watched
 
-AT_ONCE = 2
-
 
 class Clients(Watched):
     def switch(self, nodes, *flags):

@@ -4,7 +4,6 @@ from changing import Changing
 from servers import eventually
 from writer import KINDS
 
-AT_ONCE = 2
 ENGINES = ("failover-command", "fenced")
 
 

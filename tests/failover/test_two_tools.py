@@ -7,8 +7,6 @@ import dying
 from changing import Changing, is_master
 from servers import eventually
 
-AT_ONCE = 2
-
 
 class Two(Changing):
     def held(self, *arguments):

@@ -4,7 +4,6 @@ from program import redisctl
 from servers import Server
 from versions import INSTALLED, VERSIONS
 
-AT_ONCE = 2
 # The servers that have no FAILOVER are fenced, whatever is asked for.
 BEFORE_6_2 = ("6.0",)
 

@@ -6,7 +6,6 @@ from servers import eventually
 from walking import Walk
 from watched import NAME, Watched
 
-AT_ONCE = 4
 KEYS = 30
 
 

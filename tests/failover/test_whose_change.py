@@ -7,8 +7,6 @@ from changing import Changing, is_master
 from program import redisctl
 from servers import eventually
 
-AT_ONCE = 2
-
 
 class Left(Changing):
     """A switch that was killed with something borrowed."""

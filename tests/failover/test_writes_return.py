@@ -11,7 +11,6 @@ from program import redisctl
 from servers import eventually
 from watched import NAME, Watched
 
-AT_ONCE = 2
 LIMIT_SECONDS = 4  # the usual --handover-timeout, and a second
 # Wide enough for a busy machine, and below the Sentinels' down-after: writes must not depend on their failover.
 STUCK_SECONDS = 15

@@ -14,7 +14,6 @@ from keyboard import Keyboard
 from program import REDISCTL, redisctl
 from servers import eventually
 
-AT_ONCE = 4
 RENEWAL_SECONDS = 5
 # They only save data, or run the user's own program. Cron jobs have always run them without --yes.
 WITHOUT_CONSENT = {"aof-rewrite", "bgsave", "migrate relay", "shell", "snapshot create"}

@@ -9,7 +9,6 @@ from cluster import broken, passed, refused
 from servers import Authority
 from switching import FIRST, Switching
 
-AT_ONCE = 6
 MASTER_SERVICE = "/services/my-redis-master"
 
 

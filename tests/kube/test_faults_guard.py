@@ -8,7 +8,6 @@ from cluster import refused
 from servers import eventually
 from switching import FIRST, SECOND, THIRD, Switching
 
-AT_ONCE = 6
 LEASE = "redisctl-guard-my-redis"
 
 

@@ -7,7 +7,6 @@ from cluster import POD_NAME, SERVICES
 from servers import eventually
 from switching import FIRST, SECOND, THIRD, Switching
 
-AT_ONCE = 6
 DEAD = ("--accept-data-loss", "--confirm", "my-redis")
 
 

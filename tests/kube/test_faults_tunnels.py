@@ -6,8 +6,6 @@ import tunnels
 from cluster import refused
 from switching import FIRST, SECOND, THIRD, Switching
 
-AT_ONCE = 6
-
 
 def command(*words: str, more: int = 0) -> bytes:
     """How it begins on the wire, with so many words more: a question about a command has its name too."""

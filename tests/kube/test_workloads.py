@@ -8,7 +8,6 @@ from program import redisctl
 from switching import FIRST, SECOND, THIRD, Switching
 from workloads import FIRST_IMAGE, Workloads
 
-AT_ONCE = 2
 LATE = ["--override", "latency", "--wait", "30s"]
 # These servers save nothing, which `doctor` reports as critical.
 WITHOUT_VOLUMES = ["--override", "findings"]

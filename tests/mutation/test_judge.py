@@ -10,7 +10,6 @@ from systems import Certificates
 from table import MUTATIONS
 from versions import INSTALLED
 
-AT_ONCE = 3
 TIMEOUT_SECONDS = 10
 ROWS = {mutation.id: mutation for mutation in MUTATIONS}
 

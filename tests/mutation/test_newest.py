@@ -4,8 +4,6 @@ import unittest
 from cases import add_test
 from table import CONTROLS
 
-AT_ONCE = 3
-
 
 class Controls(unittest.TestCase):
     pass

@@ -7,7 +7,6 @@ from cases import add_test
 from table import CONTROLS, MUTATIONS
 from versions import INSTALLED
 
-AT_ONCE = 3
 SAMPLE_SIZE = 12
 SEED = os.environ.get("REDISCTL_MUTATION_SEED", "1")
 

@@ -9,8 +9,6 @@ from invariants import Verification
 from lab import Lab
 from uplink import Trigger
 
-AT_ONCE = 7
-
 
 class RoundTripOf250Ms(unittest.TestCase):
     def switch(self, setup):

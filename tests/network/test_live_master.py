@@ -6,8 +6,6 @@ from combinations import SETUPS
 from lab import Lab, info, wait_in_setup
 from namespaces import OPERATOR, SERVERS
 
-AT_ONCE = 2
-
 
 class Partitioned(unittest.TestCase):
     def cut_off_with_the_target(self, lab, unreachable):

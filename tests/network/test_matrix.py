@@ -5,9 +5,6 @@ import unittest
 from combinations import all_combinations
 from trial import NamedByCombination, suite_of
 
-# A lab waits most of its time.
-AT_ONCE = 22
-
 
 class Matrix(unittest.TestCase, metaclass=NamedByCombination):
     pass

@@ -9,7 +9,6 @@ from lab import DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS, Lab, info, wait_until
 from namespaces import IP, SENTINELS, SERVERS
 from trial import arm, assert_no_violations
 
-AT_ONCE = 8
 # Longer than the Sentinels' hello period, so the last Sentinel announces the old master, with its higher epoch, to those that were reset.
 PAUSE_BEFORE_LAST_SENTINEL = 2.2
 

@@ -5,7 +5,7 @@ import unittest
 from combinations import sample
 from trial import NamedByCombination, suite_of
 
-AT_ONCE = 12
+SAMPLE_SIZE = 12
 
 
 class Sample(unittest.TestCase, metaclass=NamedByCombination):
@@ -13,4 +13,4 @@ class Sample(unittest.TestCase, metaclass=NamedByCombination):
 
 
 def load_tests(*_):
-    return suite_of(Sample, sample(AT_ONCE, int(os.environ.get("REDISCTL_NETWORK_SEED", 1))))
+    return suite_of(Sample, sample(SAMPLE_SIZE, int(os.environ.get("REDISCTL_NETWORK_SEED", 1))))

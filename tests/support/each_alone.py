@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Reads C++ files one by one, as build/dev compiles them, and says what is wrong with each. What was found sound is not read again until it changes.
+"""Reads C++ files one by one, as build/lint compiles them, and says what is wrong with each. What was found sound is not read again until it changes.
 
 usage: each_alone.py compile FILE…            does it compile without the files beside it, and without a warning?
        each_alone.py tidy HEADERS FILE…       what does clang-tidy say of it, and of the headers that match the pattern HEADERS?
@@ -18,7 +18,7 @@ sys.path.append(str(Path(__file__).resolve().parent.parent / "cluster"))
 from onenode.cache import kept  # noqa: E402
 from onenode.places import ROOT  # noqa: E402
 
-BUILD = ROOT / "build" / "dev"
+BUILD = ROOT / "build" / "lint"
 # From version 21 on it passes over the headers of libraries, which took most of its time.
 TIDY = "clang-tidy-22"
 CLANG = "clang++-22"

@@ -1,11 +1,13 @@
-"""Decides which test failures may be retried: a failed set-up or a process that exceeded its time limit, and nothing else.
+"""Decides which test failures are expected, and which may be retried: a failed set-up or a process that exceeded its time limit.
 
 A failed assertion is never retried. That includes `eventually`: "no single master within 30 s" is a result, not a timeout.
 """
 import contextlib
+import re
 import subprocess
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
 
 SETUP_FUNCTIONS = ("setUp", "setUpClass", "setUpModule")
 
@@ -16,6 +18,29 @@ class SetupError(Exception):
 
 class ProcessTimeout(Exception):
     """A process was killed because it exceeded its time limit."""
+
+
+class KnownFault(NamedTuple):
+    reason: str
+    matching: str
+    sometimes: bool
+
+    def explains(self, error: BaseException) -> bool:
+        assertion = failed_assertion(error)
+        return assertion is not None and re.search(self.matching, str(assertion), re.DOTALL) is not None
+
+
+def known_fault(reason: str, matching: str = "", sometimes: bool = False) -> Callable:
+    """Marks a test, or each test of a class, as failing because of a fault in redisctl.
+
+    Only a failed assertion whose message matches the pattern `matching` is expected. The test fails if it passes, unless the fault is a race.
+    """
+
+    def mark(test: Callable) -> Callable:
+        test.known_fault = KnownFault(reason, matching, sometimes)
+        return test
+
+    return mark
 
 
 @contextlib.contextmanager

@@ -1,18 +1,19 @@
 """The result of one test, how results are stored, and the summary that ends a run."""
 import json
 import os
+from collections import Counter
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Literal
-from urllib.parse import quote
 
 REASON_LENGTH = 600
+QUEUE_FILE = "queue.jsonl"  # in directory()
 
 
 @dataclass
 class Result:
     name: str
-    status: Literal["passed", "failed", "skipped"]
+    status: Literal["passed", "failed", "skipped", "expected failure"]
     reason: str = ""  # why it failed, or why it or one of its subtests was skipped
     retryable: bool = False
     seconds: float = 0
@@ -42,18 +43,17 @@ def directory() -> Path | None:
     return Path(name) if name else None
 
 
-def file_of(folder: Path, suite: str) -> Path:
-    return folder / f"{quote(suite, safe='')}.jsonl"
-
-
 def summary(results: list[Result]) -> str:
     """Names each test that was skipped, retried or failed. The last line counts the tests."""
     sections = {
         "skipped": [(each.name, each.reason) for each in results if each.status == "skipped"],
         "partly skipped": [(each.name, each.reason) for each in results if each.status == "passed" and each.reason],
         "retried once, after a failed set-up or a timeout": [(each.name, each.first_failure) for each in results if each.first_failure],
+        "expected failures, from known faults of redisctl": [(each.name, each.reason) for each in results if each.status == "expected failure"],
         "failed": [(each.name, each.reason) for each in results if each.status == "failed"],
     }
     lines = [line for title, entries in sections.items() if entries for line in (f"{title}:", *(f"  {name}: {why}" for name, why in entries))]
-    passed, failed = (sum(each.status == status for each in results) for status in ("passed", "failed"))
-    return "\n".join([*lines, f"{passed} passed, {failed} failed"])
+    counts = Counter(each.status for each in results)
+    if counts["expected failure"]:
+        lines.append(f"expected failures: {counts['expected failure']}")
+    return "\n".join([*lines, f"{counts['passed']} passed, {counts['failed']} failed"])

@@ -1,89 +1,61 @@
-"""Runs the Python tests of one layer in worker processes. A test is retried at most once, and only if failures.py allows it."""
-import math
+"""Runs parts of the test suite in one queue. A test is retried at most once, and only if failures.py allows it.
+
+usage: runner.py [--check] PART…     the parts of tests/all, without unit and fuzz; --check only validates their names
+"""
+import contextlib
 import os
+import shutil
 import signal
 import subprocess
 import sys
-import tempfile
-import time
-import unittest
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
+import layers
 import results
+import scheduler
 from program import REDISCTL
 from results import Result
-from worker import tests_of
+from scheduler import Job, Outcome
 
-SUPPORT = Path(__file__).resolve().parent
-SKIPPED = 125  # the exit code that ctest counts as skipped
-SECONDS_TO_STOP = 30
-
-
-@dataclass
-class Job:
-    """Tests that share one worker process."""
-
-    names: list[str]
-    at_once: int = 1  # how many jobs may run while this one does, itself included
-    environment: dict[str, str] = field(default_factory=dict)
+SKIPPED = 125  # the exit code if no test could run on this machine
+# A shorter job is not worth a line in tiers/durations.txt.
+LONG_JOB_SECONDS = 10
 
 
-class Worker:
-    def __init__(self, job: Job, scratch: Path):
-        self.job, self.started = job, time.monotonic()
-        self.file = Path(tempfile.mkdtemp(dir=scratch)) / "results"
-        # The output of concurrent jobs is printed when each ends, so that it does not interleave.
-        self.log = tempfile.TemporaryFile("w+", errors="replace") if job.at_once > 1 else None
-        self.process = subprocess.Popen([sys.executable, "-B", SUPPORT / "worker.py", self.file, *job.names], env=os.environ | job.environment,
-                                        stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
-
-    def finish(self) -> list[Result]:
-        """Stops the process if it still runs."""
-        self.process.terminate()
-        try:
-            self.process.wait(SECONDS_TO_STOP)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
-        name = " ".join(self.job.names)
-        if self.log:
-            with self.log:
-                self.log.seek(0)
-                print(f"\n== {name}: {time.monotonic() - self.started:.0f} s\n{self.log.read()}", end="", file=sys.stderr, flush=True)
-        found = results.read(self.file)
-        expected = int(any(result.status == "failed" for result in found))
-        if self.process.returncode != expected:
-            return [*found, Result(f"process of {name}", "failed", f"the test process exited with {self.process.returncode}")]
-        return found or [Result(name, "failed", "no test has this name")]
+def report(outcome: Outcome, progress: str) -> None:
+    failed = any(result.status == "failed" for result in outcome.results)
+    verdict = "FAILED" if failed else "ok"
+    print(f"{progress} {verdict:6} {outcome.seconds:4.0f} s  {outcome.job.name}", file=sys.stderr, flush=True)
+    if failed:
+        print(outcome.output, file=sys.stderr, flush=True)
+    if outcome.seconds >= LONG_JOB_SECONDS and (folder := results.directory()):
+        with (folder / "durations.txt").open("a") as durations:
+            durations.write(f"{outcome.seconds:.0f} {outcome.job.name}\n")
 
 
-def run_once(jobs: list[Job], deadline: float) -> list[tuple[Job, list[Result]]]:
-    waiting, running, finished = list(jobs), [], []
-    with tempfile.TemporaryDirectory(prefix="redisctl-tests.") as scratch:
-        try:
-            while (waiting or running) and time.monotonic() < deadline:
-                for job in list(waiting):
-                    if len(running) < min(each.at_once for each in [job, *(worker.job for worker in running)]):
-                        waiting.remove(job)
-                        running.append(Worker(job, Path(scratch)))
-                time.sleep(0.02)
-                for worker in [each for each in running if each.process.poll() is not None]:
-                    running.remove(worker)
-                    finished.append((worker.job, worker.finish()))
-        finally:
-            finished += [(worker.job, worker.finish()) for worker in running]
-    return finished + [(job, [Result(" ".join(job.names), "failed", "not run: the suite's time limit was reached")]) for job in waiting]
+def qualified(job: Job, result: Result) -> Result:
+    """With its layer in front, as tests/all accepts the name."""
+    layer = job.name.partition("/")[0]
+    return replace(result, name=f"{layer}/{result.name}") if job.tests else result
 
 
-def run_with_retry(jobs: list[Job], deadline: float) -> list[Result]:
-    finished = run_once(jobs, deadline)
-    first = {result.name: result for _, found in finished for result in found}
+def run_once(jobs: list[Job]) -> Iterator[Outcome]:
+    with contextlib.closing(scheduler.run(jobs)) as outcomes:
+        for number, outcome in enumerate(outcomes, 1):
+            report(outcome, f"[{number}/{len(jobs)}]")
+            yield outcome
+
+
+def run_with_retry(jobs: list[Job]) -> list[Result]:
+    outcomes = list(run_once(jobs))
+    first = {result.name: result for outcome in outcomes for result in (qualified(outcome.job, each) for each in outcome.results)}
     # A retry runs alone and in a new process, which gives it new servers.
-    retries = [replace(job, names=names, at_once=1) for job, found in finished if (names := [each.name for each in found if each.retryable])]
+    retries = [replace(outcome.job, tests=names, alone=True) for outcome in outcomes if (names := [each.name for each in outcome.results if each.retryable])]
     final = dict(first)
-    for _, found in run_once(retries, deadline):
-        for result in found:
+    for outcome in run_once(retries):
+        for result in (qualified(outcome.job, each) for each in outcome.results):
             before = first.get(result.name)
             if before and not before.retryable:
                 continue
@@ -92,40 +64,89 @@ def run_with_retry(jobs: list[Job], deadline: float) -> list[Result]:
     return list(final.values())
 
 
-def run_jobs(jobs: list[Job], seconds: float = math.inf) -> int:
-    """Prints the summary. Returns 0, 1, or SKIPPED if no test could run on this machine."""
-    # As an exception, the signal lets run_once stop its workers.
+@contextlib.contextmanager
+def cluster_for(jobs: list[Job]) -> Iterator[Result | None]:
+    """Starts the tests' Kubernetes, unless another cluster was given. Yields why the jobs cannot run, or None."""
+    if not jobs:
+        yield None
+        return
+    if layers.GIVEN_CLUSTER:
+        yield None if shutil.which("kubectl") else Result("", "skipped", "REDISCTL_TEST_KUBECONFIG is set, but kubectl is not installed")
+        return
+    if any(job.name == "cluster/test_toolkit" for job in jobs):
+        # The cluster's network has no route to a package mirror.
+        subprocess.call([sys.executable, "-c", "import object_store; object_store.program('weed')"], cwd=layers.SUPPORT)
+    cluster = layers.TESTS / "cluster" / "cluster"
+    started = subprocess.run([cluster, "up"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
+    if started.returncode != 0:
+        yield Result("", "skipped" if started.returncode == SKIPPED else "failed", results.shortened(started.stdout))
+        return
+    try:
+        yield None
+    finally:
+        if os.environ.get("REDISCTL_TEST_KEEP") != "1":
+            subprocess.call([cluster, "down"])
+
+
+def run_jobs(jobs: list[Job]) -> list[Result]:
+    # As an exception, the signal lets the queue stop its workers, and the cluster.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    # Taken from the environment, so that a test of the runner does not write to the report of its own run.
-    suite = os.environ.pop("REDISCTL_TEST_SUITE", None)
-    found = run_with_retry(jobs, time.monotonic() + seconds)
-    if suite and (folder := results.directory()):
-        results.append(results.file_of(folder, suite), *found)
+    in_cluster = [job for job in jobs if job.name.startswith("cluster/")]
+    with cluster_for(in_cluster) as obstacle:
+        if obstacle is None:
+            return run_with_retry(jobs)
+        return [*run_with_retry([job for job in jobs if job not in in_cluster]), *(replace(obstacle, name=job.name) for job in in_cluster)]
+
+
+def summarize(found: list[Result]) -> int:
     print(results.summary(found), file=sys.stderr, flush=True)
     statuses = {result.status for result in found}
-    return 1 if "failed" in statuses else 0 if "passed" in statuses else SKIPPED
+    return 1 if "failed" in statuses else SKIPPED if statuses <= {"skipped"} else 0
 
 
-def jobs_of(name: str) -> list[Job]:
-    """A module that sets AT_ONCE = N mostly waits: N of its tests run at a time, each in its own process."""
-    try:
-        tests = [test.id() for test in tests_of(unittest.defaultTestLoader.loadTestsFromName(name))]
-    except Exception:  # the worker reports what is wrong with the module
-        return [Job([name])]
-    at_once = getattr(sys.modules.get(name.partition(".")[0]), "AT_ONCE", 1)
-    return [Job([test], at_once) for test in tests] if at_once > 1 and len(tests) > 1 else [Job([name])]
+def share_bytecode() -> None:
+    """Each job is a new interpreter. They compile a module once, and outside the source tree."""
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+    os.environ.setdefault("PYTHONPYCACHEPREFIX", str(layers.TESTS.parent / "build" / "pycache"))
 
 
-def run_layer(usage: str, layer: Path, *imports: str) -> int:
-    """The main function of a layer's `run` script. `imports` names the other layers whose modules its tests use."""
-    names = sys.argv[1:] or sorted(path.stem for path in layer.glob("test_*.py"))
-    if names[0] in ("-h", "--help"):
+def run_layer(usage: str, layer: Path) -> int:
+    """The main function of a layer's `run` script."""
+    names = sys.argv[1:]
+    if names[:1] in (["-h"], ["--help"]):
         print(usage)
         return 0
     if not REDISCTL.exists():
         print(f"run: {REDISCTL} does not exist. Build it with tests/demo, or name another program in REDISCTL.", file=sys.stderr)
         return 1
-    paths = [str(path) for path in (layer, SUPPORT, *(SUPPORT.parent / name for name in imports))]
-    sys.path[:0] = paths
-    os.environ["PYTHONPATH"] = os.pathsep.join(paths)
-    return run_jobs([job for name in names for job in jobs_of(name)])
+    os.environ["REDISCTL"] = str(REDISCTL)  # absolute, because a worker runs in its layer's folder
+    share_bytecode()
+    return summarize(run_jobs(layers.jobs_of([f"{layer.name}/{name}" for name in names] or [layer.name])))
+
+
+def main(arguments: list[str]) -> int:
+    """Stores the results for tests/count, which judges them."""
+    parts = [word for word in arguments if word != "--check"]
+    try:
+        for part in parts:
+            layers.expand(part)
+    except layers.UnknownPart as part:
+        print(f"tests/all: there is no part '{part}'; tests/all --help lists them", file=sys.stderr)
+        return 2
+    if "--check" in arguments:
+        return 0
+    share_bytecode()
+    file = results.directory() / results.QUEUE_FILE
+    # .ci/run calls this several times, and its lists overlap.
+    done = {result.name for result in results.read(file)}
+    jobs = []
+    for job in layers.jobs_of(parts):
+        remaining = [test for test in job.tests if qualified(job, Result(test, "passed")).name not in done]
+        if remaining or not job.tests:
+            jobs.append(replace(job, tests=remaining))
+    results.append(file, *run_jobs(jobs))
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

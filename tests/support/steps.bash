@@ -12,11 +12,17 @@ fi
 trap 'kill $(jobs -p) 2>/dev/null || true' EXIT
 export PYTHONDONTWRITEBYTECODE=1
 
-# In the directory of tests/demo and with its flags, so that the program is not compiled again.
-build() {
-    say "compile redisctl and its tests (what tests/demo compiled is reused)"
-    cmake --preset release -DREDISCTL_TESTS=ON >/dev/null
-    cmake --build --preset release --parallel "$(nproc)"
+preset=${preset:-release}
+export REDISCTL_BUILD=$PWD/build/$preset
+export REDISCTL=$REDISCTL_BUILD/redisctl REDISCTL_DYING=$REDISCTL_BUILD/tests/failover/dying.so KUBE_CALLS=$REDISCTL_BUILD/tests/kube/kube_calls
+
+# The release preset is that of tests/demo, so that the program is not compiled again.
+build() { # target
+    say "compile redisctl and its tests in build/$preset"
+    if [ ! -e "$REDISCTL_BUILD/build.ninja" ] || ! grep -qx 'REDISCTL_TESTS:BOOL=ON' "$REDISCTL_BUILD/CMakeCache.txt"; then
+        cmake --preset "$preset" -DREDISCTL_TESTS=ON >/dev/null
+    fi
+    cmake --build --preset "$preset" --parallel "$(nproc)" --target "$1"
 }
 
 # Runs a command that is not a ctest entry, and records it as one test.
@@ -32,18 +38,22 @@ check() { # name, command…
     } >"$REDISCTL_TEST_RESULTS/$name.xml"
 }
 
-# Runs each ctest entry with this label, once. Only tests/support/runner.py retries a test.
+# Runs each ctest entry with this label, once.
 run_label() { # label
     say "run the tests labelled $1"
     local report=$REDISCTL_TEST_RESULTS/$1.xml
-    # More at a time than there are processors: the tests wait for servers.
-    ctest --preset release -L "^$1\$" --no-tests=error --parallel "$((2 * $(nproc)))" --output-junit "$report" ||
+    ctest --preset "$preset" -L "^$1\$" --no-tests=error --parallel "$(nproc)" --output-junit "$report" ||
         grep -qsE 'status="(fail|notrun)"' "$report" || check "ctest-$1" false
+}
+
+run_queue() { # part…
+    say "run $*"
+    python3 tests/support/runner.py "$@" || check queue false
 }
 
 summarize() { # options of tests/count…
     [ -n "$outermost" ] || return 0
-    [ ! -e "$REDISCTL_TEST_RESULTS/provoked-hints.jsonl" ] || check hints python3 tests/support/hints.py build/release
+    [ ! -e "$REDISCTL_TEST_RESULTS/provoked-hints.jsonl" ] || check hints python3 tests/support/hints.py "$REDISCTL_BUILD"
     say "finished"
     tests/count "$@" "$REDISCTL_TEST_RESULTS"
 }

@@ -12,7 +12,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-BUILD = Path(__file__).resolve().parents[2] / "build" / "dev"
+BUILD = Path(__file__).resolve().parents[2] / "build" / "lint"
 MATCHER = 'match declRefExpr(isExpansionInFileMatching("[.]cpp$"), to(namedDecl(isInAnonymousNamespace()).bind("definition")))'
 BINDING = re.compile(r'^(\S+):(\d+):\d+: note: "(\w+)" binds here$', re.MULTILINE)
 

@@ -1,7 +1,10 @@
 """Runs Python tests in this process for runner.py, and appends each result to a file as soon as it is known.
 
 usage: worker.py FILE NAME…
+       worker.py --list NAME…     print the tests as JSON, grouped by the fixtures that they share
 """
+import contextlib
+import json
 import re
 import signal
 import sys
@@ -11,7 +14,7 @@ from pathlib import Path
 from types import TracebackType
 
 import results
-from failures import failed_assertion, is_retryable
+from failures import KnownFault, failed_assertion, is_retryable
 from results import Result
 
 ErrorInfo = tuple[type[BaseException], BaseException, TracebackType]
@@ -21,23 +24,60 @@ def tests_of(suite: unittest.TestSuite) -> list[unittest.TestCase]:
     return [test for each in suite for test in (tests_of(each) if isinstance(each, unittest.TestSuite) else [each])]
 
 
+def group_of(test: unittest.TestCase) -> str:
+    """The name of the tests that share a set-up with this one."""
+    cls = type(test)
+    if hasattr(sys.modules[cls.__module__], "setUpModule"):
+        return cls.__module__
+    if cls.setUpClass.__func__ is not unittest.TestCase.setUpClass.__func__:
+        return f"{cls.__module__}.{cls.__qualname__}"
+    return test.id()
+
+
+def groups_of(names: list[str]) -> dict[str, list[str]]:
+    groups: dict[str, list[str]] = {}
+    for name in names:
+        loader = unittest.TestLoader()
+        try:
+            tests = tests_of(loader.loadTestsFromName(name))
+        except Exception:
+            tests = []
+        if loader.errors or not tests or type(tests[0]).__module__ == "unittest.loader":
+            groups[name] = [name]  # its worker reports what is wrong
+            continue
+        for test in tests:
+            group = groups.setdefault(group_of(test), [])
+            if test.id() not in group:
+                group.append(test.id())
+    return groups
+
+
+def known_fault_of(test: unittest.TestCase) -> KnownFault | None:
+    method = getattr(test, test._testMethodName, None)
+    return getattr(method, "known_fault", None) or getattr(test, "known_fault", None)
+
+
 class Recorder(unittest.TextTestResult):
     file: Path
     planned: list[str]
     current: Result | None = None
+    fault: KnownFault | None = None  # of the current test
 
     def startTest(self, test: unittest.TestCase) -> None:
         self.current, self.started = Result(test.id(), "passed"), time.monotonic()
+        self.fault = known_fault_of(test)
         super().startTest(test)
 
     def stopTest(self, test: unittest.TestCase) -> None:
         super().stopTest(test)
+        if self.fault and not self.fault.sometimes and self.current.status == "passed":
+            self.current.status, self.current.reason = "failed", f"passed, but is marked with a known fault: {self.fault.reason}"
         self.current.seconds = round(time.monotonic() - self.started, 1)
         self.stream.writeln(f"    {self.current.seconds} s")
         # unittest also calls this while SystemExit or KeyboardInterrupt ends the process. That test has not passed.
         if sys.exception() is None:
             results.append(self.file, self.current)
-        self.current = None
+        self.current = self.fault = None
 
     def addError(self, test: unittest.TestCase, err: ErrorInfo) -> None:
         self.record_error(test, err[1])
@@ -52,14 +92,10 @@ class Recorder(unittest.TextTestResult):
             self.record_error(test, err[1])
         super().addSubTest(test, subtest, err)
 
-    def addUnexpectedSuccess(self, test: unittest.TestCase) -> None:
-        self.record_error(test, AssertionError("passed, but is marked as an expected failure"))
-        super().addUnexpectedSuccess(test)
-
     def addSkip(self, test: unittest.TestCase, reason: str) -> None:
         if self.current is None:
             results.append(self.file, *(Result(name, "skipped", reason) for name in self.affected_by(test)))
-        elif self.current.status != "failed":
+        elif self.current.status not in ("failed", "expected failure"):
             self.current.reason = reason
             if test.id() == self.current.name:  # otherwise only a subtest was skipped
                 self.current.status = "skipped"
@@ -73,6 +109,9 @@ class Recorder(unittest.TextTestResult):
         if self.current is None:
             names = self.affected_by(test)
             results.append(self.file, *(Result(name, "failed", reason, retryable and name in self.planned) for name in names))
+        elif self.fault and self.fault.explains(error):
+            if self.current.status != "failed":
+                self.current.status, self.current.reason = "expected failure", self.fault.reason
         elif self.current.status != "failed" or (self.current.retryable and not retryable):
             # Of several failures in one test, the first that forbids a retry decides.
             self.current.status, self.current.reason, self.current.retryable = "failed", reason, retryable
@@ -90,8 +129,14 @@ def main(file: Path, names: list[str]) -> int:
     Recorder.file, Recorder.planned = file, [test.id() for test in tests_of(suite)]
     # Each test counts as failed until it has a result, so that a crash cannot hide it.
     results.append(file, *(Result(name, "failed", "the test process ended before this test had a result") for name in Recorder.planned))
-    return 0 if unittest.TextTestRunner(verbosity=2, resultclass=Recorder).run(suite).wasSuccessful() else 1
+    unittest.TextTestRunner(verbosity=2, resultclass=Recorder).run(suite)
+    return int(any(result.status == "failed" for result in results.read(file)))
 
 
 if __name__ == "__main__":
-    sys.exit(main(Path(sys.argv[1]), sys.argv[2:]))
+    if sys.argv[1] == "--list":
+        with contextlib.redirect_stdout(sys.stderr):
+            listing = groups_of(sys.argv[2:])
+        print(json.dumps(listing))
+    else:
+        sys.exit(main(Path(sys.argv[1]), sys.argv[2:]))

@@ -1,0 +1,115 @@
+"""Turns the names that tests/all accepts into jobs for the queue."""
+import json
+import os
+import re
+import subprocess
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+from scheduler import Job, Pool
+
+SUPPORT = Path(__file__).resolve().parent
+TESTS = SUPPORT.parent
+WORKER = [sys.executable, str(SUPPORT / "worker.py")]
+DURATIONS = TESTS / "tiers" / "durations.txt"
+# For work that only needs processor time. It then takes what the tests leave.
+LOW_PRIORITY = ("nice", "-n", "19")
+
+
+@dataclass(frozen=True)
+class Layer:
+    """A folder of test modules."""
+
+    folder: Path
+    imports: tuple[str, ...] = ()  # the other layers whose modules its tests use
+    only_when_named: tuple[str, ...] = ()  # modules
+    whole_modules: bool = False  # a module's tests share their systems, and so one process
+    wrapper: tuple[str, ...] = ()  # the command that starts a worker
+    pool: Pool | None = None
+    limit_seconds: int = 900  # for each job
+
+    def modules(self) -> list[str]:
+        return sorted(path.stem for path in self.folder.glob("test_*.py") if path.stem not in self.only_when_named)
+
+    def environment(self) -> dict[str, str]:
+        return {"PYTHONPATH": os.pathsep.join(map(str, (self.folder, SUPPORT, *(TESTS / name for name in self.imports))))}
+
+    def groups(self, names: list[str]) -> dict[str, list[str]]:
+        """The named tests, grouped by the process that runs them."""
+        if not self.whole_modules:
+            # In a process of its own, because the layers have modules of the same name.
+            listing = subprocess.run([*WORKER, "--list", *names], env=os.environ | self.environment(), stdout=subprocess.PIPE, check=True)
+            return json.loads(listing.stdout)
+        modules: dict[str, list[str]] = {}
+        for name in names:
+            modules.setdefault(name.partition(".")[0], []).append(name)
+        return modules
+
+    def jobs(self, names: list[str]) -> list[Job]:
+        return [self.job(group, tests) for group, tests in self.groups(names).items()]
+
+    def job(self, group: str, tests: list[str]) -> Job:
+        module = group.partition(".")[0]
+        source = self.folder / f"{module}.py"
+        alone = source.exists() and re.search(r"^ALONE = True\b", source.read_text(), re.MULTILINE)
+        # The suffix keeps the Kubernetes namespaces of concurrent modules apart.
+        environment = self.environment() | {"REDISCTL_TEST_SUFFIX": module.removeprefix("test").replace("_", "-")}
+        return Job(f"{self.folder.name}/{group}", [*self.wrapper, *WORKER], tests, environment, self.folder,
+                   limit_seconds=self.limit_seconds, pool=self.pool, alone=bool(alone))
+
+
+GIVEN_CLUSTER = os.environ.get("REDISCTL_TEST_KUBECONFIG")
+IN_CLUSTER = ("env", f"KUBECONFIG={os.path.abspath(GIVEN_CLUSTER)}") if GIVEN_CLUSTER else (str(TESTS / "cluster" / "cluster"), "run")
+LAYERS = {
+    "harness": Layer(TESTS / "harness"),
+    "redis": Layer(TESTS / "redis"),
+    "kube": Layer(TESTS / "kube", ("redis", "failover")),
+    "failover": Layer(TESTS / "failover", ("redis",)),
+    "mutation": Layer(TESTS / "mutation"),
+    "network": Layer(TESTS / "network", ("kube",), only_when_named=("test_matrix",)),
+    # Each test runs applications on five client libraries.
+    "clients": Layer(TESTS / "clients", ("redis", "cluster"), pool=Pool("clients", 1), limit_seconds=1800),
+    "terminal": Layer(TESTS / "terminal", ("kube",)),
+    "packages": Layer(TESTS / "packages", ("redis", "kube", "cluster"), whole_modules=True, wrapper=LOW_PRIORITY, limit_seconds=5400),
+    # With more modules at once, the kubelet's probes time out and it restarts healthy pods.
+    "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 3), limit_seconds=1800),
+}
+COMMANDS = {
+    "lint": [*LOW_PRIORITY, str(TESTS / "lint")],
+    "standalone": [*LOW_PRIORITY, str(TESTS / "lint"), "--standalone"],
+    "mutation-table": [str(TESTS / "mutation" / "score")],
+}
+
+
+class UnknownPart(Exception):
+    pass
+
+
+def entries_of(file: Path) -> list[str]:
+    return [line for line in file.read_text().splitlines() if line and not line.startswith("#")]
+
+
+def expand(part: str) -> list[str]:
+    """A tier or a layer, as names of commands and as LAYER/MODULE[.Class[.test]]."""
+    layer, _, name = part.partition("/")
+    tier = TESTS / "tiers" / f"{part}.txt"
+    if part in COMMANDS or (name and layer in LAYERS):
+        return [part]
+    if layer in LAYERS:
+        return [f"{layer}/{module}" for module in LAYERS[layer].modules()]
+    if tier.exists() and tier != DURATIONS:
+        return [each for entry in entries_of(tier) for each in expand(entry)]
+    raise UnknownPart(part)
+
+
+def jobs_of(parts: list[str]) -> list[Job]:
+    entries = list(dict.fromkeys(entry for part in parts for entry in expand(part)))
+    jobs = [Job(entry, COMMANDS[entry], alone=entry == "mutation-table") for entry in entries if entry in COMMANDS]
+    for name, layer in LAYERS.items():
+        if names := [entry.removeprefix(f"{name}/") for entry in entries if entry.startswith(f"{name}/")]:
+            jobs += layer.jobs(names)
+    durations = {name: float(seconds) for seconds, name in (entry.split(maxsplit=1) for entry in entries_of(DURATIONS))}
+    for job in jobs:
+        job.expected_seconds = durations.get(job.name, 0)
+    return jobs

@@ -1,0 +1,167 @@
+"""One queue of processes: the longest first, and as many at once as the processors can carry."""
+import math
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import results
+from results import Result
+
+CORES = len(os.sched_getaffinity(0))
+# Most tests wait for servers. Between these two counts, another job starts only while the processors have time to spare.
+MIN_JOBS = 2 * CORES
+MAX_JOBS = 8 * CORES
+TARGET_UTILIZATION = 0.7
+TICK_SECONDS = 0.05
+SECONDS_TO_STOP = 30
+
+
+@dataclass(frozen=True)
+class Pool:
+    """Jobs that share something, such as a cluster. They are the longest chain of a run, so they start whenever their pool has room."""
+
+    name: str
+    size: int
+
+
+@dataclass
+class Job:
+    """One process. With `tests`, the command is a worker.py that reports each of them; without, its exit code is the one result."""
+
+    name: str
+    command: list[str]
+    tests: list[str] = field(default_factory=list)
+    environment: dict[str, str] = field(default_factory=dict)
+    directory: Path | None = None
+    expected_seconds: float = 0
+    limit_seconds: float = math.inf
+    pool: Pool | None = None
+    alone: bool = False
+
+
+@dataclass
+class Outcome:
+    job: Job
+    results: list[Result]
+    seconds: float
+    output: str
+
+
+class Utilization:
+    """The busy share of the processors over about the last second. Processes with a positive nice value give way, and do not count."""
+
+    SMOOTHING_SECONDS = 1.0
+
+    def __init__(self) -> None:
+        self.value = 0.0
+        self.sampled, self.busy, self.total = time.monotonic(), *self.ticks()
+
+    @staticmethod
+    def ticks() -> tuple[int, int]:
+        ours = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+        busy = total = 0
+        for name, *values in map(str.split, Path("/proc/stat").read_text().splitlines()):
+            if name in ours:
+                user, nice, system, idle, iowait, irq, softirq, steal = map(int, values[:8])
+                working = user + system + irq + softirq + steal
+                busy += working
+                total += working + nice + idle + iowait
+        return busy, total
+
+    def read(self) -> float:
+        now, (busy, total) = time.monotonic(), self.ticks()
+        if total > self.total:
+            weight = min(1.0, (now - self.sampled) / self.SMOOTHING_SECONDS)
+            self.value += weight * ((busy - self.busy) / (total - self.total) - self.value)
+            self.sampled, self.busy, self.total = now, busy, total
+        return self.value
+
+
+class Worker:
+    def __init__(self, job: Job, scratch: Path, live_output: bool):
+        self.job, self.started = job, time.monotonic()
+        folder = Path(tempfile.mkdtemp(dir=scratch))
+        self.results_file, self.log_file = folder / "results", folder / "log"
+        arguments = [str(self.results_file), *job.tests] if job.tests else []
+        with self.log_file.open("w") as log:
+            self.process = subprocess.Popen([*job.command, *arguments], env=os.environ | job.environment, cwd=job.directory,
+                                            stdin=subprocess.DEVNULL, stdout=sys.stderr if live_output else log, stderr=subprocess.STDOUT)
+
+    @property
+    def seconds(self) -> float:
+        return time.monotonic() - self.started
+
+    def is_over(self) -> bool:
+        return self.process.poll() is not None or self.seconds > self.job.limit_seconds
+
+    def finish(self) -> Outcome:
+        """Stops the process if it still runs."""
+        seconds = self.seconds
+        self.process.terminate()
+        try:
+            self.process.wait(SECONDS_TO_STOP)
+        except subprocess.TimeoutExpired:
+            self.process.kill()
+            self.process.wait()
+        output = self.log_file.read_text(errors="replace")
+        return Outcome(self.job, self.results(seconds, output), seconds, output)
+
+    def results(self, seconds: float, output: str) -> list[Result]:
+        name, code = self.job.name, self.process.returncode
+        found = results.read(self.results_file)
+        if seconds > self.job.limit_seconds:
+            return [*found, Result(f"process of {name}", "failed", f"stopped at its time limit of {self.job.limit_seconds} s")]
+        if not self.job.tests:
+            return [Result(name, "failed", results.shortened(output)) if code else Result(name, "passed")]
+        if code != int(any(result.status == "failed" for result in found)):
+            return [*found, Result(f"process of {name}", "failed", f"the test process exited with {code}")]
+        return found or [Result(name, "failed", "no test has this name")]
+
+
+def next_job(waiting: list[Job], running: list[Job], time_to_spare: bool) -> Job | None:
+    """The first of the waiting jobs that may start now."""
+    if any(job.alone for job in running):
+        return None
+    has_room = len(running) < MIN_JOBS or (time_to_spare and len(running) < MAX_JOBS)
+    for job in waiting:
+        if job.alone:
+            may_start = not running
+        elif job.pool:
+            may_start = sum(other.pool == job.pool for other in running) < job.pool.size
+        else:
+            may_start = has_room
+        if may_start:
+            return job
+    return None
+
+
+def settling_seconds(job: Job) -> float:
+    """How long until the job's load shows. A long test first waits for its servers, and a mistake about it lasts."""
+    return min(1.0, 0.1 + job.expected_seconds / 30)
+
+
+def run(jobs: list[Job]) -> Iterator[Outcome]:
+    """Yields the outcome of each job when it ends. The output of a single job is shown as it comes instead of being collected."""
+    waiting = sorted(jobs, key=lambda job: (job.alone, -job.expected_seconds))
+    running: list[Worker] = []
+    utilization, settled = Utilization(), 0.0
+    with tempfile.TemporaryDirectory(prefix="redisctl-tests.") as scratch:
+        try:
+            while waiting or running:
+                time_to_spare = utilization.read() < TARGET_UTILIZATION and time.monotonic() >= settled
+                if job := next_job(waiting, [worker.job for worker in running], time_to_spare):
+                    waiting.remove(job)
+                    running.append(Worker(job, Path(scratch), live_output=len(jobs) == 1))
+                    settled = time.monotonic() + settling_seconds(job)
+                time.sleep(TICK_SECONDS)
+                for worker in [each for each in running if each.is_over()]:
+                    running.remove(worker)
+                    yield worker.finish()
+        finally:
+            for worker in running:
+                worker.finish()
