@@ -1,5 +1,4 @@
-"""The runner retries a failed set-up or a timeout once and names it. It retries nothing else."""
-import os
+"""The runner retries a failed set-up or a timeout once and names it. It retries nothing else, and expects only the marked failures."""
 import subprocess
 import sys
 import tempfile
@@ -11,7 +10,7 @@ SUPPORT = Path(__file__).resolve().parents[1] / "support"
 PRELUDE = """
 import os, subprocess, unittest
 from pathlib import Path
-from failures import ProcessTimeout, SetupError, setting_up
+from failures import ProcessTimeout, SetupError, known_fault, setting_up
 from servers import eventually
 
 def first_time():
@@ -26,12 +25,13 @@ class Sample(unittest.TestCase):
 class Retries(unittest.TestCase):
     def run_sample(self, methods, name="sample"):
         """(exit code, attempts, output)"""
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory())) / "layer"
+        folder.mkdir()
         (folder / "sample.py").write_text(PRELUDE + textwrap.indent(textwrap.dedent(methods), "    "))
         (folder / "attempts").touch()
-        script = f"import runner, sys; sys.exit(runner.run_jobs(runner.jobs_of({name!r})))"
-        done = subprocess.run([sys.executable, "-B", "-c", script], cwd=folder, env=os.environ | {"PYTHONPATH": f"{folder}:{SUPPORT}"},
-                              capture_output=True, text=True, timeout=120)
+        jobs = f"layers.Layer(pathlib.Path({str(folder)!r})).jobs([{name!r}])"
+        script = f"import layers, pathlib, runner, sys; sys.exit(runner.summarize(runner.run_jobs({jobs})))"
+        done = subprocess.run([sys.executable, "-B", "-c", script], env={"PYTHONPATH": str(SUPPORT)}, capture_output=True, text=True, timeout=120)
         return done.returncode, len((folder / "attempts").read_text()), done.stderr
 
     def failing_once(self, statements, method="test_it"):
@@ -71,7 +71,7 @@ class Retries(unittest.TestCase):
             with self.subTest(statements):
                 code, attempts, output = self.failing_once(statements, method)
                 self.assertEqual((code, attempts), (0, 2), output)
-                self.assertRegex(output, r"retried once.*:\n  sample.Sample.test_it: .*the cause.*\n1 passed, 0 failed\n$")
+                self.assertRegex(output, r"retried once.*:\n  layer/sample.Sample.test_it: .*the cause.*\n1 passed, 0 failed\n$")
 
     def test_a_crash_beside_a_retry_is_reported(self):
         code, _, output = self.run_sample("def test_it(self):\n    if first_time():\n        self.addClassCleanup(os._exit, 9)\n        raise SetupError()")
@@ -94,9 +94,26 @@ class Retries(unittest.TestCase):
     def test_skips_are_named(self):
         code, _, output = self.run_sample("def test_a(self): self.skipTest('no IPv6')\ndef test_b(self):\n    with self.subTest(): self.skipTest('no 8.8')")
         self.assertEqual(code, 0, output)
-        self.assertIn("skipped:\n  sample.Sample.test_a: no IPv6\npartly skipped:\n  sample.Sample.test_b: no 8.8\n", output)
+        self.assertIn("skipped:\n  layer/sample.Sample.test_a: no IPv6\npartly skipped:\n  layer/sample.Sample.test_b: no 8.8\n", output)
 
     def test_a_name_without_a_test_fails(self):
         for name in ("sample.Sample.test_renamed", "sample.Sample", "missing"):
             with self.subTest(name):
                 self.assertEqual(self.run_sample("pass", name)[0], 1)
+
+    def test_a_known_fault_is_counted_and_not_retried(self):
+        code, attempts, output = self.run_sample("@known_fault('the cause', 'lost')\ndef test_it(self):\n    first_time()\n    self.fail('3 writes lost')")
+        self.assertEqual((code, attempts), (0, 1), output)
+        self.assertRegex(output, r"layer/sample.Sample.test_it: the cause\nexpected failures: 1\n0 passed, 0 failed\n$")
+
+    def test_a_known_fault_excuses_nothing_else(self):
+        for statements in ("pass", "self.fail('two masters')", "raise KeyError('lost')", "with self.subTest(): self.fail('lost')\n    self.fail('two masters')",
+                           "with self.subTest(): self.fail('two masters')\n    self.fail('lost')"):
+            with self.subTest(statements):
+                code, _, output = self.run_sample(f"@known_fault('the cause', 'lost')\ndef test_it(self):\n    {statements}")
+                self.assertEqual(code, 1, output)
+
+    def test_a_known_race_may_pass(self):
+        code, _, output = self.run_sample("@known_fault('the cause', sometimes=True)\ndef test_it(self): pass")
+        self.assertEqual(code, 0, output)
+        self.assertRegex(output, r"1 passed, 0 failed\n$")

@@ -17,24 +17,38 @@ class Summary(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def count(self, command, *options):
-        entry = f"add_test(redis/test_a {command})\nset_tests_properties(redis/test_a PROPERTIES SKIP_RETURN_CODE 125)\n"
-        (self.folder / "CTestTestfile.cmake").write_text(entry)
+    def ctest(self, command):
+        (self.folder / "CTestTestfile.cmake").write_text(f"add_test(unit {command})\n")
         subprocess.run(["ctest", "--output-junit", "run.xml"], cwd=self.folder, capture_output=True)
+
+    def record(self, *found):
+        results.append(self.folder / results.QUEUE_FILE, *found)
+
+    def count(self, *options):
         done = subprocess.run([TESTS / "count", *options, self.folder], capture_output=True, text=True)
         return done.returncode, done.stdout.splitlines()[-1]
 
-    def test_a_suite_counts_by_its_tests(self):
-        results.append(results.file_of(self.folder, "redis/test_a"), Result("one", "passed"), Result("two", "passed"))
-        self.assertEqual(self.count("true"), (0, "2 passed, 0 failed"))
-        self.assertEqual(self.count("false"), (1, "2 passed, 1 failed"))
+    def test_the_queue_and_ctest_are_counted_together(self):
+        self.record(Result("redis/test_a.A.one", "passed"), Result("redis/test_a.A.two", "passed"))
+        self.ctest("true")
+        self.assertEqual(self.count(), (0, "3 passed, 0 failed"))
+        self.ctest("false")
+        self.assertEqual(self.count(), (1, "2 passed, 1 failed"))
 
     def test_a_missing_program_is_a_failure(self):
-        self.assertEqual(self.count("/nonexistent"), (1, "0 passed, 1 failed"))
+        self.ctest("/nonexistent")
+        self.assertEqual(self.count(), (1, "0 passed, 1 failed"))
 
-    def test_a_skipped_suite_fails_ci(self):
-        self.assertEqual(self.count('sh -c "exit 125"'), (0, "0 passed, 0 failed"))
-        self.assertEqual(self.count('sh -c "exit 125"', "--no-skipped-suites"), (1, "0 passed, 1 failed"))
+    def test_a_skipped_module_fails_ci(self):
+        self.record(Result("redis/test_a.A.one", "skipped"))
+        self.assertEqual(self.count(), (0, "0 passed, 0 failed"))
+        self.assertEqual(self.count("--no-skipped-suites"), (1, "0 passed, 1 failed"))
+        self.record(Result("redis/test_a.A.two", "passed"))
+        self.assertEqual(self.count("--no-skipped-suites"), (0, "1 passed, 0 failed"))
+
+    def test_a_skipped_cluster_test_fails_ci(self):
+        self.record(Result("cluster/test_a.A.one", "skipped"), Result("cluster/test_a.A.two", "passed"))
+        self.assertEqual(self.count("--no-skipped-suites"), (1, "1 passed, 1 failed"))
 
     def test_only_a_real_change_covers_a_command(self):
         with mock.patch.dict(os.environ, REDISCTL_TEST_RESULTS=str(self.folder)):
