@@ -225,14 +225,15 @@ Result<void> ReplaySender::let_replicas_follow() {
     TRY(take(awaited_));
     const TimePoint begin = SteadyClock::now();
     Deadline stalled = Deadline::after(replica_stalled_after);
-    TRY(changes::wait_until(context_, {"a replica is behind", std::chrono::hours(24)}, [&]() -> Result<std::string> {
+    const auto reason_to_wait = [&]() -> Result<std::string> {
         TRY(pipeline_->put(ask_replicas));
         TRY_ASSIGN(const std::vector<redis::Value> replies, pipeline_->take(1));
         const int64_t behind = furthest_replica(replies.front());
         if (behind < behind_) stalled = Deadline::after(replica_stalled_after);
         behind_ = std::min(behind_, behind);
         return behind <= furthest_behind || stalled.passed() ? "" : "waiting for a replica that is far behind";
-    }));
+    };
+    TRY(changes::wait_until(context_, {"a replica is behind", std::chrono::hours(24)}, reason_to_wait));
     behind_ = 0;
     replayed_.held_back_ms +=
         static_cast<uint64_t>(std::chrono::duration_cast<Millis>(SteadyClock::now() - begin).count());

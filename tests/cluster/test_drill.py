@@ -170,7 +170,7 @@ class Drill(Drilling):
         self.take(SB, "my-redis", home=leading_to("my-redis-0"))
         self.drill("allow")
         self.assertIn("refused by preflight checks: persistence\n", self.drill("kill", "--override", "backup", code=6).err)
-        report, clients, found = self.report("kill", "--override", "backup", "--override", "persistence", "--baseline", "2s", "--hold", "12s", "--settle", "1s",
+        report, clients, found = self.report("kill", "--override", "backup", "--override", "persistence", "--baseline", "2s", "--hold", "30s", "--settle", "1s",
                                              codes=(1, 9))  # 9: a replica may wait a minute for an answer from the old pod's address
         self.assertEqual((report["emptied"], "DRILL_EMPTIED" in found), (True, True), report)
         # Through the Service too, whose address only works within the cluster.

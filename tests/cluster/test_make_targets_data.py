@@ -146,6 +146,9 @@ class Running(Away):
 
     def test_lastsave(self):
         """The old one compares the time of a start with its own clock where nothing is ever saved."""
+        for pod in self.nodes("persistence", "Persistence"):
+            self.addCleanup(self.redis.ask, pod, "CONFIG", "SET", *self.redis.ask(pod, "CONFIG", "GET", "save"))
+            self.redis.ask(pod, "CONFIG", "SET", "save", "")
         self.assertRegex(make("lastsave").stdout, r"^\d+$")
         for node in self.nodes("persistence", "Persistence").values():
             self.assertEqual((node["rdb"]["schedule"], node["aof"]["enabled"]), ("", False), node)

@@ -19,7 +19,9 @@ from world.switching import Client, Running, Switched, change_of
 import speed
 
 SB = systems.System("snapshots", 3, own_only=True, parts=[systems.sb("my-redis", "my-redis", 3, systems.PASSWORD), ("keepers.yaml", {})])
-SENTINEL = systems.System("snapshots-sentinel", 3, own_only=True, parts=[("bitnami-sentinel.yaml", systems.bitnami_sentinel("ant"))])
+# `--replace-all` needs FLUSHALL, so this release has the chart's value `disableCommands: [FLUSHDB]`.
+SENTINEL = systems.System("snapshots-sentinel", 3, own_only=True,
+                          parts=[("bitnami-sentinel.yaml", systems.bitnami_sentinel("ant") | {"DISABLE_FLUSHALL": ""})])
 TEMPORARY = ("pods", "persistentvolumeclaims", "secrets", "configmaps")
 
 

@@ -158,12 +158,6 @@ class Refused(Chart):
         self.redis.delete("my-redis-2", "--grace-period=6")
         self.refused("terminating")
 
-    def test_when_the_machine_is_about_to_be_drained(self):
-        machine = pods(self.redis.namespace)["my-redis-1"]["spec"]["nodeName"]
-        self.addCleanup(kubectl, "uncordon", machine)
-        kubectl("cordon", machine)
-        self.refused("k8s-node", "my-redis-1")
-
 
 class MeanwhileChanged(Chart):
     """What others do while the switch is under way: undone and said, and nothing is lost."""

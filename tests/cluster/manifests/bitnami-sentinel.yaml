@@ -23,7 +23,7 @@ data:
     save ""
     appendonly yes
     rename-command FLUSHDB ""
-    rename-command FLUSHALL ""
+    @DISABLE_FLUSHALL@
     repl-diskless-sync-delay 0
     requirepass $REDISCLI_AUTH
     masterauth $REDISCLI_AUTH

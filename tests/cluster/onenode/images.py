@@ -17,7 +17,7 @@ SUITES = {
     "bullseye": ("redis-server,redis-sentinel,redis-tools", {"redis:6.0": "redis-server"}),
     # As images of Debian are: with perl.
     "bookworm": ("redis-server,redis-sentinel,redis-tools,haproxy,procps,perl-base", {"redis:7.0": "redis-server"}),
-    "trixie": ("redis-server,redis-sentinel,redis-tools,valkey-server,valkey-sentinel,valkey-tools",
+    "trixie": ("redis-server,redis-sentinel,redis-tools,valkey-server,valkey-sentinel,valkey-tools,perl-base",
                {"redis:8.0": "redis-server", "valkey:8.1": "valkey-server"}),
 }
 PAUSE = "docker.io/local/pause:1"
