@@ -5,9 +5,9 @@ from contextlib import ExitStack
 from itertools import pairwise
 from typing import NamedTuple
 
-import council
 from applications import Application, Event, Totals
 from haproxy import Haproxy, first_write, require_haproxy
+from instance import Instance
 from libraries import BUILDERS
 from program import redisctl
 from servers import eventually, free_port
@@ -34,8 +34,8 @@ class Scenario:
 
     def __enter__(self) -> "Scenario":
         with ExitStack() as stack:
-            self.instance = stack.enter_context(council.Council(sentinels=3 if self.route == "sentinels" else 0, down_after=10000, password=PASSWORD,
-                                                                master_options=(f"masterauth {PASSWORD}",)))
+            self.instance = stack.enter_context(Instance(sentinels=3 if self.route == "sentinels" else 0, down_after=10000, password=PASSWORD,
+                                                         master_options=(f"masterauth {PASSWORD}",)))
             self.master, self.nodes = self.instance.master, [self.instance.master, *self.instance.replicas]
             self.target = self.instance.flags() or [word for node in self.nodes for word in ("--host", node.address)]
             flags = ["--haproxy", self.start_haproxy(stack)] if self.route == "haproxy" else []
@@ -85,7 +85,7 @@ class Scenario:
 
     def migrate(self) -> None:
         """The order of docs/migrate.md for hosts without Sentinels: start, add the new servers to HAProxy, switch, finish."""
-        new = self.stack.enter_context(council.Council(sentinels=0, password=PASSWORD, master_options=(f"masterauth {PASSWORD}",)))
+        new = self.stack.enter_context(Instance(sentinels=0, password=PASSWORD, master_options=(f"masterauth {PASSWORD}",)))
         self.target = ["--host", self.master.address]
         flags = ["--to-host", new.master.address, "--yes"]
         self.redisctl("migrate", "start", *flags)

@@ -15,9 +15,9 @@ from typing import NamedTuple
 import command_coverage
 import hints
 from failures import ProcessTimeout, setting_up
+from instance import Instance
 from program import REDISCTL, Answer, environment, redisctl
 from servers import Server, eventually
-from versions import INSTALLED
 from writer import Result, Writer
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "cluster"))
@@ -155,17 +155,16 @@ class Changing(unittest.TestCase):
 
     # The system
 
-    def system(self, *options: str, version: str = INSTALLED, replicas: int = 2, net=None, **how) -> list:
-        """[master, replica, …], all of them linked; with a Net each in a place of its own. The backlog is large enough for a writer that never stops."""
-        make = net.server if net else Server
-        options = ("repl-backlog-size 64mb", *options)
-        master = self.enterContext(make(*options, version=version, **how))
-        nodes = [master, *(self.enterContext(make(*options, version=version, replica_of=master, **how)) for _ in range(replicas))]
-        with self.before_any_change():
-            for replica in nodes[1:]:
-                replica.wait_linked()
-        self.remember(*nodes)
-        return nodes
+    def system(self, *options: str, **how) -> list:
+        """[master, replica, …], all of them linked."""
+        instance = self.start_instance(*options, sentinels=0, **how)
+        return [instance.master, *instance.replicas]
+
+    def start_instance(self, *options: str, **how) -> Instance:
+        """The backlog is large enough for a writer that never stops."""
+        instance = self.enterContext(Instance(server_options=("repl-backlog-size 64mb", *options), waiting=self.before_any_change, **how))
+        self.remember(instance.master, *instance.replicas)
+        return instance
 
     def before_any_change(self):
         """A failed wait is a failed set-up only as long as the test has not run redisctl."""

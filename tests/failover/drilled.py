@@ -1,6 +1,6 @@
 """What the tests of drills share: Sentinels around a system that may suffer, and the report of a drill of it."""
 from changing import Changing
-from council import Council
+from instance import Instance
 from program import Answer
 from servers import eventually
 
@@ -12,7 +12,7 @@ MARK = "redisctl:drill-until"
 class Drilled(Changing):
     def allowed(self, save: str = "3600 1", **how) -> tuple:
         """Sentinels around a system that may suffer, and the flags that every drill of it has."""
-        council = self.enterContext(Council(master_options=(f"save {save}",), **how))
+        council = self.enterContext(Instance(master_options=(f"save {save}",), **how))
         for replica in council.replicas:
             replica.command("CONFIG", "SET", "save", save.strip('"'))
         flags = [*council.flags(), "--confirm", council.sentinels[0].address]
@@ -37,7 +37,7 @@ class Drilled(Changing):
         self.fits(document, "DrillReport", answer)
         return document["items"][0]
 
-    def assert_nothing_left(self, council: Council) -> None:
+    def assert_nothing_left(self, council: Instance) -> None:
         """But the mark, and what the test itself has written."""
         for node in (council.master, *council.replicas):
             eventually("only the mark is left",

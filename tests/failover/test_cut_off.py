@@ -6,21 +6,16 @@ import time
 
 import speed
 from changing import Running, is_master
-from links import Net, Placed, PlacedSentinel
-from servers import Sentinel, eventually
-from watched import NAME, Watched
+from links import Net, Placed
+from servers import eventually
+from watched import Watched
 
 CUT_OFF_FOR = 8  # seconds; the master notices after its min-replicas-max-lag
 
 
 class CutOff(Watched):
     down_after = 1_000
-
-    def sentinel(self, nodes: list, quorum: int, version: str = "") -> Sentinel:
-        options = (f"sentinel down-after-milliseconds {NAME} {self.down_after}", f"sentinel failover-timeout {NAME} 4000")
-        sentinel = self.enterContext(PlacedSentinel(self.net, *options, monitors={NAME: nodes[0]}, quorum=quorum))
-        sentinel.command("SENTINEL", "DEBUG", "info-period", 500, "publish-period", 500)
-        return sentinel
+    failover_timeout = 4_000
 
     def ask(self, *words) -> dict:
         told = [word for sentinel in self.sentinels for word in ("--sentinel", sentinel.address)]

@@ -3,8 +3,8 @@ import time
 
 import dying
 from changing import is_master
-from council import Council
 from drilled import MARK, Drilled
+from instance import Instance
 from servers import Sentinel, eventually
 
 SHORT = ["--baseline", "1s", "--hold", "100ms", "--settle", "100ms"]
@@ -17,7 +17,7 @@ class Guards(Drilled):
         return said
 
     def test_no_drill_begins_without_its_mark(self):
-        council = self.enterContext(Council())
+        council = self.enterContext(Instance())
         flags = [*council.flags(), "--confirm", council.sentinels[0].address]
         self.assertIn("hint:  redisctl drill allow --duration 8h", self.refused("allowed", "hang", *flags))
         self.assertIn("check allowed cannot be overridden", self.drill("hang", *flags, "--override", "allowed", code=2).err)

@@ -6,9 +6,9 @@ import signal
 import dying
 import speed
 from aware import Aware
-from council import NAME
 from drilled import Drilled
 from haproxy import Haproxy, require_haproxy
+from instance import NAME
 from program import redisctl
 from servers import eventually, free_port
 from walking import Walk

@@ -4,7 +4,7 @@ import socket
 import unittest
 
 from changing import Changing
-from council import NAME, Council
+from instance import NAME, Instance
 from resp import Client, ReplyError
 from servers import eventually, free_port
 
@@ -42,7 +42,7 @@ class Forward(Changing):
             self.client(port)
 
     def test_a_sentinel_that_is_named(self):
-        with Council() as council:
+        with Instance() as council:
             named = council.sentinels[1]
             running = self.start("forward", "0", *council.flags(), "--node", named.address)
             eventually("it listens", running.events, 10)

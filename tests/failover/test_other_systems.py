@@ -1,8 +1,8 @@
 """Another system's servers stay as they are, whoever follows them and whatever is asked for; ours come back to our master."""
 from changing import Changing, is_master
 from healing import Healing, await_link
-from servers import eventually
-from watched import Watched, Watching
+from servers import Sentinel, eventually
+from watched import Watched
 
 
 class Foreign(Healing):
@@ -72,7 +72,7 @@ class Watchful(Watched, Foreign):
     def two(self) -> tuple:
         theirs = Changing.system(self, replicas=1)
         for _ in range(2):
-            self.enterContext(Watching("sentinel down-after-milliseconds orders 5000", monitors={"orders": theirs[0]}, quorum=2))
+            self.enterContext(Sentinel("sentinel down-after-milliseconds orders 5000", monitors={"orders": theirs[0]}, quorum=2))
         ours = self.system()
         for n in range(10):
             ours[0].command("SET", f"ours:{n}", n)

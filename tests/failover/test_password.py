@@ -8,7 +8,7 @@ from pathlib import Path
 
 import dying
 from changing import PASSWORD, Change, Changing, is_master
-from council import Council, master
+from instance import Instance, master
 from program import redisctl
 from resp import ReplyError
 from servers import Server, environment, end_with_parent, eventually
@@ -142,7 +142,7 @@ class There(Rotating):
         self.assert_one_master(nodes, nodes[0])
 
     def test_sentinels_go_with_it(self):
-        council = self.enterContext(Council(password=PASSWORD, down_after=1000))
+        council = self.enterContext(Instance(password=PASSWORD, down_after=1000))
         nodes = [council.master, *council.replicas]
         change = self.change("password rotate", *council.flags(), "--new-password-file", self.file, "--yes", env={"REDISCLI_AUTH": PASSWORD})
         self.assertIn("auth-pass", change.steps(), change)
@@ -157,8 +157,8 @@ class There(Rotating):
 
     def test_the_sentinels_own(self):
         """They log in to each other with it: after the old one is gone they still agree on a new master."""
-        council = self.enterContext(Council(sentinels=0, password=PASSWORD))
-        council.sentinels = [council.add(council.sentinel(password=PASSWORD)) for _ in range(3)]
+        council = self.enterContext(Instance(sentinels=0, password=PASSWORD))
+        council.sentinels = [council.start_sentinel(password=PASSWORD) for _ in range(3)]
         council.wait_settled()
         old, new = self.state / "old-password", self.file
         old.write_text(PASSWORD)
@@ -211,12 +211,12 @@ class Logins(Rotating):
         nodes[1].wait_linked()
 
     def test_sentinels_with_their_own_user_and_an_acl_file(self):
-        council = self.enterContext(Council(sentinels=0, password=PASSWORD))
+        council = self.enterContext(Instance(sentinels=0, password=PASSWORD))
         for number in range(3):
             users = self.state / f"users-{number}.acl"
             users.write_text(f"user default on >{PASSWORD} ~* &* +@all\nuser peer on >of-peer &* +@all\n")
-            council.sentinels.append(council.add(council.sentinel(f"aclfile {users}", "sentinel sentinel-user peer", "sentinel sentinel-pass of-peer",
-                                                                  password=PASSWORD)))
+            council.sentinels.append(council.start_sentinel(f"aclfile {users}", "sentinel sentinel-user peer", "sentinel sentinel-pass of-peer",
+                                                            password=PASSWORD))
         council.wait_settled()
         old = self.password_file(PASSWORD)
         change = self.rotate_and_finish(*council.flags(), "--sentinels", "--password-file", old, "--sentinel-password-file", old)
@@ -236,7 +236,7 @@ class Logins(Rotating):
         eventually("they agree on a new master", lambda: any(is_master(replica) for replica in council.replicas), 30)
 
     def test_a_password_that_a_sentinel_cannot_read_again(self):
-        council = self.enterContext(Council(sentinels=1, password=PASSWORD))
+        council = self.enterContext(Instance(sentinels=1, password=PASSWORD))
         for password in "correct horse", "Xy7'kq":
             self.file.write_text(password)
             change = self.change("password rotate", *council.flags(), "--new-password-file", self.file, "--yes", env={"REDISCLI_AUTH": PASSWORD},

@@ -9,8 +9,7 @@ import speed
 from aware import Aware
 from changing import PASSWORD, is_master
 from servers import eventually
-from versions import INSTALLED
-from watched import NAME, Watched, Watching
+from watched import NAME, Watched
 
 AT_ONCE = 2
 # What changes a server, as it is sent.
@@ -57,17 +56,16 @@ class Ahead(Watched):
 
 
 class Planned(Ahead):
-    def sentinel(self, nodes: list, quorum: int, version: str = INSTALLED) -> Watching:
+    failover_timeout = 61_000
+
+    def setUp(self):
         """With every setting that a master can have in a Sentinel, those that nobody can read among them."""
-        self.script = self.state / "script"
-        self.script.write_text(f'#!/bin/sh\necho "$@" >> {self.state}/said\n')
-        self.script.chmod(0o755)
-        options = [f"sentinel {name} {NAME} {value}" for name, value in
-                   (("down-after-milliseconds", 5000), ("failover-timeout", 61000), ("parallel-syncs", 3), ("client-reconfig-script", self.script),
-                    ("master-reboot-down-after-period", 4000), ("auth-pass", PASSWORD))]
-        sentinel = self.enterContext(Watching(*options, monitors={NAME: nodes[0]}, quorum=quorum))
-        sentinel.command("SENTINEL", "DEBUG", "info-period", 500, "publish-period", 500)
-        return sentinel
+        super().setUp()
+        script = self.state / "script"
+        script.write_text(f'#!/bin/sh\necho "$@" >> {self.state}/said\n')
+        script.chmod(0o755)
+        settings = {"parallel-syncs": 3, "client-reconfig-script": script, "master-reboot-down-after-period": 4000, "auth-pass": PASSWORD}
+        self.sentinel_options = [f"sentinel {name} {NAME} {value}" for name, value in settings.items()]
 
     def settings_of_sentinels(self) -> list:
         unreadable = ("auth-pass", "master-reboot-down-after-period")

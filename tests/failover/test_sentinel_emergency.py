@@ -7,7 +7,7 @@ import time
 import dying
 import speed
 from changing import is_master
-from council import known
+from instance import known
 from servers import eventually
 from watched import NAME, Watched
 

@@ -5,16 +5,16 @@ import signal
 import time
 
 from changing import Changing
-from council import NAME, Council, known, master
+from instance import NAME, Instance, known, master
 from program import redisctl
 from servers import eventually
 
 
 class Resetting(Changing):
-    def council(self, **how) -> Council:
-        return self.enterContext(Council(**how))
+    def council(self, **how) -> Instance:
+        return self.enterContext(Instance(**how))
 
-    def kill(self, council: Council, *servers) -> None:
+    def kill(self, council: Instance, *servers) -> None:
         """Until every Sentinel that lives sees them down."""
         for server in servers:
             server.stop()
@@ -27,7 +27,7 @@ class Resetting(Changing):
     def ports(self, sentinel, what: str) -> set:
         return {int(one["port"]) for one in known(sentinel, what)}
 
-    def assert_remembers(self, council: Council, sentinels: list, replicas: list) -> None:
+    def assert_remembers(self, council: Instance, sentinels: list, replicas: list) -> None:
         """Each of these, and nothing else, as SENTINEL itself says it."""
         for sentinel in sentinels:
             self.assertEqual(self.ports(sentinel, "SENTINELS"), {one.port for one in sentinels if one is not sentinel})
@@ -108,7 +108,7 @@ class Ghosts(Resetting):
 
 
 class Refused(Resetting):
-    def refused(self, council: Council, check: str, *sentinels) -> str:
+    def refused(self, council: Instance, check: str, *sentinels) -> str:
         """The value of the check that refuses, and nothing is forgotten. A frozen node is not waited for long."""
         before = {one: known(one, "SENTINELS") for one in sentinels}
         dry = self.start("sentinel reset", *council.flags(*sentinels), "--timeout", "1s", "--dry-run").finish()

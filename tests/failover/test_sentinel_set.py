@@ -3,18 +3,18 @@ import time
 
 import speed
 from changing import Changing, is_master
-from council import NAME, Council, master
+from instance import NAME, Instance, master
 from servers import eventually
 
 
 class Setting(Changing):
-    def council(self, **how) -> Council:
-        return self.enterContext(Council(**how))
+    def council(self, **how) -> Instance:
+        return self.enterContext(Instance(**how))
 
-    def set(self, council: Council, *arguments, **how):
+    def set(self, council: Instance, *arguments, **how):
         return self.change("sentinel set", *arguments[:2], *council.flags(), *arguments[2:], **how)
 
-    def values(self, council: Council, name: str) -> list:
+    def values(self, council: Instance, name: str) -> list:
         return [master(one)[name] for one in council.sentinels]
 
     def test_all_of_them(self):

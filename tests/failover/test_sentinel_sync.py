@@ -1,16 +1,16 @@
 """`redisctl sentinel sync`: real Sentinels that drifted agree with the majority again."""
 from changing import PASSWORD, Changing
-from council import HURRY, NAME, Council, known, master
+from instance import NAME, SHORT_PERIODS, Instance, known, master
 from servers import eventually, free_port
 
 SETTINGS = {"quorum": "2", "down-after-milliseconds": "1000", "failover-timeout": "20000", "parallel-syncs": "1"}
 
 
 class Syncing(Changing):
-    def council(self, **how) -> Council:
-        return self.enterContext(Council(**how))
+    def council(self, **how) -> Instance:
+        return self.enterContext(Instance(**how))
 
-    def sync(self, council: Council, *arguments, **how):
+    def sync(self, council: Instance, *arguments, **how):
         env = {"REDISCLI_AUTH": council.password} if council.password else {}
         return self.change("sentinel sync", *council.flags(), *arguments, env=env, **how)
 
@@ -18,7 +18,7 @@ class Syncing(Changing):
         sentinel.command("SENTINEL", "REMOVE", NAME)
         sentinel.command("SENTINEL", "MONITOR", name, "127.0.0.1", str(port), "1")
 
-    def assert_in_step(self, council: Council) -> None:
+    def assert_in_step(self, council: Instance) -> None:
         """Each as SENTINEL itself says it, and redisctl sees no difference."""
         for sentinel in council.sentinels:
             said = master(sentinel)
@@ -129,7 +129,7 @@ class Astray(Syncing):
         council, other = self.council(), self.council(sentinels=1, replicas=1, quorum=1)
         theirs, crossed = other.sentinels[0], council.sentinels[2]
         self.monitor(crossed, other.master.port)
-        crossed.command("SENTINEL", "DEBUG", *HURRY)
+        crossed.command("SENTINEL", "DEBUG", *SHORT_PERIODS)
         ports = lambda one: {each["port"] for each in known(one, "SENTINELS")}  # noqa: E731
         eventually("they know each other", lambda: str(crossed.port) in ports(theirs) and str(theirs.port) in ports(crossed))
         self.sync(council, "--yes")
@@ -147,16 +147,16 @@ class Astray(Syncing):
     def test_another_name(self):
         council = self.council()
         self.monitor(council.sentinels[2], council.master.port, name="redis")
-        council.sentinels[2].command("SENTINEL", "DEBUG", *HURRY)
+        council.sentinels[2].command("SENTINEL", "DEBUG", *SHORT_PERIODS)
         change = self.sync(council, "--master-name", NAME, "--yes")
         self.assertIn("(previously redis at", change.result["achieved"][0])
         self.assertEqual([master(one)["name"] for one in council.sentinels], [NAME] * 3)
         self.assert_in_step(council)
 
     def test_scripts_that_would_be_lost(self):
-        council = self.council(options=(f"sentinel notification-script {NAME} /bin/true",))
+        council = self.council(sentinel_options=(f"sentinel notification-script {NAME} /bin/true",))
         # REMOVE takes the script away, and MONITOR does not bring it back: only the address changes here.
-        odd = council.add(council.sentinel())
+        odd = council.start_sentinel()
         council.sentinels.append(odd)
         council.wait_settled()
         self.monitor(odd, free_port())
@@ -168,7 +168,7 @@ class Astray(Syncing):
 
     def test_a_script_of_its_own(self):
         council = self.council()
-        odd = council.add(council.sentinel(f"sentinel monitor redis 127.0.0.1 {council.master.port} 2", "sentinel notification-script redis /bin/true"))
+        odd = council.start_sentinel(f"sentinel monitor redis 127.0.0.1 {council.master.port} 2", "sentinel notification-script redis /bin/true")
         odd.command("SENTINEL", "REMOVE", NAME)
         council.sentinels.append(odd)
         change = self.sync(council, "--master-name", NAME, "--yes", code=6, outcome="refused")

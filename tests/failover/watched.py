@@ -1,52 +1,38 @@
 """A master that Sentinels watch: real ones, whose clocks are set so that a test waits for half a second where an operator waits for ten."""
-import itertools
 import os
 import signal
 import time
 
 from changing import SWITCHING, Changing
+from instance import NAME, master, sees_replicas
 from servers import Sentinel, eventually
 from versions import INSTALLED
 
-NAME = "mymaster"
+# Only discovery is faster. Failure detection keeps its default periods.
+PERIODS = ("info-period", 500, "publish-period", 500)
 
 
 class Watched(Changing):
     """`system` also starts three Sentinels; what is started by `start` or `change` is told of them."""
 
     down_after = 5_000
+    failover_timeout = 10_000
     sentinel_versions = (INSTALLED,)  # one after the other, and again from the front
     sentinel_options = ()
     engine = None  # of planned switches that name none
 
-    def system(self, *options: str, sentinels: int = 3, quorum: int = 2, **how) -> list:
-        nodes = super().system(*options, **how)
-        versions = itertools.islice(itertools.cycle(self.sentinel_versions), sentinels)
-        self.sentinels = [self.sentinel(nodes, quorum, version) for version in versions]
-        with self.before_any_change():
-            for sentinel in self.sentinels:
-                self.await_seen(sentinel, nodes, sentinels)
-        return nodes
-
-    def sentinel(self, nodes: list, quorum: int, version: str = INSTALLED) -> Sentinel:
-        options = (f"sentinel down-after-milliseconds {NAME} {self.down_after}", f"sentinel failover-timeout {NAME} 10000", *self.sentinel_options)
-        sentinel = self.enterContext(Watching(*options, monitors={NAME: nodes[0]}, quorum=quorum, version=version))
-        sentinel.command("SENTINEL", "DEBUG", "info-period", 500, "publish-period", 500)
-        return sentinel
+    def system(self, *options: str, sentinels: int = 3, **how) -> list:
+        instance = self.start_instance(*options, sentinels=sentinels, down_after=self.down_after, failover_timeout=self.failover_timeout,
+                                       sentinel_options=self.sentinel_options, sentinel_versions=self.sentinel_versions, periods=PERIODS, **how)
+        self.sentinels = instance.sentinels
+        return [instance.master, *instance.replicas]
 
     def await_seen(self, sentinel: Sentinel, nodes: list, sentinels: int) -> None:
         eventually("it knows all others", lambda: self.said(sentinel)["num-other-sentinels"] == str(sentinels - 1))
-        eventually("it knows the replicas", lambda: self.said(sentinel)["num-slaves"] == str(len(nodes) - 1))
-
-        def heard() -> bool:
-            known = [dict(zip(flat[::2], flat[1::2])) for flat in sentinel.command("SENTINEL", "REPLICAS", NAME)]
-            return all(one[b"master-link-status"] == b"ok" and one[b"flags"] == b"slave" for one in known)
-
-        eventually("it has heard of each replica", heard)
+        eventually("it sees each replica linked", lambda: sees_replicas(sentinel, len(nodes) - 1))
 
     def said(self, sentinel: Sentinel) -> dict:
-        flat = [word.decode() for word in sentinel.command("SENTINEL", "MASTER", NAME)]
-        return dict(zip(flat[::2], flat[1::2]))
+        return master(sentinel)
 
     def tilt(self, sentinel: Sentinel) -> None:
         """Its clock stands still for longer than it takes for granted."""
@@ -82,10 +68,3 @@ class Watched(Changing):
         """All that live."""
         named = {sentinel.address: self.said(sentinel)["port"] for sentinel in self.sentinels if sentinel.process.poll() is None}
         self.assertEqual(set(named.values()), {str(node.port)}, named)
-
-
-class Watching(Sentinel):
-    def configuration(self) -> list:
-        # What is said of a master comes behind the line that names it.
-        monitored = [line for line in super().configuration() if line not in self.options]
-        return monitored + self.options

@@ -5,8 +5,8 @@ from dataclasses import dataclass, field
 import dying
 from changing import PASSWORD, Changing
 from cluster import NAME, POD_NAME, Cluster
-from council import NAME as MASTER_NAME
-from council import Council, known
+from instance import NAME as MASTER_NAME
+from instance import Instance, known
 from program import Answer
 from servers import Server, eventually
 from storage import Storage
@@ -47,7 +47,7 @@ def in_cluster(cluster: Cluster, nodes: list, arguments: Sequence) -> Scenario:
 
 
 def with_sentinels(test: Changing, *arguments: object, **how: object) -> Scenario:
-    group = test.enterContext(Council(**how))
+    group = test.enterContext(Instance(**how))
     return Scenario([*group.flags(), "--instance", INSTANCE], list(arguments), [group.master, *group.replicas], group.sentinels)
 
 
@@ -158,7 +158,7 @@ def sentinel_reset(test: Changing) -> Scenario:
 
 
 def scale_sentinels(test: Changing) -> Scenario:
-    group = test.enterContext(Council(sentinels=4, password=PASSWORD))
+    group = test.enterContext(Instance(sentinels=4, password=PASSWORD))
     nodes = [group.master, *group.replicas]
     cluster = test.enterContext(Workloads(nodes))
     cluster.add_sentinels(group.sentinels)

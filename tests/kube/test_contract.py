@@ -9,7 +9,7 @@ from changing import Changing
 from cluster import NAME
 from command_coverage import changing_commands
 from contract_scenarios import SCENARIOS
-from council import master
+from instance import master
 from keyboard import Keyboard
 from program import REDISCTL, redisctl
 from servers import eventually

@@ -4,8 +4,8 @@ import tempfile
 
 from asking import PASSWORD, schema_of
 from cluster import LABELS, NAME, POD_NAME, SERVICES, Cluster
-from council import Council
 from haproxy import Haproxy, require_haproxy
+from instance import Instance
 from looking import Looking
 from program import redisctl
 from servers import Server, eventually, free_port
@@ -23,7 +23,7 @@ def other_pod(name: str, owner: dict, labels: dict, container: dict) -> dict:
 class LoneSentinels(Looking):
     @classmethod
     def setUpClass(cls):
-        cls.council = cls.enterClassContext(Council())
+        cls.council = cls.enterClassContext(Instance())
 
     def setUp(self):
         self.cluster = self.enterContext(Cluster([self.council.master, *self.council.replicas]))
@@ -57,7 +57,7 @@ class LoneSentinels(Looking):
 
 class OutdatedSentinels(Looking):
     def test_sync_keeps_the_name_of_a_master_whose_pod_is_gone(self):
-        with Council() as council, Cluster([council.master, *council.replicas]) as cluster:
+        with Instance() as council, Cluster([council.master, *council.replicas]) as cluster:
             gone = free_port()
             for i, sentinel in enumerate(council.sentinels):
                 name = sentinel.command("SENTINEL", "MASTERS")[0][1]

@@ -5,7 +5,7 @@ It is searched for in all namespaces, so these tests need an API server of their
 import json
 import unittest
 
-from council import Council
+from instance import Instance
 from program import redisctl
 from real_api import RealApi
 from servers import eventually
@@ -21,7 +21,7 @@ LABELS = {"app.kubernetes.io/part-of": "redis-failover", "app.kubernetes.io/name
 def setUpModule():
     global API
     API = unittest.enterModuleContext(RealApi(CRD, authorization="RBAC"))
-    group = unittest.enterModuleContext(Council())
+    group = unittest.enterModuleContext(Instance())
     eventually("the CRD is served", lambda: API.kubectl("get", "redisfailovers", check=False).returncode == 0)
     API.apply({"apiVersion": f"{GROUP}/v1", "kind": "RedisFailover", "metadata": {"name": "cache"}, "spec": {}})
     for ordinal, server in enumerate([group.master, *group.replicas]):

@@ -5,7 +5,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from council import Council
+from instance import Instance
 from program import redisctl
 from real_api import RealApi
 from servers import eventually
@@ -25,7 +25,7 @@ CHANGES = [("config", "set", "hz", "20"), ("sentinel", "set", "parallel-syncs", 
 def setUpModule():
     global API, GROUP_OF_SERVERS
     API = unittest.enterModuleContext(RealApi(CRD))
-    GROUP_OF_SERVERS = unittest.enterModuleContext(Council())
+    GROUP_OF_SERVERS = unittest.enterModuleContext(Instance())
     eventually("the CRD is served", lambda: API.kubectl("get", "keystoria", check=False).returncode == 0)
 
 

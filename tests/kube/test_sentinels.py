@@ -1,6 +1,6 @@
 """`redisctl sentinel` in Kubernetes: what a pod is there for is silent when it does not answer, and what no pod is there for is a ghost."""
 from api_server import Fake
-from council import NAME, Council, known
+from instance import NAME, Instance, known
 from looking import Looking
 from objects import pod
 from servers import eventually
@@ -21,7 +21,7 @@ def placed(name: str, port: int, sentinel: bool = False) -> dict:
 
 class Sentinels(Looking):
     def test_a_pod_that_is_there_is_no_ghost(self):
-        with Council(sentinels=5) as council:
+        with Instance(sentinels=5) as council:
             servers = [council.master, *council.replicas]
             pods = [placed(f"cache-{i}", server.port) for i, server in enumerate(servers)]
             pods += [placed(f"cache-sentinel-{i}", one.port, sentinel=True) for i, one in enumerate(council.sentinels[:4])]

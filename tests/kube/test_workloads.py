@@ -3,7 +3,7 @@ import json
 
 from changing import PASSWORD, Changing
 from cluster import NAME
-from council import Council, known
+from instance import Instance, known
 from program import redisctl
 from switching import FIRST, SECOND, THIRD, Switching
 from workloads import FIRST_IMAGE, Workloads
@@ -63,7 +63,7 @@ class Pods(Switching):
 
 class Sentinels(Changing):
     def test_fewer_sentinels(self):
-        group = self.enterContext(Council(sentinels=4, password=PASSWORD))
+        group = self.enterContext(Instance(sentinels=4, password=PASSWORD))
         cluster = self.enterContext(Workloads([group.master, *group.replicas]))
         cluster.add_sentinels(group.sentinels)
         answer = self.start("scale sentinels", "3", "--kubeconfig", cluster.kubeconfig(), "--via", "port-forward", "--yes").finish()

@@ -4,8 +4,9 @@ import socket
 from collections.abc import Callable
 from typing import NamedTuple
 
+from instance import fields
 from logins import APPLICATION, MASTER_NAME
-from nodes import HOST, REPLY_SECONDS, Node, fields
+from nodes import HOST, REPLY_SECONDS, Node
 from resp import Client, ReplyError
 from systems import System
 from waiting import NotMet

@@ -30,10 +30,6 @@ def reserve_port() -> socket.socket:
     return reservation
 
 
-def fields(flat: list) -> dict[str, str]:
-    return {name.decode(): value.decode() for name, value in zip(flat[::2], flat[1::2], strict=True)}
-
-
 class Node:
     """The harness reaches a node through a Unix socket, so that a mutation of its address or TLS settings does not lock the harness out."""
 

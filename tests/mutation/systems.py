@@ -11,8 +11,9 @@ from pathlib import Path
 
 import logins
 from failures import SetupError
+from instance import fields
 from logins import MASTER_NAME, password_of
-from nodes import HOST, Node, fields
+from nodes import HOST, Node
 from servers import Authority
 from waiting import NotMet, wait_for
 

@@ -21,6 +21,7 @@ import hints
 import versions
 from clients import MASTER_NAME, Writers, ask, connect, port_of
 from failures import SetupError
+from instance import fields
 from namespaces import COLLEAGUE, HOST_AT, IP, OPERATOR, ROUTER, SENTINELS, SERVERS, Network, require_namespaces
 from pods import HOST_OF_POD, POD, Pods
 from program import REDISCTL, Answer, environment
@@ -237,9 +238,8 @@ class Lab:
             self.start_node(host, [f"sentinel {line}" for line in lines], "--sentinel")
 
         def sees_all(sentinel: str) -> bool:
-            known = [dict(zip(node[::2], node[1::2], strict=True))
-                     for kind in ("REPLICAS", "SENTINELS") for node in ask(sentinel, "SENTINEL", kind, MASTER_NAME)]
-            return all(node[b"flags"] in (b"slave", b"sentinel") and node.get(b"master-link-status", b"ok") == b"ok" for node in known)
+            known = [fields(node) for kind in ("REPLICAS", "SENTINELS") for node in ask(sentinel, "SENTINEL", kind, MASTER_NAME)]
+            return all(node["flags"] in ("slave", "sentinel") and node.get("master-link-status", "ok") == "ok" for node in known)
 
         wait_in_setup("the Sentinels see all nodes", lambda: all(map(sees_all, self.sentinels)))
 

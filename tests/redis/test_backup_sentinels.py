@@ -9,17 +9,10 @@ from test_backup_config import OTHER, Backup
 from versions import INSTALLED
 
 
-class Watching(Sentinel):
-    """6.0 wants to know a master before it hears more of it."""
-
-    def configuration(self) -> list:
-        return sorted(super().configuration(), key=lambda line: line.startswith("sentinel ") and not line.startswith("sentinel monitor "))
-
-
 class Sentinels(Backup):
     def watched(self, *options: str, version: str = INSTALLED, password: str = None, sentinel_password: str = None, count: int = 1) -> tuple:
         master = self.enterContext(Server(version=version, password=password, *([f"masterauth {password}"] if password else [])))
-        sentinels = [self.enterContext(Watching(*options, monitors={"mymaster": master}, quorum=2, version=version, password=sentinel_password)) for _ in range(count)]
+        sentinels = [self.enterContext(Sentinel(*options, monitors={"mymaster": master}, quorum=2, version=version, password=sentinel_password)) for _ in range(count)]
         return master, sentinels
 
     def options(self) -> list:

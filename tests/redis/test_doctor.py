@@ -5,7 +5,7 @@ import threading
 import unittest
 
 from asking import PASSWORD, Asking
-from council import Council
+from instance import Instance
 from program import redisctl
 from resp import ReplyError
 from servers import Server, eventually
@@ -138,12 +138,12 @@ class Doctor(Asking):
 class Risks(Asking):
     """What a failover of the Sentinels would lose."""
 
-    def said(self, council: Council):
+    def said(self, council: Instance):
         findings = self.document("doctor", "Doctor", *council.flags(), env={"REDISCLI_AUTH": PASSWORD})["findings"]
         return next((finding for finding in findings if finding["code"] == "FAILOVER_CAN_LOSE_WRITES"), None)
 
     def test_writes_of_a_master_that_is_cut_off(self):
-        with Council(password=PASSWORD, down_after=5000, master_options=("save 3600 1", f"masterauth {PASSWORD}")) as council:
+        with Instance(password=PASSWORD, down_after=5000, master_options=("save 3600 1", f"masterauth {PASSWORD}")) as council:
             said = self.said(council)
             master = council.master.address
             self.assertEqual((said["severity"], said["node"], said["message"]), (

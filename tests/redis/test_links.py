@@ -7,7 +7,7 @@ import socket
 import unittest
 
 from asking import PASSWORD, Asking, codes
-from council import NAME, Council, known, master
+from instance import NAME, Instance, known, master
 from program import redisctl
 from servers import Authority, Server, eventually, free_port
 from versions import INSTALLED
@@ -75,7 +75,7 @@ class Replication(Diagnosing):
 
 class Sentinels(Diagnosing):
     def test_a_wrong_auth_pass(self):
-        with Council(password=PASSWORD, master_options=(SAVES, f"masterauth {PASSWORD}")) as council:
+        with Instance(password=PASSWORD, master_options=(SAVES, f"masterauth {PASSWORD}")) as council:
             blind = council.sentinels[0]
             blind.command("SENTINEL", "SET", NAME, "auth-pass", "outdated")
             down = self.finding("SENTINEL_LINK_DOWN", "status", *council.flags(), env=LOGIN)
@@ -88,7 +88,7 @@ class Sentinels(Diagnosing):
             eventually("it sees the master", lambda: master(blind)["flags"] == "master")
 
     def test_replicas_that_announce_a_name(self):
-        with Council(replicas=0) as council:
+        with Instance(replicas=0) as council:
             council.add(Server("replica-announce-ip localhost", replica_of=council.master)).wait_linked()
             found = self.finding("SENTINEL_CANNOT_FAIL_OVER", "status", *council.flags())
             self.assertEqual(found["severity"], "critical")
@@ -97,7 +97,7 @@ class Sentinels(Diagnosing):
             eventually("it is healthy", lambda: redisctl("status", *council.flags(), "--fail-on", "warning").code == 0, every=0.2)
 
     def test_sentinels_that_cannot_reach_each_other(self):
-        with Council() as council:
+        with Instance() as council:
             for sentinel in council.sentinels:
                 sentinel.command("SENTINEL", "CONFIG", "SET", "announce-port", free_port())
             eventually("all are down", lambda: all("s_down" in peer["flags"] for one in council.sentinels for peer in known(one, "SENTINELS")))
@@ -107,13 +107,13 @@ class Sentinels(Diagnosing):
             eventually("it is healthy", lambda: redisctl("status", *council.flags(), "--fail-on", "warning").code == 0, every=0.2)
 
     def test_a_wrong_announced_address_is_not_taken_for_a_removed_sentinel(self):
-        with Council() as council:
+        with Instance() as council:
             council.sentinels[1].command("SENTINEL", "CONFIG", "SET", "announce-port", free_port())
             flags = council.flags(council.sentinels[0])
             eventually("it is named", lambda: "announce-port" in self.findings("doctor", *flags).get("SENTINEL_GHOSTS", {}).get("hint", ""), every=0.5)
 
     def test_a_broken_majority_is_not_copied(self):
-        with Council(replicas=1) as council:
+        with Instance(replicas=1) as council:
             for sentinel in council.sentinels[1:]:
                 sentinel.command("SENTINEL", "SET", NAME, "down-after-milliseconds", 86_400_000)
             self.paste(self.finding("SENTINEL_DRIFT", "doctor", *council.flags())["hint"])
@@ -125,7 +125,7 @@ class Sentinels(Diagnosing):
                 self.assertEqual(severity, "critical" if sentinel is council.sentinels[-1] else "warning")
 
     def test_a_master_with_another_name_than_the_usual_one(self):
-        with Council(replicas=1, sentinels=1, quorum=1) as council:
+        with Instance(replicas=1, sentinels=1, quorum=1) as council:
             sentinel, = council.sentinels
             council.replicas[0].command("CONFIG", "SET", "replica-announce-port", free_port())
             council.replicas[0].command("CLIENT", "KILL", "TYPE", "master")
@@ -137,7 +137,7 @@ class Sentinels(Diagnosing):
             self.assertIn("has replica-announce-port", found["message"])
 
     def test_a_login_hint_names_the_sentinels_flag(self):
-        with Council(sentinels=1, quorum=1, replicas=1) as council:
+        with Instance(sentinels=1, quorum=1, replicas=1) as council:
             council.sentinels[0].command("ACL", "SETUSER", "default", ">pa55-s")
             answer = redisctl("status", *council.flags())
             self.assertIn("--sentinel-password-file", answer.out + answer.err)
@@ -233,7 +233,7 @@ class EarlyWarnings(Diagnosing):
             self.assertIn(("CONFIG_NOT_SAVED", "warning"), codes(document))
 
     def test_a_sentinel_that_cannot_save_a_change(self):
-        with Council(replicas=1, sentinels=1, quorum=1) as council:
+        with Instance(replicas=1, sentinels=1, quorum=1) as council:
             sentinel, = council.sentinels
             (sentinel.folder / "server.conf").unlink()
             (sentinel.folder / "server.conf" / "x").mkdir(parents=True)

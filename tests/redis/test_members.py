@@ -4,7 +4,7 @@ import signal
 import unittest
 
 from asking import Asking, by_name, codes
-from council import Council
+from instance import Instance
 from servers import Server, eventually, free_port
 
 # Those that draw no picture and ask each node something of their own.
@@ -38,7 +38,7 @@ class OfPlainHosts(Members):
 class OfSentinels(Members):
     @classmethod
     def setUpClass(cls):
-        cls.council = cls.enterClassContext(Council(down_after=60_000))
+        cls.council = cls.enterClassContext(Instance(down_after=60_000))
         cls.sentinels = cls.council.sentinels
 
     def test_each_command_asks_all_of_them(self):
@@ -78,7 +78,7 @@ class BehindAnotherAddress(Members):
 
 class Silent(Members):
     def setUp(self):
-        self.council = self.enterContext(Council(down_after=60_000))
+        self.council = self.enterContext(Instance(down_after=60_000))
         self.sentinels = self.council.sentinels
 
     def test_a_replica_that_only_sentinels_remember(self):

@@ -5,8 +5,8 @@ import shutil
 import subprocess
 
 from asking import Asking
-from council import Council, master
 from exposition import LABEL
+from instance import Instance, master
 from program import redisctl
 from servers import end_with_parent, eventually, free_port
 
@@ -60,7 +60,7 @@ class Exporter(Asking):
         return ours.keys() & theirs.keys()
 
     def test_a_master_a_replica_and_a_sentinel(self):
-        council = self.enterContext(Council(replicas=1))
+        council = self.enterContext(Instance(replicas=1))
         council.replicas[0].command("CONFIG", "SET", "replica-priority", 0)
         council.master.command("SET", "a", "1", "EX", 1000)
         council.replicas[0].wait_linked()

@@ -7,8 +7,8 @@ import unittest
 from pathlib import Path
 
 from asking import PASSWORD, Asking
-from council import Council
 from exposition import parse
+from instance import Instance
 from program import REDISCTL, environment
 from servers import Server, eventually
 
@@ -74,7 +74,7 @@ class Rules(Asking):
         self.assertEqual([name for name in self.rules() if f'{{("{name}", ' not in source], [])
 
     def test_a_dead_replica_that_only_the_sentinels_remember(self):
-        with Council() as council:
+        with Instance() as council:
             council.replicas[0].stop()
             self.assertEqual(self.fired([self.scrape(*council.flags(), code=7)] * 50), {("RedisNodeDown", council.replicas[0].address)})
 
@@ -121,7 +121,7 @@ class Rules(Asking):
         self.assertEqual(self.fired([scrape] * 50, "--max-bytes", "2000"), {("RedisReplicaLag", servers[1].address)})
 
     def test_sentinels_without_a_majority(self):
-        with Council() as council:
+        with Instance() as council:
             flags = council.flags()
             self.assertEqual(self.fired([self.scrape(*flags)] * 50), set())
             for sentinel in council.sentinels[:2]:

@@ -4,19 +4,19 @@ import signal
 import time
 
 from asking import Asking, by_name, codes
-from council import NAME, Council, known, master
+from instance import NAME, Instance, known, master
 from servers import eventually, free_port
 
 
 class Viewing(Asking):
-    def view(self, council: Council, *arguments, command: str = "sentinel", code: int = 0) -> dict:
+    def view(self, council: Instance, *arguments, command: str = "sentinel", code: int = 0) -> dict:
         """The one item, with the document's findings."""
         document = self.document(command, "SentinelView", *(arguments or council.flags()), code=code)
         item = self.only(document["items"])
         item["findings"] = document["findings"]
         return item
 
-    def check(self, council: Council, *arguments, code: int = 0) -> dict:
+    def check(self, council: Instance, *arguments, code: int = 0) -> dict:
         return self.view(council, *arguments, command="sentinel check", code=code)
 
     def finding(self, item: dict, code: str) -> dict:
@@ -32,7 +32,7 @@ class Viewing(Asking):
 class Healthy(Viewing):
     @classmethod
     def setUpClass(cls):
-        cls.council = cls.enterClassContext(Council())
+        cls.council = cls.enterClassContext(Instance())
 
     def test_one_sentinel_leads_to_the_others(self):
         item = self.view(self.council, *self.council.flags(self.council.sentinels[1]))
@@ -88,7 +88,7 @@ class Healthy(Viewing):
 
 class Gone(Viewing):
     def test_ghosts_are_named_with_their_age_and_take_the_last_spare_vote(self):
-        with Council(sentinels=5, quorum=2) as council:
+        with Instance(sentinels=5, quorum=2) as council:
             first, dead = council.sentinels[0], council.sentinels[3:]
             for one in dead:
                 one.stop()
@@ -124,7 +124,7 @@ class Gone(Viewing):
 
     def test_a_silent_replica_and_no_candidate(self):
         """Silent for a moment it is not gone: forgotten by the Sentinels it would come back as a second master."""
-        with Council(replicas=1) as council:
+        with Instance(replicas=1) as council:
             council.replicas[0].stop()
             eventually("it is seen down", lambda: "s_down" in known(council.sentinels[0], "REPLICAS")[0]["flags"])
             item = self.check(council, code=1)
@@ -133,7 +133,7 @@ class Gone(Viewing):
             self.assertNotIn("sentinel reset", str(item))
 
     def test_replicas_that_must_not_be_promoted(self):
-        with Council() as council:
+        with Instance() as council:
             for replica in council.replicas:
                 replica.command("CONFIG", "SET", "replica-priority", "0")
             eventually("the Sentinels have read it", lambda: all(r["slave-priority"] == "0" for s in council.sentinels for r in known(s, "REPLICAS")))
@@ -141,7 +141,7 @@ class Gone(Viewing):
             self.assertIn(f"{council.replicas[0].address}: it has replica-priority 0", self.only(item["obstacles"]))
 
     def test_sentinels_that_are_named_and_dead(self):
-        with Council() as council:
+        with Instance() as council:
             council.sentinels[2].stop()
             document = self.document("sentinel", "SentinelView", *council.flags(), code=7)
             self.assertEqual(self.only(document["errors"])["node"], council.sentinels[2].address)
@@ -156,7 +156,7 @@ class Gone(Viewing):
 
 class Astray(Viewing):
     def test_settings_that_drifted(self):
-        with Council() as council:
+        with Instance() as council:
             odd = council.sentinels[1]
             odd.command("SENTINEL", "SET", NAME, "down-after-milliseconds", "30000", "parallel-syncs", "2", "quorum", "3")
             item = self.check(council)
@@ -168,7 +168,7 @@ class Astray(Viewing):
             self.assertEqual(by_name(item["sentinels"])[odd.address]["votesNeeded"], 3)
 
     def test_a_sentinel_that_watches_another_system(self):
-        with Council() as council, Council(sentinels=1, replicas=1, quorum=1) as other:
+        with Instance() as council, Instance(sentinels=1, replicas=1, quorum=1) as other:
             odd = council.sentinels[2]
             self.monitor(odd, other.master.address)
             eventually("it watches the other one", lambda: master(odd)["flags"] == "master")
@@ -184,7 +184,7 @@ class Astray(Viewing):
             self.assertEqual(item["canFailOver"], True, "the other two can")
 
     def test_a_sentinel_that_names_a_dead_address(self):
-        with Council() as council:
+        with Instance() as council:
             odd, dead = council.sentinels[0], f"127.0.0.1:{free_port()}"
             self.monitor(odd, dead)
             item = self.check(council, code=1)
@@ -194,7 +194,7 @@ class Astray(Viewing):
             self.assertEqual((item["master"], item["canFailOver"]), (council.master.address, True))
 
     def test_a_sentinel_that_watches_nothing(self):
-        with Council() as council:
+        with Instance() as council:
             council.sentinels[1].command("SENTINEL", "REMOVE", NAME)
             item = self.check(council)
             self.assertEqual(self.finding(item, "SENTINEL_WATCHES_NOTHING")["node"], council.sentinels[1].address)
@@ -203,22 +203,22 @@ class Astray(Viewing):
             self.assertIn("monitors another master", self.ask("sentinel", *council.flags()).out)
 
     def test_another_name_for_the_same_master(self):
-        with Council() as council:
+        with Instance() as council:
             self.monitor(council.sentinels[1], council.master.address, name="redis")
             drift = self.finding(self.view(council, "--master-name", NAME, *council.flags()), "SENTINEL_DRIFT")
             self.assertIn(f"redis on {council.sentinels[1].address}", drift["message"])
 
     def test_a_copied_configuration(self):
         id = "sentinel myid " + "ab" * 20
-        with Council(sentinels=1, quorum=1) as council:
+        with Instance(sentinels=1, quorum=1) as council:
             for _ in range(2):
-                council.sentinels.append(council.add(council.sentinel(id)))
+                council.sentinels.append(council.start_sentinel(id))
             finding = self.finding(self.check(council, code=1), "SENTINEL_SAME_ID")
             for one in council.sentinels[1:]:
                 self.assertIn(one.address, finding["message"])
 
     def test_tilt(self):
-        with Council() as council:
+        with Instance() as council:
             frozen = council.sentinels[:2]
             for one in frozen:
                 os.kill(one.process.pid, signal.SIGSTOP)
@@ -236,7 +236,7 @@ class Astray(Viewing):
             self.assertIn("is in TILT mode", self.only(item["obstacles"]))
 
     def test_a_failover_that_runs(self):
-        with Council() as council:
+        with Instance() as council:
             council.sentinels[0].command("SENTINEL", "FAILOVER", NAME)
             eventually("it is over", lambda: master(council.sentinels[0])["port"] != str(council.master.port))
             eventually("all agree", lambda: self.view(council)["findings"] == [] and len({s["master"] for s in self.view(council)["sentinels"]}) == 1)
@@ -245,6 +245,6 @@ class Astray(Viewing):
             self.assertEqual({s["epoch"] for s in item["sentinels"]}, {1})
 
     def test_a_server_behind_a_password(self):
-        with Council(password="pa55-of-redis") as council:
+        with Instance(password="pa55-of-redis") as council:
             document = self.document("sentinel check", "SentinelView", *council.flags(), env={"REDISCLI_AUTH": "pa55-of-redis"})
             self.assertEqual(self.only(document["items"])["canFailOver"], True)

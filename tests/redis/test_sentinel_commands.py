@@ -2,12 +2,12 @@
 import unittest
 
 from asking import Asking, problems, schema_of
-from council import NAME, Council, master
+from instance import NAME, Instance, master
 
 
 def setUpModule():
     global COUNCIL
-    COUNCIL = unittest.enterModuleContext(Council())
+    COUNCIL = unittest.enterModuleContext(Instance())
 
 
 class SentinelCommands(Asking):

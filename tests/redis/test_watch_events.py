@@ -3,14 +3,14 @@ import unittest
 
 import speed
 from asking import Asking, schema_of
-from council import NAME, Council
+from instance import NAME, Instance
 from servers import eventually
 from watching import Watching
 from world.schema import problems
 
 
 class Listening(Asking):
-    def listening(self, council: Council, *arguments: str) -> Watching:
+    def listening(self, council: Instance, *arguments: str) -> Watching:
         """To all Sentinels, with looks so seldom that none comes by itself."""
         watching = self.enterContext(Watching(*council.flags(), "--interval", "10m", *arguments))
         watching.until("begin")
@@ -29,7 +29,7 @@ class Listening(Asking):
         self.assertEqual(times, sorted(times))
 
     def test_a_failover_that_was_ordered(self):
-        with Council() as council:
+        with Instance() as council:
             watching = self.listening(council)
             old, (leader, *others) = council.master.address, council.sentinels
             leader.command("SENTINEL", "FAILOVER", NAME)
@@ -55,7 +55,7 @@ class Listening(Asking):
             self.check_all(watching)
 
     def test_a_master_that_dies(self):
-        with Council() as council:
+        with Instance() as council:
             watching = self.listening(council)
             old = council.master.address
             council.master.stop()
@@ -74,7 +74,7 @@ class Listening(Asking):
             self.check_all(watching)
 
     def test_a_sentinel_that_goes_away_is_called_again(self):
-        with Council() as council:
+        with Instance() as council:
             watching = self.listening(council, "--interval", "200ms")
             gone, stays = council.sentinels[2], council.sentinels[0]
 
@@ -95,7 +95,7 @@ class Listening(Asking):
             self.check_all(watching)
 
     def test_a_password_that_a_sentinel_is_told_is_not_repeated(self):
-        with Council() as council:
+        with Instance() as council:
             watching = self.listening(council)
             council.sentinels[0].command("SENTINEL", "SET", NAME, "auth-pass", "hunter2 hunter3")
             told = watching.until("sentinel", channel="+set")
@@ -103,7 +103,7 @@ class Listening(Asking):
             self.assertNotIn("hunter", str(watching.events))
 
     def test_a_sentinel_that_only_falls_silent(self):
-        with Council(down_after=60_000) as council:
+        with Instance(down_after=60_000) as council:
             watching = self.listening(council)
             council.sentinels[1].freeze()
             lost = watching.until("events", subject=council.sentinels[1].address, to="NO_ANSWER")

@@ -259,6 +259,9 @@ class Net:
     def server(self, *options: str, **how) -> "Placed":
         return Placed(self, *options, **how)
 
+    def sentinel(self, *options: str, **how) -> "PlacedSentinel":
+        return PlacedSentinel(self, *options, **how)
+
     def place(self) -> Place:
         number = len(self.places)
         place = self.places[number] = Place(f"10.77.0.{number}")
@@ -312,16 +315,12 @@ class Placed(Server):
 
     def __init__(self, net: Net, *options: str, **how):
         self.place = net.place()
+        self.host = self.place.address
         super().__init__("protected-mode no", *options, **how)
         self.program = [*self.place.inside, *self.program]
 
-    @property
-    def address(self) -> str:
-        return f"{self.place.address}:{self.port}"
-
     def configuration(self) -> list:
-        lines = [line.replace("bind 127.0.0.1", f"bind {self.place.address} 127.0.0.1") for line in super().configuration()]
-        return [line.replace("replicaof 127.0.0.1 ", f"replicaof {self.master.place.address} ") if self.master else line for line in lines]
+        return [line.replace("bind 127.0.0.1", f"bind {self.host} 127.0.0.1") for line in super().configuration()]
 
     def client(self, authenticate: bool = True) -> Client:
         with self.place.entered():
@@ -330,9 +329,3 @@ class Placed(Server):
 
 class PlacedSentinel(Placed, Sentinel):
     """It watches Placed servers, by their addresses."""
-
-    def configuration(self) -> list:
-        lines = super().configuration()
-        for name, master in self.monitors.items():
-            lines = [line.replace(f"monitor {name} 127.0.0.1 ", f"monitor {name} {master.place.address} ") for line in lines]
-        return lines

@@ -1,0 +1,97 @@
+"""An instance for a test: a master, its replicas and the Sentinels that monitor it, all real processes."""
+import itertools
+from collections.abc import Callable
+from contextlib import AbstractContextManager, ExitStack
+from typing import Any
+
+from failures import setting_up
+from servers import Sentinel, Server, eventually
+from versions import INSTALLED
+
+NAME = "mymaster"
+# Shorter periods for SENTINEL DEBUG (7.0), because the tests wait for what the Sentinels discover.
+# Five ping periods must be more than a second: a replica whose INFO is older is not promoted, and while the master is down
+# it is asked once a second (redis src/sentinel.c sentinelSelectSlave, sentinelSendPeriodicCommands).
+SHORT_PERIODS = ("info-period", 500, "publish-period", 300, "ask-period", 500, "ping-period", 300)
+
+
+def fields(flat: list) -> dict[str, str]:
+    return {name.decode(): value.decode() for name, value in zip(flat[::2], flat[1::2], strict=True)}
+
+
+def known(sentinel: Sentinel, what: str, name: str = NAME) -> list[dict[str, str]]:
+    return [fields(entry) for entry in sentinel.command("SENTINEL", what, name)]
+
+
+def master(sentinel: Sentinel, name: str = NAME) -> dict[str, str]:
+    return fields(sentinel.command("SENTINEL", "MASTER", name))
+
+
+def sees_replicas(sentinel: Sentinel, count: int) -> bool:
+    replicas = known(sentinel, "REPLICAS")
+    return len(replicas) == count and all(replica["flags"] == "slave" and replica["master-link-status"] == "ok" for replica in replicas)
+
+
+def sees_peers(sentinel: Sentinel, count: int) -> bool:
+    peers = known(sentinel, "SENTINELS")
+    return len(peers) == count and all(peer["flags"] == "sentinel" and peer["runid"] for peer in peers)
+
+
+class Instance:
+    """Inside `with`, the replicas are linked and each Sentinel has discovered all other nodes.
+
+    sentinel_options   config lines, which override down_after and failover_timeout
+    sentinel_versions  assigned to the Sentinels in turn
+    periods            arguments of SENTINEL DEBUG; empty for Sentinel's defaults
+    net                creates the nodes with its server() and sentinel(); without it they listen on loopback
+    waiting            the context of the waits, which decides whether a timeout counts as a failed set-up
+    server_arguments   further arguments of Server, for the master and the replicas
+    """
+
+    def __init__(self, sentinels: int = 3, replicas: int = 2, quorum: int = 2, down_after: int = 1000, failover_timeout: int = 20_000,
+                 password: str | None = None, server_options: tuple = (), master_options: tuple = (), sentinel_options: tuple = (),
+                 sentinel_versions: tuple = (INSTALLED,), periods: tuple = SHORT_PERIODS, net: Any = None,
+                 waiting: Callable[[], AbstractContextManager] = setting_up, **server_arguments: Any):
+        self.replica_count, self.quorum, self.password, self.periods, self.waiting = replicas, quorum, password, periods, waiting
+        self.server_options, self.master_options, self.server_arguments = server_options, master_options, server_arguments
+        self.sentinel_options = (f"sentinel down-after-milliseconds {NAME} {down_after}", f"sentinel failover-timeout {NAME} {failover_timeout}",
+                                 *sentinel_options)
+        self.sentinel_versions = list(itertools.islice(itertools.cycle(sentinel_versions), sentinels))
+        self.new_server, self.new_sentinel = (net.server, net.sentinel) if net else (Server, Sentinel)
+
+    def __enter__(self) -> "Instance":
+        with ExitStack() as self.stack, self.waiting():
+            self.master = self.start_server(*self.master_options)
+            self.replicas = [self.start_server(replica_of=self.master) for _ in range(self.replica_count)]
+            for replica in self.replicas:
+                replica.wait_linked()
+            self.sentinels = [self.start_sentinel(version=version) for version in self.sentinel_versions]
+            self.wait_settled()
+            self.stack = self.stack.pop_all()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stack.close()
+
+    def add(self, node: Server) -> Server:
+        """Starts the node, and stops it with the instance."""
+        return self.stack.enter_context(node)
+
+    def start_server(self, *options: str, **arguments: Any) -> Server:
+        return self.add(self.new_server(*self.server_options, *options, password=self.password, **self.server_arguments, **arguments))
+
+    def start_sentinel(self, *options: str, **arguments: Any) -> Sentinel:
+        """The caller decides whether it joins `sentinels`."""
+        sentinel = self.add(self.new_sentinel(*self.sentinel_options, *options, monitors={NAME: self.master}, quorum=self.quorum, **arguments))
+        if self.periods:
+            sentinel.command("SENTINEL", "DEBUG", *self.periods)
+        return sentinel
+
+    def flags(self, *sentinels: Sentinel) -> list[str]:
+        """The target flags of redisctl for these Sentinels, or for all."""
+        return [word for sentinel in sentinels or self.sentinels for word in ("--sentinel", sentinel.address)]
+
+    def wait_settled(self, sentinels: list[Sentinel] | None = None) -> None:
+        live = sentinels or self.sentinels
+        eventually("all Sentinels know each other and the replicas",
+                   lambda: all(sees_peers(sentinel, len(live) - 1) and sees_replicas(sentinel, self.replica_count) for sentinel in live))
