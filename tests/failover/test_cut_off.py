@@ -6,7 +6,7 @@ import time
 
 import speed
 from changing import Running, is_master
-from links import Net, Placed
+from namespaces import TOOL, HostedServer, ServerNetwork
 from servers import eventually
 from watched import Watched
 
@@ -20,7 +20,7 @@ class CutOff(Watched):
     def ask(self, *words) -> dict:
         told = [word for sentinel in self.sentinels for word in ("--sentinel", sentinel.address)]
         words = [*words, *(told if "--sentinel" not in words else ()), "--json"]
-        answer = self.enterContext(Running(*words, env=self.environment(), inside=self.net.inside(Net.TOOL))).finish()
+        answer = self.enterContext(Running(*words, env=self.environment(), inside=self.net.inside(TOOL))).finish()
         self.assertIn(answer.code, (0, 1), answer)
         return json.loads(answer.out)
 
@@ -32,18 +32,18 @@ class CutOff(Watched):
         self.net.isolate(old)
         time.sleep(CUT_OFF_FOR)
         new = next(node for node in nodes if is_master(node) and node != old)
-        self.net.mend()
+        self.net.repair()
         eventually("the old master follows the new one", lambda: self.follows(old), 30)
         return writer.stop(master=new.address).lost
 
-    def follows(self, node: Placed) -> bool:
+    def follows(self, node: HostedServer) -> bool:
         try:
             return node.info().get("master_link_status") == "up"
         except OSError:
             return False  # the Sentinels close its connections when they make it a replica
 
     def test_before_and_after_the_line_of_doctor(self):
-        self.net = self.enterContext(Net())
+        self.net = self.enterContext(ServerNetwork())
         nodes = self.system("min-replicas-max-lag 2", net=self.net)
         before = self.lost(nodes)
         eventually("the Sentinels know both replicas again", lambda: all(self.said(one)["num-slaves"] == "2" for one in self.sentinels))

@@ -4,7 +4,7 @@ import signal
 import dying
 import speed
 from changing import Changing, Running, is_master
-from links import Net
+from namespaces import TOOL, ServerNetwork
 from servers import Server, eventually
 
 AT_ONCE = 3
@@ -91,7 +91,7 @@ class Emergency(Changing):
     def test_row_52_cut_off_from_its_replicas_but_not_from_its_clients(self):
         """Row 52: it takes writes that nobody gets. Who sees it is refused; who does not see it makes a split brain, and says that an old one may still acknowledge;
         when it is seen again both are masters, what it has alone is counted, and equals what its writer lost."""
-        net = self.enterContext(Net())
+        net = self.enterContext(ServerNetwork())
         master, new, other = nodes = self.written("repl-timeout 2", "repl-ping-replica-period 1", net=net)
         writer = self.writing([master], writers=1, inside=net.inside(master), timeout=10)
         key = next(name for name in master.command("KEYS", "*:*")).decode().rpartition(":")[0]
@@ -99,17 +99,17 @@ class Emergency(Changing):
         net.cut(master, other)
         for replica in (new, other):
             eventually("noticed", lambda: replica.info()["master_link_status"] == "down")
-        inside = net.inside(Net.TOOL)
+        inside = net.inside(TOOL)
         self.refused(nodes, "REFUSED", "no node of .* can become the master", DOWN, inside=inside)
         # Nobody in his senses goes on like this; the tool sees no more than this.
-        net.cut(Net.TOOL, master)
+        net.cut(TOOL, master)
         change = self.emergency(nodes, "--timeout", "1s", inside=inside)
         self.assertIsNone(change.result["lostBytes"], change)
         new = next(node for node in nodes[1:] if node.address == change.result["to"])
         self.assert_one_master([new, *(node for node in nodes[1:] if node is not new)], new)
         alone = int(master.info()["master_repl_offset"])
         eventually("it still takes writes", lambda: int(master.info()["master_repl_offset"]) > alone + 1000)
-        net.mend()
+        net.repair()
         status = self.start("status", nodes=nodes, inside=inside).finish()
         self.assertEqual(status.code, 1, status)
         self.assertIn("SPLIT_BRAIN", {finding["code"] for finding in status.document["findings"]}, status)
@@ -190,11 +190,11 @@ class Emergency(Changing):
 
     def test_row_58_everything_is_healthy_and_only_we_are_cut_off(self):
         """Row 58: the replicas hear it, so it lives. Refused, and it is told from where to look."""
-        net = self.enterContext(Net())
+        net = self.enterContext(ServerNetwork())
         nodes = self.system(net=net)
         writer = self.writing([nodes[0]], inside=net.inside(nodes[0]))
-        net.cut(Net.TOOL, nodes[0])
-        self.refused(nodes, "CHECK_FAILED", "the failover was refused by preflight checks: witness-alive", "its link is up, and it last received data from the master", "--timeout", "1s", inside=net.inside(Net.TOOL),
+        net.cut(TOOL, nodes[0])
+        self.refused(nodes, "CHECK_FAILED", "the failover was refused by preflight checks: witness-alive", "its link is up, and it last received data from the master", "--timeout", "1s", inside=net.inside(TOOL),
                      hint="run redisctl from another machine")
         self.assert_untouched(nodes)
         self.assert_nothing_lost(writer, nodes[0])

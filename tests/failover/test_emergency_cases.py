@@ -2,7 +2,8 @@
 import shlex
 
 from changing import Changing, is_master
-from links import Net, Relay
+from links import Relay
+from namespaces import ServerNetwork
 from program import redisctl
 from servers import eventually
 from watched import NAME, Watched
@@ -80,7 +81,7 @@ class Logins(Watched):
 
 class Addresses(Changing):
     def test_localhost_is_not_given_to_another_machine(self):
-        net = self.enterContext(Net())
+        net = self.enterContext(ServerNetwork())
         _, target, other = nodes = self.written(net=net)
         self.kill(nodes)
         local = f"localhost:{target.port}"

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import dying
 from changing import Changing, is_master
-from links import Net
+from namespaces import ServerNetwork
 from servers import Authority, Sentinel, Server, eventually
 from versions import INSTALLED
 
@@ -362,7 +362,7 @@ class There(Migrating):
 class TwoMachines(Migrating):
     def test_by_addresses_of_the_network(self):
         """By its loopback the old server leads nowhere from the new one."""
-        net = self.enterContext(Net())
+        net = self.enterContext(ServerNetwork())
         source, target = pair = tuple(self.enterContext(net.server(BACKLOG)) for _ in range(2))
         self.remember(source, target)
         source.command("SET", "one", "1")
@@ -370,12 +370,12 @@ class TwoMachines(Migrating):
         by_loopback = ("migrate start", "--host", f"127.0.0.1:{source.port}", "--to-host", target.address, "--yes")
         source.command("CONFIG", "SET", "bind", "127.0.0.1")
         change = self.change(*by_loopback, code=6, outcome="refused", **there)
-        source.command("CONFIG", "SET", "bind", f"127.0.0.1 {source.place.address}")
+        source.command("CONFIG", "SET", "bind", f"127.0.0.1 {source.host}")
         self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: source-address",
                          f"127.0.0.1:{source.port}, required: reachable from the target")
         self.assert_apart(source, target)
         self.change(*by_loopback, **there)
-        self.assertEqual(target.info()["master_host"], source.place.address)
+        self.assertEqual(target.info()["master_host"], source.host)
         for verb, _master, other in (("switch", target, source), ("back", source, target)):
             moved = self.migrate(verb, pair, **there)
             self.assertEqual((moved.result["lostBytes"], moved.result["proof"]["resyncs"]), (0, {other.address: "partial"}), moved)

@@ -5,7 +5,7 @@ import time
 import dying
 import speed
 from changing import FAILOVER_SENT, Changing, await_master, is_master
-from links import Net
+from namespaces import TOOL, ServerNetwork
 from servers import eventually
 
 
@@ -18,14 +18,14 @@ class Cables(Changing):
 
     def setUp(self):
         super().setUp()
-        self.net = self.enterContext(Net())
+        self.net = self.enterContext(ServerNetwork())
 
     def spread(self, *options: str, replicas: int = 2) -> list:
         return self.system("repl-timeout 3", "repl-ping-replica-period 1", *options, net=self.net, replicas=replicas)
 
     def begin(self, nodes: list, step: str, *arguments: str):
         """A failover to the second node, held right before this step; a writer that sees what the tool sees."""
-        inside = self.net.inside(Net.TOOL)
+        inside = self.net.inside(TOOL)
         writer = self.writing(nodes, inside=inside, timeout=10)
         running = self.start("failover", "--promote", nodes[1].address, "--yes", *arguments, nodes=nodes, inside=inside, env=dying.at_intent(step))
         return writer, running.until_stopped()
@@ -47,7 +47,7 @@ class Cables(Changing):
         ended = time.monotonic()
         self.assert_says(change, "GAVE_UP", f"{master.address} aborted FAILOVER", f"{target.address} did not catch up within 1000 ms")
         self.assertEqual([len(words) for words in self.sent(master, "FAILOVER")], [6], "FAILOVER TO host port TIMEOUT ms, and nothing else")
-        self.net.mend()
+        self.net.repair()
         self.assert_one_master(nodes, master, seconds=20)
         result = self.assert_nothing_lost(writer, master)
         self.assertEqual(int(self.sent(master, "FAILOVER")[0][-1]), 1000, "the server's own limit on the write pause")
@@ -64,7 +64,7 @@ class Cables(Changing):
         change = self.finished(running, 8, "rolled-back")
         self.assert_says(change, "TIMEOUT", f"{target.address} did not catch up within 1000 ms", r"\d+ bytes behind")
         self.assertEqual(change.steps("undone"), ["fence"])
-        self.net.mend()
+        self.net.repair()
         self.assert_one_master(nodes, master, seconds=20)
         self.assert_nothing_lost(writer, master)
 
@@ -78,7 +78,7 @@ class Cables(Changing):
         change = self.finished(running, 9, "incomplete")
         self.assert_says(change, "CONFLICT", f"old-follows: {master.address} is a replica of {target.address}, link down")
         self.assertEqual([is_master(node) for node in nodes], [False, True, False])
-        self.net.mend()
+        self.net.repair()
         self.assert_one_master(nodes, target, journal=False, seconds=20)
         self.assert_nothing_lost(writer, target)
 
@@ -86,10 +86,10 @@ class Cables(Changing):
         """Row 20: cut once FAILOVER has left. The servers end it alone; what could not be seen is said, and the other replica is not forgotten."""
         nodes = self.spread()
         master, target, other = nodes
-        inside = self.net.inside(Net.TOOL)
+        inside = self.net.inside(TOOL)
         writer = self.writing(nodes, inside=self.net.inside(other), timeout=10)
         running = self.start("failover", "--promote", target.address, "--yes", nodes=nodes, inside=inside, env=dying.at_send(FAILOVER_SENT)).until_stopped()
-        self.net.cut(Net.TOOL, master)
+        self.net.cut(TOOL, master)
         await_master(target)
         running.go_on()
         change = self.finished(running, 9, "incomplete")
@@ -103,11 +103,11 @@ class Cables(Changing):
         """Row 20: cut before FAILOVER leaves: whether it came there nobody can say, so nothing is claimed; the old master goes on."""
         nodes = self.spread()
         master, target, other = nodes
-        inside = self.net.inside(Net.TOOL)
+        inside = self.net.inside(TOOL)
         writer = self.writing(nodes, inside=self.net.inside(other), timeout=10)
         running = self.start("failover", "--promote", target.address, "--handover-timeout", "500ms", "--yes", nodes=nodes, inside=inside,
                              env=dying.at_intent("hand-over")).until_stopped()
-        self.net.cut(Net.TOOL, master)
+        self.net.cut(TOOL, master)
         running.go_on()
         change = self.finished(running, 9, "unknown")
         self.assert_says(change, "NO_ANSWER", f"no response from {master.address}")
@@ -122,11 +122,11 @@ class Cables(Changing):
             nodes = self.spread()
             writer = self.writing(nodes, inside=self.net.inside(nodes[2]), timeout=30)
             running = self.start("failover", "--promote", nodes[1].address, "--engine", "fenced", "--handover-timeout", "500ms", "--yes", nodes=nodes,
-                                 inside=self.net.inside(Net.TOOL), env=dying.at_intent(step)).until_stopped()
-            self.net.cut(Net.TOOL, nodes[0])
+                                 inside=self.net.inside(TOOL), env=dying.at_intent(step)).until_stopped()
+            self.net.cut(TOOL, nodes[0])
             begun.append((step, nodes, writer, running.go_on()))
         ended = [self.finished(running, 9, "unknown") for *_, running in begun]
-        self.net.mend()
+        self.net.repair()
         for (step, nodes, writer, _), change in zip(begun, ended):
             with self.subTest(step=step):
                 master, target, other = nodes
@@ -134,7 +134,7 @@ class Cables(Changing):
                 self.assertEqual([is_master(node) for node in nodes], [True, False, False])
                 # What was sent into a broken cable can still arrive, so a fence of ours may have come up behind our back: only the abort is the end of it, whether we
                 # or the guardian is faster.
-                self.change("abort", change.operation, "--yes", inside=self.net.inside(Net.TOOL), outcome="rolled-back")
+                self.change("abort", change.operation, "--yes", inside=self.net.inside(TOOL), outcome="rolled-back")
                 self.assert_one_master(nodes, master, journal=False)
                 self.assert_nothing_lost(writer, master)
         self.assert_journals_closed()
@@ -144,7 +144,7 @@ class Cables(Changing):
         nodes = self.spread()
         master, target, other = nodes
         writer = self.writing(nodes, inside=self.net.inside(other), timeout=10)
-        running = self.start("failover", "--promote", target.address, "--handover-timeout", "1500ms", "--yes", nodes=nodes, inside=self.net.inside(Net.TOOL),
+        running = self.start("failover", "--promote", target.address, "--handover-timeout", "1500ms", "--yes", nodes=nodes, inside=self.net.inside(TOOL),
                              env=dying.at_send(FAILOVER_SENT)).until_stopped()
         self.net.isolate(master, target, other)
         self.net.isolate(target, master, other)

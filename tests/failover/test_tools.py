@@ -12,7 +12,8 @@ from pathlib import Path
 
 import dying
 import speed
-from links import DOWN, UP, Net, Relay
+from links import DOWN, UP, Relay
+from namespaces import TOOL, ServerNetwork
 from program import environment
 from resp import Client
 from servers import Server, eventually
@@ -295,29 +296,45 @@ class Relays(unittest.TestCase):
 
 class Networks(unittest.TestCase):
     def test_links_are_cut_pairwise_and_mended(self):
-        with Net() as net, net.server("repl-timeout 1", "repl-ping-replica-period 1") as master, net.server("repl-timeout 1", replica_of=master) as one, \
-                net.server("repl-timeout 1", replica_of=master) as other:
+        with ServerNetwork() as net, net.server("repl-timeout 1", "repl-ping-replica-period 1") as master, \
+                net.server("repl-timeout 1", replica_of=master) as one, net.server("repl-timeout 1", replica_of=master) as other:
             for replica in (one, other):
                 replica.wait_linked()
-            self.assertEqual(self.ask(net, net.TOOL, one), "PONG")
+            self.assertEqual(self.ask(net, TOOL, one), "PONG")
             net.cut(master, one)
             eventually("cut", lambda: one.info()["master_link_status"] == "down")
             self.assertEqual(other.info()["master_link_status"], "up")
-            self.assertEqual((self.ask(net, net.TOOL, one), self.ask(net, other, one), self.ask(net, master, one)), ("PONG", "PONG", ""))
-            net.mend()
+            self.assertEqual((self.ask(net, TOOL, one), self.ask(net, other, one), self.ask(net, master, one)), ("PONG", "PONG", ""))
+            net.repair()
             one.wait_linked()
-            net.isolate(one, net.TOOL)
-            self.assertEqual((self.ask(net, net.TOOL, one), self.ask(net, other, one)), ("PONG", ""))
+            net.isolate(one, TOOL)
+            self.assertEqual((self.ask(net, TOOL, one), self.ask(net, other, one)), ("PONG", ""))
 
-    def ask(self, net: Net, who, server: Server) -> str:
+    def test_a_one_way_cut_leaves_the_other_direction_open(self):
+        with ServerNetwork() as net:
+            host, ends = net.new_host(), {}
+            for name in (TOOL, host):
+                with net.entered(name):
+                    ends[name] = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+                ends[name].bind((net.addresses[name], 0))
+                ends[name].settimeout(10)
+            net.cut(TOOL, host, both=False)
+            ends[TOOL].sendto(b"dropped", ends[host].getsockname())
+            ends[host].sendto(b"back", ends[TOOL].getsockname())
+            self.assertEqual(ends[TOOL].recv(16), b"back")
+            net.repair()
+            ends[TOOL].sendto(b"repaired", ends[host].getsockname())
+            self.assertEqual(ends[host].recv(16), b"repaired")
+
+    def ask(self, net: ServerNetwork, who, server: Server) -> str:
         host, _, port = server.address.partition(":")
         return subprocess.run([*net.inside(who), "timeout", "0.5", "redis-cli", "-h", host, "-p", port, "PING"], capture_output=True, text=True).stdout.strip()
 
     def test_nothing_is_left_of_a_run_that_is_killed(self):
         program = """
 import sys; sys.path[:0] = sys.argv[1].split(':')
-from links import Net
-with Net() as net, net.server() as one, net.server() as other:
+from namespaces import ServerNetwork
+with ServerNetwork() as net, net.server() as one, net.server() as other:
     print(one.process.pid, other.process.pid, one.folder, other.folder, flush=True); sys.stdin.read()
 """
         process = subprocess.Popen([sys.executable, "-c", program, ":".join(sys.path[:4])], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)

@@ -6,7 +6,7 @@ import threading
 import time
 from typing import NamedTuple
 
-from namespaces import HOST_AT, IP, SENTINELS, SERVERS
+from hosts import HOST_AT, IP, SENTINELS, SERVERS
 from pods import REDIS_PORT, SENTINEL_PORT
 from resp import Client, ReplyError
 

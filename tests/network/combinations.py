@@ -8,8 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
 from faults import FAULTS
+from hosts import SENTINELS, SERVERS
 from lab import Lab, Setup, with_host_names
-from namespaces import SENTINELS, SERVERS
 from pods import API
 from uplink import Request
 

@@ -3,8 +3,8 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple
 
+from hosts import OPERATOR, SENTINELS, SERVERS
 from lab import Lab, wait_until
-from namespaces import OPERATOR, SENTINELS, SERVERS
 from uplink import Connection
 
 # Seconds. The short cut outlasts a request's timeout and ends during the undo. The long one outlasts the undo too.
@@ -80,7 +80,7 @@ def cut_nodes(lab: Lab, left: list[str], right: list[str]) -> None:
     def restore() -> None:
         lab.log("FAULT ends: the nodes reach each other")
         lab.writers.speed_up(2)
-        lab.network.partition(left, right, "delete")
+        lab.network.repair()
 
     started = time.monotonic()
     lab.network.partition(left, right)

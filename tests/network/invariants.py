@@ -5,8 +5,8 @@ import time
 from typing import NamedTuple
 
 from clients import KEY, ask, master_named_by
+from hosts import COLLEAGUE, OPERATOR, SERVERS
 from lab import Lab, Run, info, wait_until, with_host_names
-from namespaces import COLLEAGUE, OPERATOR, SERVERS
 
 STILL_TRUE_AFTER = 20
 HEALED_WITHIN = 10

@@ -21,8 +21,9 @@ import hints
 import versions
 from clients import MASTER_NAME, Writers, ask, connect, port_of
 from failures import SetupError
+from hosts import COLLEAGUE, HOST_AT, IP, OPERATOR, ROUTER, SENTINELS, SERVERS, LabNetwork, require_tun
 from instance import fields
-from namespaces import COLLEAGUE, HOST_AT, IP, OPERATOR, ROUTER, SENTINELS, SERVERS, Network, require_namespaces
+from namespaces import require_namespaces
 from pods import HOST_OF_POD, POD, Pods
 from program import REDISCTL, Answer, environment
 from resp import ReplyError
@@ -141,14 +142,14 @@ class Lab:
         self.closing = threading.Event()
 
     def __enter__(self) -> "Lab":
+        require_tun()
         require_namespaces()
         self.program = versions.program(self.setup.version)
         wait_for_turn()
         with contextlib.ExitStack() as self.cleanup:
             self.cleanup.enter_context(self.keeping_logs())
-            self.network = Network((*SERVERS, *self.sentinels, COLLEAGUE))
-            self.cleanup.callback(self.network.close)
-            self.cleanup.enter_context(self.network.inside(ROUTER))
+            self.network = self.cleanup.enter_context(LabNetwork((*SERVERS, *self.sentinels, COLLEAGUE)))
+            self.cleanup.enter_context(self.network.entered(ROUTER))
             self.uplink = Uplink(self.network, self.log)
             self.uplink.on_request = self.record
             self.cleanup.callback(self.uplink.close)
@@ -208,7 +209,7 @@ class Lab:
         config = self.config_file(host)
         config.parent.mkdir()
         config.write_text("\n".join([f"port {port_of(host)}", "protected-mode no", f"dir {config.parent}", *lines, ""]))
-        with self.network.inside(host), (self.directory / f"{host}.log").open("w") as log:
+        with self.network.entered(host), (self.directory / f"{host}.log").open("w") as log:
             # setpriv ends the server even if this process is killed.
             process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *self.program, config, *flags], env=versions.environment(),
                                        stdin=subprocess.DEVNULL, stdout=log, stderr=log)
@@ -295,7 +296,7 @@ class Lab:
     def start(self, *arguments: str, machine: str = OPERATOR) -> Run:
         self.log(f"{machine}$ redisctl {' '.join(arguments)}")
         env = environment(XDG_STATE_HOME=str(self.directory / machine), USER=machine)
-        with self.network.inside(machine):
+        with self.network.entered(machine):
             self.runs.append(Run([*arguments, *self.target_flags()], env, self.directory / f"{len(self.runs) + 1}-{arguments[0]}"))
         return self.runs[-1]
 

@@ -3,7 +3,7 @@ from http.server import BaseHTTPRequestHandler
 from types import SimpleNamespace
 
 from cluster import NAME, POD_NAME, SERVICES, Cluster
-from namespaces import IP, SENTINELS, SERVERS, Network
+from hosts import IP, SENTINELS, SERVERS, LabNetwork
 
 API = "api"  # as the destination of a request
 REDIS_PORT, SENTINEL_PORT = 6379, 26379
@@ -12,7 +12,7 @@ HOST_OF_POD = {pod: host for host, pod in POD.items()}
 
 
 class Pods(Cluster):
-    def __init__(self, network: Network, sentinels: tuple[str, ...]):
+    def __init__(self, network: LabNetwork, sentinels: tuple[str, ...]):
         super().__init__([SimpleNamespace(port=REDIS_PORT) for _ in SERVERS])
         self.network = network
         for ordinal, host in enumerate(sentinels):
@@ -42,7 +42,7 @@ class Pods(Cluster):
         return pod
 
     def carry(self, request: BaseHTTPRequestHandler, pod: str, port: int) -> None:
-        with self.network.inside(HOST_OF_POD[pod]):
+        with self.network.entered(HOST_OF_POD[pod]):
             super().carry(request, pod, port)
 
     def selected(self) -> dict[str, str]:

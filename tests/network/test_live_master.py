@@ -3,8 +3,8 @@ import unittest
 
 from clients import ask
 from combinations import SETUPS
+from hosts import OPERATOR, SERVERS
 from lab import Lab, info, wait_in_setup
-from namespaces import OPERATOR, SERVERS
 
 AT_ONCE = 2
 

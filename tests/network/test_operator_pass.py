@@ -4,9 +4,9 @@ import unittest
 from clients import MASTER_NAME, ask, master_named_by, port_of
 from combinations import ANY_REQUEST, SETUPS, Point, commit_step, points_of
 from faults import Hooks
+from hosts import IP, SENTINELS, SERVERS
 from invariants import Verification
 from lab import DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS, Lab, info, wait_until
-from namespaces import IP, SENTINELS, SERVERS
 from trial import arm, assert_no_violations
 
 AT_ONCE = 8

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from namespaces import HOST_AT, MTU, OPERATOR, ROUTER, Network
+from hosts import HOST_AT, MTU, OPERATOR, ROUTER, LabNetwork
 from pods import API, HOST_OF_POD
 from tunnels import unmasked
 
@@ -76,7 +76,7 @@ def requests_in(data: bytes, connection: Connection) -> list[Request]:
 
 
 class Uplink:
-    def __init__(self, network: Network, log: Callable[[str], None]):
+    def __init__(self, network: LabNetwork, log: Callable[[str], None]):
         self.operator, self.router, self.log = network.tun[OPERATOR], network.tun[ROUTER], log
         self.round_trip = ROUND_TRIP
         self.down = False

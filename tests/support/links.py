@@ -1,28 +1,14 @@
-"""Links between processes that a test can break: a TCP relay, and whole networks of servers, each server in a network namespace of its own.
+"""A TCP relay that a test can break. For cuts between whole hosts, see namespaces.py.
 
     with Relay(server.address) as relay:            # between the tool and a server, or before a replica that announces the relay's port
         relay.silence()                             # nothing comes through any more, and nobody is told
-
-    with Net() as net, net.server() as master, net.server(replica_of=master) as replica:
-        net.cut(master, replica)                    # the tool (net.TOOL) still sees both
-        redisctl(…, inside=net.inside(net.TOOL))
-
-Nothing is left behind, not even by a test run that is killed: a network namespace lives as long as an open file or a process keeps it, and
-the servers end with the run.
 """
 import contextlib
-import ctypes
-import os
 import selectors
 import socket
 import struct
-import subprocess
 import threading
 import time
-import unittest
-
-from resp import Client
-from servers import Sentinel, Server
 
 UP, DOWN = "up", "down"  # from the client to the server; from the server to the client
 LINGER_RST = struct.pack("ii", 1, 0)
@@ -185,147 +171,3 @@ class Relay:
         self.thread.join()
         self.listener.close()
         self.drop(self.pipes)
-
-
-CLONE_NEWNET = 0x40000000
-C_LIBRARY = ctypes.CDLL(None, use_errno=True)
-
-
-def own_network() -> int:
-    return os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
-
-
-def enter(file: int) -> None:
-    if C_LIBRARY.setns(file, CLONE_NEWNET) != 0:
-        raise OSError(ctypes.get_errno(), "setns")
-
-
-class Place:
-    """One network namespace: it lives as long as its file is open here. Needs root."""
-
-    def __init__(self, address: str = None):
-        self.address = address
-        before = own_network()
-        if C_LIBRARY.unshare(CLONE_NEWNET) != 0:
-            os.close(before)
-            raise unittest.SkipTest(f"no network namespaces here: {os.strerror(ctypes.get_errno())}; run as root")
-        self.file = own_network()
-        enter(before)
-        os.close(before)
-        self.ip("link", "set", "lo", "up")
-
-    @property
-    def path(self) -> str:
-        return f"/proc/{os.getpid()}/fd/{self.file}"
-
-    @property
-    def inside(self) -> list:
-        """Words before a command, to run it there; the process id stays the same."""
-        return ["nsenter", f"--net={self.path}"]
-
-    def ip(self, *words: str, check: bool = True) -> None:
-        done = subprocess.run([*self.inside, "ip", *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=10)
-        assert done.returncode == 0 or not check, f"ip {' '.join(words)}: {done.stderr.strip()}"
-
-    @contextlib.contextmanager
-    def entered(self):
-        """The calling thread is there meanwhile; sockets that it makes stay there."""
-        before = own_network()
-        enter(self.file)
-        try:
-            yield
-        finally:
-            enter(before)
-            os.close(before)
-
-    def close(self) -> None:
-        os.close(self.file)
-
-
-class Net:
-    """A bridge with one place a server, 10.77.0.1, .2, …, and the tool's own, 10.77.0.254. There is no way out of it."""
-
-    TOOL = "tool"
-
-    def __enter__(self) -> "Net":
-        self.places, self.cuts = {}, set()
-        ground = Place("10.77.0.254")
-        self.places[self.TOOL] = ground
-        ground.ip("link", "add", "bridge0", "type", "bridge")
-        ground.ip("address", "add", "10.77.0.254/24", "dev", "bridge0")
-        ground.ip("link", "set", "bridge0", "up")
-        return self
-
-    def server(self, *options: str, **how) -> "Placed":
-        return Placed(self, *options, **how)
-
-    def sentinel(self, *options: str, **how) -> "PlacedSentinel":
-        return PlacedSentinel(self, *options, **how)
-
-    def place(self) -> Place:
-        number = len(self.places)
-        place = self.places[number] = Place(f"10.77.0.{number}")
-        ground = self.places[self.TOOL]
-        ground.ip("link", "add", f"port{number}", "type", "veth", "peer", "name", "eth0", "netns", place.path)
-        ground.ip("link", "set", f"port{number}", "master", "bridge0", "up")
-        place.ip("address", "add", f"{place.address}/24", "dev", "eth0")
-        place.ip("link", "set", "eth0", "up")
-        return place
-
-    def inside(self, who) -> list:
-        return self.of(who).inside
-
-    def of(self, who) -> Place:
-        return self.places[who] if isinstance(who, str) else who.place
-
-    def cut(self, one, other, both: bool = True) -> None:
-        """What one sends to the other vanishes, and back when `both`; nobody is told, as with a cable."""
-        self.lose(self.of(one), self.of(other))
-        if both:
-            self.lose(self.of(other), self.of(one))
-
-    def isolate(self, who, *but) -> None:
-        """Cuts it from all others, but these."""
-        place, kept = self.of(who), [self.of(each) for each in (who, *but)]
-        for other in self.places.values():
-            if other not in kept:
-                self.lose(place, other)
-                self.lose(other, place)
-
-    def lose(self, here: Place, there: Place) -> None:
-        # Sent to a card that nobody has.
-        here.ip("neigh", "replace", there.address, "lladdr", "02:00:00:00:00:ff", "dev", self.card(here), "nud", "permanent")
-        self.cuts.add((here, there))
-
-    def mend(self) -> None:
-        for here, there in self.cuts:
-            here.ip("neigh", "del", there.address, "dev", self.card(here))
-        self.cuts = set()
-
-    def card(self, place: Place) -> str:
-        return "bridge0" if place is self.places[self.TOOL] else "eth0"
-
-    def __exit__(self, *_) -> None:
-        for place in self.places.values():
-            place.close()
-
-
-class Placed(Server):
-    """A server with a network of its own. The test itself asks it from within, so that it is heard whatever is cut."""
-
-    def __init__(self, net: Net, *options: str, **how):
-        self.place = net.place()
-        self.host = self.place.address
-        super().__init__("protected-mode no", *options, **how)
-        self.program = [*self.place.inside, *self.program]
-
-    def configuration(self) -> list:
-        return [line.replace("bind 127.0.0.1", f"bind {self.host} 127.0.0.1") for line in super().configuration()]
-
-    def client(self, authenticate: bool = True) -> Client:
-        with self.place.entered():
-            return super().client(authenticate)
-
-
-class PlacedSentinel(Placed, Sentinel):
-    """It watches Placed servers, by their addresses."""
