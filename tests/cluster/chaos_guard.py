@@ -39,7 +39,7 @@ class GuardInTrouble(Chart):
             try:
                 eventually(f"one master, and it takes writes; {said}", self.is_well, 180, 1)
             except AssertionError as error:
-                raise AssertionError(f"{error}\n{''.join(self.guard.out[-20:])}") from None
+                raise AssertionError(f"{error}\n{''.join(self.guard.lines[-20:])}") from None
             there = set(self.redis.ask(self.master, "KEYS", "sure:*"))
             self.assertEqual([n for n in range(self.written) if f"sure:{n}".encode() not in there], [], said)
             print(f"{said}: {self.master} after {time.monotonic() - before:.0f} s", flush=True)
@@ -88,7 +88,7 @@ class GuardInTrouble(Chart):
         """At any moment of what it does. The next one has its journals, or the Lease alone."""
         time.sleep(after)
         self.guard.send(signal.SIGKILL)
-        self.guard.end()
+        self.guard.finish()
         if self.dice.random() < 0.5:
             self.state = state_folder("next-guard")
         self.guard = self.next_guard("--via", "direct")

@@ -19,6 +19,7 @@ from world.program import redisctl, start
 from world.switching import Switched
 
 import dying
+from asking import by_name
 from aware import Aware
 from witness import Witness
 
@@ -65,7 +66,7 @@ class Drills(test_drill.Drilling):
                     lost = witness.lost(master)
                 process.send_signal(signal.SIGCONT)
                 report = self.only(json.loads(process.communicate(timeout=150)[0])["items"])
-            ours, witnessed = (self.by_name(report["clients"])[name] for name in (client, "witness"))
+            ours, witnessed = (by_name(report["clients"])[name] for name in (client, "witness"))
             print(f"{title}, {fault}: away {ours['writesAwayMs']} ms, the other client {other.longest_ms():.0f} ms; lost {ours['lost']}; "
                   f"witnessed {witnessed['lost']} of {witnessed['acknowledged']}, the witness {lost} of {len(witness.acknowledged)}; "
                   f"late {report['lateMs']} ms, {1000 * other.late:.0f} ms", flush=True)

@@ -2,7 +2,7 @@
 import json
 
 from world import people, systems
-from world.program import Asking
+from world.program import AskingCluster
 
 
 def setUpModule():
@@ -10,7 +10,7 @@ def setUpModule():
     SB = systems.need(systems.SB)
 
 
-class MinimalRole(Asking):
+class MinimalRole(AskingCluster):
     """docs/rbac.yaml is enough for everything that looks, and no more than that."""
 
     def test_every_looking_command(self):
@@ -31,7 +31,7 @@ class MinimalRole(Asking):
         self.assertIn("pods", answer.err)
 
 
-class MissingVerb(Asking):
+class MissingVerb(AskingCluster):
     """Exit 5; what is missing is named as RBAC names it, and the rule to add is printed."""
 
     def test_list_of_pods(self):
@@ -65,7 +65,7 @@ class MissingVerb(Asking):
         self.document("pods", "PodList", kubeconfig=people.with_token("no-portforward", SB.namespace))
 
 
-class Users(Asking):
+class Users(AskingCluster):
     def test_exec_plugin(self):
         config = people.with_plugin("viewer", SB.namespace)
         before = len(people.plugin_runs("viewer"))

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from world import volumes
 from world.kubectl import KUBECONFIG, eventually, kubectl, pods, ready
-from world.program import Asking, redisctl
+from world.program import AskingCluster, redisctl
 from world.switching import Switched, state_folder
 from world.systems import System
 
@@ -55,7 +55,7 @@ def helm(*words: str) -> str:
 
 
 @unittest.skipUnless(FOLDER, "REDISCTL_TEST_CHARTS names no folder with charts")
-class Charts(Asking):
+class Charts(AskingCluster):
     maxDiff = None
 
     @classmethod

@@ -1,6 +1,6 @@
 """Every looking command on a healthy system: exit 0, text for people, and a document that fits its own schema."""
 from world import systems
-from world.program import Asking
+from world.program import AskingCluster
 
 KINDS = {
     "replication-info": "ReplicationInfo", "master-info": "MasterInfo", "replica-lag": "ReplicaLag", "role": "Role", "ping": "Ping",
@@ -14,7 +14,7 @@ def setUpModule():
     LOOK = ["-n", SB.namespace]
 
 
-class EveryCommand(Asking):
+class EveryCommand(AskingCluster):
     def test_documents(self):
         for command, kind in KINDS.items():
             with self.subTest(command=command):
@@ -36,7 +36,7 @@ class EveryCommand(Asking):
         self.assertLess(len(without), len(with_headers))
 
 
-class Answers(Asking):
+class Answers(AskingCluster):
     def test_role_of_one_node(self):
         answer = self.ask("role", "my-redis-1", *LOOK)
         self.assertIn("replica", answer.out)

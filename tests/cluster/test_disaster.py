@@ -7,7 +7,7 @@ from pathlib import Path
 
 from world import systems
 from world.kubectl import eventually, get, kubectl, pods, ready
-from world.program import REDISCTL, Answer, Asking, environment, redisctl
+from world.program import REDISCTL, Answer, AskingCluster, environment, redisctl
 from world.switching import Switched, state_folder
 
 from walking import Walk  # of tests/support, which world has put on the path
@@ -60,7 +60,7 @@ class Disaster:
         for line in lines:
             self.paste(line)
         eventually(f"the pods of {namespace} are ready", lambda: sum(map(ready, pods(namespace).values())) == self.system.pods, 180, 1)
-        self.check(self.restore(namespace), 0)
+        self.check_answer(self.restore(namespace), 0)
         Walk(["-n", namespace], environment()).go()
         copy = Switched(systems.System(namespace.removesuffix(systems.SUFFIX).removeprefix("redisctl-"), self.system.pods), self.instance, systems.PASSWORD)
         self.assertEqual({name: copy.ask(name, "DBSIZE") for name in copy.names}, dict.fromkeys(copy.names, KEYS))
@@ -71,15 +71,15 @@ class Disaster:
         self.bring_back(self.system.namespace)
 
 
-class OfSbHelmCharts(Disaster, Asking):
+class OfSbHelmCharts(Disaster, AskingCluster):
     system, instance = SB, "my-redis"
 
 
-class OfBitnami(Disaster, Asking):
+class OfBitnami(Disaster, AskingCluster):
     system, instance = SHOP, "shop"
 
 
-class OfBitnamiWithSentinel(Disaster, Asking):
+class OfBitnamiWithSentinel(Disaster, AskingCluster):
     system, instance = BEE, "bee"
 
     def as_it_is(self) -> dict:

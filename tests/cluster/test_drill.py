@@ -14,6 +14,8 @@ from world.kubectl import eventually, get, kubectl, pods, ready
 from world.program import redisctl, start
 from world.switching import Switched
 
+from asking import by_name
+
 SENTINEL = systems.System("drilled-sentinel", 3, own_only=True, parts=[("bitnami-sentinel.yaml", systems.bitnami_sentinel("ant"))])
 SB = systems.System("drilled", 3, own_only=True, parts=[systems.sb("my-redis", "my-redis", 3, systems.PASSWORD)])
 
@@ -62,7 +64,7 @@ class Drilling(Switching):
         self.check_document(document, "DrillReport")
         report = self.only(document["items"])
         self.assertEqual(answer.code, 9 if report["problems"] else 0 if all(one["holds"] for one in report["expected"]) else 1, answer)
-        return report, self.by_name(report["clients"]), {finding["code"] for finding in document["findings"]}
+        return report, by_name(report["clients"]), {finding["code"] for finding in document["findings"]}
 
     def assert_nothing_left(self) -> None:
         kinds = get("networkpolicies,jobs", "-n", self.redis.namespace)["items"]

@@ -17,9 +17,10 @@ from pathlib import Path
 
 from world import foreign, systems, volumes
 from world.kubectl import eventually, get, kubectl, pods, ready
-from world.program import REDISCTL, Asking, environment, redisctl
+from world.program import REDISCTL, AskingCluster, environment, redisctl
 from world.switching import Writer, change_of, state_folder
 
+from asking import by_name
 from walking import COMMAND, Walk  # of tests/support, which world has put on the path
 
 ALONE = True
@@ -108,7 +109,7 @@ class Proofs:
         loud = [one for one in doctor.document["findings"] if one["severity"] != "info" and one["code"] not in self.true_warnings]
         self.assertEqual((doctor.code, loud), (0, []))
         if self.proxy:
-            service = self.by_name(item["services"])[self.proxy]
+            service = by_name(item["services"])[self.proxy]
             self.assertEqual((service["type"], service["routesTo"]), ("proxy", "master"))
             self.assertIn(f"@{self.proxy}.{self.namespace}.svc:6379", self.ask("uri", *self.target).out)
 
@@ -188,56 +189,56 @@ class Proofs:
         return kubectl("get", "statefulsets,deployments,services", *self.target, "-o", "name").split()
 
 
-class Announced(Proofs, Asking):
+class Announced(Proofs, AskingCluster):
     install = staticmethod(foreign.announced)
     pods, services, proxy, hold_seconds = 4, ("shop-ha-haproxy",), "shop-ha-haproxy", 10
 
 
-class PinnedSentinel(Proofs, Asking):
+class PinnedSentinel(Proofs, AskingCluster):
     install = staticmethod(foreign.pinned_sentinel)
     pods, services, proxy, hold_seconds = 4, ("shop-master",), "shop-proxy", 10
 
 
-class Operated(Proofs, Asking):
+class Operated(Proofs, AskingCluster):
     install = staticmethod(foreign.operated)
     pods, services, hold_seconds = 6, ("shop-master",), 10
 
 
-class RedisHa(Proofs, Asking):
+class RedisHa(Proofs, AskingCluster):
     install = staticmethod(lambda system: foreign.redis_ha(system, haproxy=False))
     pods, services = 3, tuple(f"shop-redis-ha-announce-{i}" for i in range(3))
 
 
-class RedisHaProxy(Proofs, Asking):
+class RedisHaProxy(Proofs, AskingCluster):
     install = staticmethod(lambda system: foreign.redis_ha(system, haproxy=True))
     pods, services, proxy = 4, ("shop-redis-ha-haproxy",), "shop-redis-ha-haproxy"
 
 
-class PiratesRedis(Proofs, Asking):
+class PiratesRedis(Proofs, AskingCluster):
     install = staticmethod(lambda system: foreign.cloudpirates(system, "redis", sentinel=False))
     pods, services, system_name = 3, ("shop-redis-master",), "fixed-master"
 
 
-class PiratesRedisSentinel(Proofs, Asking):
+class PiratesRedisSentinel(Proofs, AskingCluster):
     install = staticmethod(lambda system: foreign.cloudpirates(system, "redis", sentinel=True))
     pods, services = 4, ("shop-redis-master",)
 
 
-class PiratesValkey(Proofs, Asking):
+class PiratesValkey(Proofs, AskingCluster):
     install = staticmethod(lambda system: foreign.cloudpirates(system, "valkey", sentinel=False))
     pods, services, system_name = 3, ("shop-valkey-master",), "fixed-master"
 
 
-class PiratesValkeySentinel(Proofs, Asking):
+class PiratesValkeySentinel(Proofs, AskingCluster):
     install = staticmethod(lambda system: foreign.cloudpirates(system, "valkey", sentinel=True))
     pods, services, proxy = 3, ("shop-valkey-master",), "shop-valkey-master"
 
 
-class Opstree(Proofs, Asking):
+class Opstree(Proofs, AskingCluster):
     install = staticmethod(lambda system: foreign.opstree(system, sentinel=False))
     pods, services, system_name = 3, ("shop-master",), "generic"
 
 
-class OpstreeSentinel(Proofs, Asking):
+class OpstreeSentinel(Proofs, AskingCluster):
     install = staticmethod(lambda system: foreign.opstree(system, sentinel=True))
     pods, services = 6, ("shop-master",)

@@ -31,7 +31,7 @@ class Guard(Chart):
     def test_restarts_while_it_guards_lose_nothing_and_only_one_guards(self):
         self.away()
         guard = self.guard()
-        self.assertEqual(guard.until("watch", "started")["node"], "my-redis-1")
+        self.assertEqual(guard.until_event("watch", "started")["node"], "my-redis-1")
         second = self.guard()
         with self.redis.writer_direct("my-redis-1", rate=500) as writer:
             for pods_restarted in (["my-redis-0"], ["my-redis-2"], ["my-redis-2", "my-redis-0"], ["my-redis-0", "my-redis-2"]):
@@ -45,11 +45,11 @@ class Guard(Chart):
         for pod in ("my-redis-0", "my-redis-2"):
             eventually(f"{pod} has them all", lambda: self.redis.ask(pod, "DBSIZE") == self.redis.ask("my-redis-1", "DBSIZE"))
 
-        refused = second.end()
+        refused = second.finish()
         self.assertEqual(refused.code, 6, refused)
         self.assertEqual([error["message"] for error in change_of(refused).result["errors"]], ["another guard is already running for my-redis"], refused)
         guard.send(signal.SIGINT)
-        ended = change_of(guard.end())
+        ended = change_of(guard.finish())
         self.assertEqual((ended.code, ended.result["outcome"], ended.result["changed"], ended.result["to"]), (0, "done", True, "my-redis-1"), ended)
         attached = [event["node"] for event in ended.events if (event["step"], event["status"]) == ("attach", "done")]
         self.assertEqual(sorted(attached), ["my-redis-0"] * 3 + ["my-redis-2"] * 3, ended)
@@ -58,19 +58,19 @@ class Guard(Chart):
 
     def test_it_stays_while_the_master_goes_away_and_comes_home(self):
         guard = self.guard()
-        guard.until("watch", "started", "my-redis-0")
+        guard.until_event("watch", "started", "my-redis-0")
         self.away()
-        guard.until("master", "done", "my-redis-1")
+        guard.until_event("master", "done", "my-redis-1")
         self.redis.restart("my-redis-0")
-        guard.until("attach", "done", "my-redis-0")
+        guard.until_event("attach", "done", "my-redis-0")
         eventually("it is ready", lambda: ready(pods(self.redis.namespace)["my-redis-0"]))
         self.until_attached("my-redis-1")
         home = self.change("return-home")
         self.assertEqual((home.code, home.result["lostBytes"]), (0, 0), home)
-        guard.until("master", "done", "my-redis-0")
+        guard.until_event("master", "done", "my-redis-0")
         self.until_attached("my-redis-0")
         guard.send(signal.SIGINT)
-        ended = change_of(guard.end())
+        ended = change_of(guard.finish())
         attached = [event["node"] for event in ended.events if (event["step"], event["status"]) == ("attach", "done")]
         # On a busy machine my-redis-2 may have no link yet when the switch has let go of the lock: it is told once more.
         self.assertEqual((ended.code, [pod for pod in attached if pod != "my-redis-2"]), (0, ["my-redis-0"]), ended)
@@ -79,18 +79,18 @@ class Guard(Chart):
         """The chart makes it follow pod 0, which follows it: nobody is a master. Everything is still on pod 0, and stays there."""
         self.away()
         guard = self.guard()
-        guard.until("watch", "started")
+        guard.until_event("watch", "started")
         self.redis.ask("my-redis-1", "SET", "order", "42")
         self.redis.ask("my-redis-1", "WAIT", 2, 1000)
         self.redis.restart("my-redis-1")
-        alarm = eventually("the alarm", lambda: guard.until("alarm", "failed"))
+        alarm = eventually("the alarm", lambda: guard.until_event("alarm", "failed"))
         self.assertEqual((alarm["node"], alarm["error"]["code"], alarm["error"]["message"]), ("my-redis-1", "NO_MASTER", "my-redis has no master"))
         self.assertEqual(self.redis.ask("my-redis-0", "GET", "order"), b"42")
         self.assertEqual(self.redis.ask("my-redis-0", "ROLE")[0], b"slave", "nobody was promoted")
         status = self.ask("status", "-n", self.redis.namespace, code=1)
         self.assertIn("critical", status.out)
         guard.send(signal.SIGTERM)
-        self.assertEqual(guard.end().code, 0)
+        self.assertEqual(guard.finish().code, 0)
 
     def test_without_a_guard_pod_0_comes_back_as_a_second_master_and_a_late_guard_attaches_it(self):
         self.away()
@@ -103,7 +103,7 @@ class Guard(Chart):
             self.assertEqual((refused.code, refused.result["outcome"], refused.result["changed"]), (6, "refused", False), refused)
             self.assertEqual(self.redis.roles(), {"my-redis-0": "master", "my-redis-1": "master", "my-redis-2": "my-redis-1"})
             guard = self.guard()
-            guard.until("attach", "done", "my-redis-0")
+            guard.until_event("attach", "done", "my-redis-0")
             self.until_attached("my-redis-1")
             self.assertEqual(writer.stop(f"{self.redis.ip('my-redis-1')}:6379").lost, 0)
 
@@ -112,11 +112,11 @@ class Guard(Chart):
         self.redis.restart("my-redis-0")
         self.redis.ask("my-redis-0", "SET", "mine", "1")
         guard = self.guard()
-        alarm = guard.until("alarm", "failed", "my-redis-0")
+        alarm = guard.until_event("alarm", "failed", "my-redis-0")
         self.assertEqual((alarm["error"]["code"], alarm["error"]["hint"].split(" --")[0]), ("DIVERGED", "redisctl heal"))
         self.assertEqual(self.redis.ask("my-redis-0", "GET", "mine"), b"1")
         self.redis.restart("my-redis-0")  # whoever did this wanted to lose it
-        guard.until("calm", "done", "my-redis-0")
+        guard.until_event("calm", "done", "my-redis-0")
         self.until_attached("my-redis-1")
 
     def test_bitnamis_master_comes_back(self):
@@ -124,10 +124,10 @@ class Guard(Chart):
         shop.reset(names[0])
         self.assertEqual(shop.change("failover", "--promote", names[1], XDG_STATE_HOME=self.state).code, 0)
         with shop.begin("guard") as guard, shop.writer_direct(names[1], rate=200) as writer:
-            guard.until("watch", "started", names[1])
+            guard.until_event("watch", "started", names[1])
             for pod in (names[0], names[2]):
                 shop.restart(pod)
-                guard.until("attach", "done", pod)
+                guard.until_event("attach", "done", pod)
                 eventually(f"all follow {names[1]}", lambda: shop.roles() == shop.settled(names[1]))
             self.assertEqual((writer.stop(f"{shop.ip(names[1])}:6379").lost, shop.leads_to(service)), (0, [names[1]]))
 
@@ -154,7 +154,7 @@ class GuardThatFailsOver(Chart):
 
     def next_guard(self, *arguments):
         guard = self.begin("guard", "--failover-after", "3s", "--interval", "500ms", *arguments)
-        guard.until("watch", "started", seconds=60)
+        guard.until_event("watch", "started", seconds=60)
         return guard
 
     def let_replicas_notice(self) -> None:
@@ -176,7 +176,7 @@ class GuardThatFailsOver(Chart):
         guard = self.guard()
         self.addCleanup(self.redis.freeze("my-redis-0"))
         self.let_replicas_notice()
-        guard.until("attach", "done", "my-redis-0", 90)
+        guard.until_event("attach", "done", "my-redis-0", 90)
         steps = [(event["step"], event["status"]) for event in events_of(guard)]
         self.assertLess(steps.index(("old-pod-gone", "done")), steps.index(("promote", "started")))
         self.check_replaced()
@@ -188,7 +188,7 @@ class GuardThatFailsOver(Chart):
         eventually("it is back", lambda: self.redis.roles() == self.redis.settled("my-redis-0"))
         guard = self.guard()
         self.redis.kill("my-redis-0")
-        guard.until("attach", "done", "my-redis-0", 90)
+        guard.until_event("attach", "done", "my-redis-0", 90)
         self.check_replaced()
 
     def test_cut_off_from_all_and_the_guard_killed_meanwhile_the_next_one_ends_it(self):
@@ -197,9 +197,9 @@ class GuardThatFailsOver(Chart):
         self.addCleanup(self.redis.restart, "my-redis-0")
         self.in_network_of("my-redis-0", "ip", "link", "set", "eth0", "down")
         self.let_replicas_notice()
-        guard.until("old-pod-gone", "started", seconds=60)
+        guard.until_event("old-pod-gone", "started", seconds=60)
         guard.send(signal.SIGKILL)
-        guard.end()
+        guard.finish()
         self.state = state_folder("next-guard")
         self.next_guard("--via", "direct")
         self.check_replaced()
@@ -228,10 +228,10 @@ class GuardThatFailsOver(Chart):
         roles = self.redis.roles()
         self.addCleanup(self.redis.restart, "my-redis-0")
         self.in_network_of("my-redis-0", "ip", "route", "add", "blackhole", gateway)
-        guard.until("alarm", "failed", "my-redis-0")
+        guard.until_event("alarm", "failed", "my-redis-0")
         time.sleep(8)
         self.in_network_of("my-redis-0", "ip", "route", "del", "blackhole", gateway)
-        guard.until("calm", "done")
+        guard.until_event("calm", "done")
         self.assertEqual([event["step"] for event in events_of(guard)], ["watch", "alarm", "calm"])
         self.assertEqual(self.redis.roles(), roles)
         self.assertEqual(self.writer.stop(f"{self.redis.ip('my-redis-0')}:6379").lost, 0)
@@ -243,7 +243,7 @@ class GuardThatFailsOver(Chart):
         self.redis.restart("my-redis-1")
         eventually("one master", lambda: self.redis.roles() in [self.redis.settled(pod) for pod in PODS], 90)
         guard.send(signal.SIGINT)
-        self.assertEqual(guard.end().code, 0)
+        self.assertEqual(guard.finish().code, 0)
         master = next(pod for pod, role in self.redis.roles().items() if role == "master")
         self.assertLessEqual(self.writer.stop(f"{self.redis.ip(master)}:6379").lost, 1)
 
@@ -262,4 +262,4 @@ class GuardThatFailsOver(Chart):
 
 
 def events_of(guard) -> list:
-    return [event for event in map(json.loads, list(guard.out)) if event["kind"] == "Event"]
+    return [event for event in map(json.loads, list(guard.lines)) if event["kind"] == "Event"]

@@ -8,7 +8,7 @@ from world import systems
 from world.kubectl import eventually, kubectl
 from world.migrating import LATE, Migrating, Side
 from world.program import redisctl, start
-from world.switching import Running, state_folder
+from world.switching import RunningInCluster, state_folder
 
 import dying  # of tests/support, which world has put on the path
 from servers import Server
@@ -77,16 +77,16 @@ class Migrate(Migrating):
         self.target += ["--context", "test", "--to-kubeconfig", file]
         self.assertIn("redisctl migrate relay", self.migrate("start", code=8).answer.err)
 
-        relay = self.enterContext(Running(start("migrate", "relay", *self.target)))
-        eventually("both doors are open", lambda: len(relay.out) == 2, 30)
+        relay = self.enterContext(RunningInCluster(start("migrate", "relay", *self.target)))
+        eventually("both doors are open", lambda: len(relay.lines) == 2, 30)
         old, new = self.old.lead, f"far/{enclosed.namespace}/{self.new.lead}"
-        self.assertEqual(sorted(relay.out), [f"{new} reaches {old} at 127.0.0.1:16378\n", f"{old} reaches {new} at 127.0.0.1:16379\n"])
+        self.assertEqual(sorted(relay.lines), [f"{new} reaches {old} at 127.0.0.1:16378\n", f"{old} reaches {new} at 127.0.0.1:16379\n"])
         self.migrate("start", "--link", "relay")
 
         def kill_the_relay():
             relay.send(signal.SIGKILL)
             eventually("the link is down", lambda: not self.progress()["linkUp"], 30)
-            self.enterContext(Running(start("migrate", "relay", *self.target)))
+            self.enterContext(RunningInCluster(start("migrate", "relay", *self.target)))
             eventually("it is up again", lambda: self.progress()["linkUp"], 30)
 
         self.there_back_and_there(kill_the_relay)
@@ -98,8 +98,8 @@ class Migrate(Migrating):
         self.target = ["-n", old.namespace, "--to-namespace", new.namespace]
         refused = self.migrate("start", code=6)
         self.assertRegex(refused.answer.err, "(?s)refused by preflight checks: tls.*redisctl migrate relay")
-        relay = self.enterContext(Running(start("migrate", "relay", *self.target)))
-        eventually("both doors are open", lambda: len(relay.out) == 2, 30)
+        relay = self.enterContext(RunningInCluster(start("migrate", "relay", *self.target)))
+        eventually("both doors are open", lambda: len(relay.lines) == 2, 30)
         self.migrate("start", "--link", "relay")
         self.assertEqual(self.migrate("switch").result["proof"]["resyncs"], {"fir-redis-0": "partial"})
         self.migrate("finish")

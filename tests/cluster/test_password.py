@@ -4,13 +4,13 @@ import json
 
 from world import systems
 from world.kubectl import eventually, get, kubectl, pods
-from world.program import Asking
+from world.program import AskingCluster
 from world.switching import ReplyError, Switched, change_of, state_folder
 
 OLD, KEY = systems.PASSWORD, "redis-password"
 
 
-class Rotated(Asking):
+class Rotated(AskingCluster):
     maxDiff = None
 
     def setUp(self):

@@ -5,7 +5,7 @@ import subprocess
 from onenode.places import SOURCE
 from world import systems
 from world.kubectl import eventually, get, kubectl
-from world.program import Asking, redisctl
+from world.program import AskingCluster, redisctl
 
 SB = systems.System("reached", 3, own_only=True, parts=[systems.sb("my-redis", "my-redis", 3, systems.PASSWORD)])
 SHOP = systems.System("shop", 0)
@@ -17,7 +17,7 @@ def setUpModule():
         systems.need(system)
 
 
-class Reached(Asking):
+class Reached(AskingCluster):
     def reach(self, namespace: str, *arguments, code: int = 0) -> dict:
         document = self.document("reach", "Reach", "-n", namespace, "--from", SHOP.namespace, *arguments, code=code)
         eventually("nothing of it stays", lambda: not get("jobs,secrets,pods", "-n", SHOP.namespace)["items"], 30)

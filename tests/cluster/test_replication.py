@@ -4,8 +4,9 @@ import unittest
 
 from world import people, systems
 from world.kubectl import OWN, get, pods, redis_cli
-from world.program import Asking, redisctl
+from world.program import AskingCluster, redisctl
 
+from asking import by_name
 import speed
 
 
@@ -15,7 +16,7 @@ def setUpModule():
     LOOK = ["-n", SB.namespace]
 
 
-class ReplicationInfo(Asking):
+class ReplicationInfo(AskingCluster):
     def test_the_table_names_master_and_replicas(self):
         answer = self.ask("replication-info", *LOOK)
         lines = {line.split()[0]: line for line in answer.out.splitlines() if line.strip()}
@@ -64,14 +65,14 @@ class ReplicationInfo(Asking):
         self.assertIn(("role", "my-redis-0"), said)
         self.assertIn(("service", "my-redis-0"), said, "the Services are witnesses too")
         self.assertEqual({says for _, says in said}, {"my-redis-0"})
-        services = self.by_name(instance["services"])
+        services = by_name(instance["services"])
         self.assertEqual(set(services), {s["metadata"]["name"] for s in get("services", "-n", SB.namespace)["items"]})
 
     def test_a_write_moves_the_offsets(self):
-        before = self.by_name(self.only(self.document("replication-info", "ReplicationInfo", *LOOK)["items"])["nodes"])
+        before = by_name(self.only(self.document("replication-info", "ReplicationInfo", *LOOK)["items"])["nodes"])
         redis_cli(SB.namespace, "my-redis-0", "set", "redisctl-tests", "x" * 1000, password=systems.PASSWORD)
         self.assertEqual(redis_cli(SB.namespace, "my-redis-0", "wait", "2", "5000", password=systems.PASSWORD), "2")
-        after = self.by_name(self.only(self.document("replication-info", "ReplicationInfo", *LOOK)["items"])["nodes"])
+        after = by_name(self.only(self.document("replication-info", "ReplicationInfo", *LOOK)["items"])["nodes"])
         for name in after:
             self.assertGreaterEqual(after[name]["offset"], before[name]["offset"] + 1000, name)
 
@@ -82,7 +83,7 @@ class ReplicationInfo(Asking):
         self.assertEqual(json.loads(self.ask("replication-info", *LOOK, "-o", "json").out)["kind"], "ReplicationInfo")
 
 
-class Targets(Asking):
+class Targets(AskingCluster):
     def test_the_namespace_of_the_context(self):
         document = self.document("replication-info", "ReplicationInfo", kubeconfig=people.in_namespace(SB.namespace))
         self.assertEqual(self.only(document["items"])["name"], "my-redis")
@@ -123,7 +124,7 @@ class Targets(Asking):
         self.assertEqual({n["name"] for n in instance["nodes"]}, set(addresses.values()))
 
 
-class Passwords(Asking):
+class Passwords(AskingCluster):
     def test_the_flag_goes_before_the_secret(self):
         wrong = systems.FOLDER / "wrong-password"
         wrong.write_text("pa55-of-somebody-else\n")
@@ -143,7 +144,7 @@ class Passwords(Asking):
         self.ask("info", *LOOK, "--json")
 
 
-class Duration(Asking):
+class Duration(AskingCluster):
     def test_nothing_waits_for_a_timeout_where_everything_answers(self):
         answer = self.ask("replication-info", *LOOK, "--timeout", "20s")
         self.assertLess(answer.seconds, 20, answer)

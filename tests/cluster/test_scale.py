@@ -4,7 +4,7 @@ import unittest
 
 from onenode.places import SOURCE
 from world.kubectl import OWN
-from world.program import Asking, measured
+from world.program import AskingCluster, measured
 
 COUNT = 1000
 ALONE = True  # its memory and time are those of 1,000 pods, not of other tests
@@ -16,10 +16,10 @@ def setUpModule():
     subprocess.run([SOURCE / "cluster", "scale", str(COUNT)], check=True)
 
 
-class Scale(Asking):
+class Scale(AskingCluster):
     def test_none_is_lost_and_little_memory_is_used(self):
         answer = measured("replication-info", "-n", "scale", "--json", "--timeout", "30s")
-        self.check(answer, 0, "ReplicationInfo")
+        self.check_answer(answer, 0, "ReplicationInfo")
         nodes = [n for instance in answer.document["items"] for n in instance["nodes"]]
         self.assertEqual(len(nodes), COUNT)
         self.assertEqual([n["name"] for n in nodes if n["error"]], [])

@@ -3,7 +3,7 @@ import unittest
 
 from world import systems
 from world.kubectl import OWN, pods
-from world.program import Asking
+from world.program import AskingCluster
 
 MEMBERS = ["redis-master-0", "redis-slave-0", "redis-slave-1"]
 
@@ -14,7 +14,7 @@ def setUpModule():
     LOOK = ["-n", SENTINEL.namespace]
 
 
-class Sentinel(Asking):
+class Sentinel(AskingCluster):
     def test_one_instance_with_its_sentinels(self):
         instance = self.only(self.document("replication-info", "ReplicationInfo", *LOOK)["items"])
         self.assertEqual((instance["system"], instance["master"]), ("sentinel", "redis-master-0"))

@@ -1,10 +1,10 @@
 """The planned switch of a master that Sentinels watch, in Kubernetes: one of them makes it, nothing is lost, and all of them say so afterwards."""
 from world import looking
 from world.kubectl import eventually
-from world.watched import MEMBERS, Watched
+from world.watched import MEMBERS, SentinelDeployment
 
 
-class Planned(Watched):
+class Planned(SentinelDeployment):
     def test_every_command_that_looks(self):
         with self.redis.writer_direct(*MEMBERS, rate=200) as writer:
             healthy = self.healthy()

@@ -5,10 +5,10 @@ import json
 from world import looking, systems
 from world.kubectl import eventually, kubectl, pods, ready
 from world.program import redisctl
-from world.watched import MEMBERS, NAME, Watched
+from world.watched import MEMBERS, NAME, SentinelDeployment
 
 
-class Trouble(Watched):
+class Trouble(SentinelDeployment):
     def until(self, what: str, condition, seconds: float = 60) -> list:
         return looking.told_until(self, self.redis, what, condition, seconds)
 

@@ -13,8 +13,7 @@ from contextlib import contextmanager
 from world import people, systems
 from world.between import Between, Exchange
 from world.kubectl import eventually, kubectl, pods, ready
-from world.program import REDISCTL, Asking, environment
-from world.switching import ROOT  # noqa: F401, with tests/support on the path
+from world.program import REDISCTL, AskingCluster, environment
 
 from keyboard import Keyboard  # noqa: E402, of tests/support
 
@@ -31,7 +30,7 @@ def older(exchange: Exchange) -> None:
     exchange.pass_on()
 
 
-class Shell(Asking):
+class Shell(AskingCluster):
     def start(self, *words, kubeconfig=None, **streams) -> subprocess.Popen:
         streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE, **streams}
         process = subprocess.Popen([REDISCTL, "shell", *LOOK, *words], env=environment(kubeconfig), **streams)

@@ -14,7 +14,7 @@ from world import people, systems, volumes
 from world.charts import Switching, leading_to
 from world.kubectl import KUBECONFIG, eventually, get, kubectl, pods, ready
 from world.program import redisctl, start
-from world.switching import Client, Running, Switched, change_of
+from world.switching import Client, RunningInCluster, Switched, change_of
 
 import speed
 
@@ -144,12 +144,12 @@ class Making(Keeping):
     def test_somebody_gives_up_waiting(self):
         """It is made, and may become ready: that is told, with the command that removes it."""
         before = set(self.snapshots())
-        with Running(start("snapshot", "create", *self.target, "--class", volumes.SLOW, "--json")) as running:
+        with RunningInCluster(start("snapshot", "create", *self.target, "--class", volumes.SLOW, "--json")) as running:
             eventually("it is made", lambda: set(self.snapshots()) - before, 30)
             running.send(signal.SIGINT)
-            answer = running.end(20)
+            answer = running.finish(20)
         name, = set(self.snapshots()) - before
-        self.check(answer, 9, "Snapshot")
+        self.check_answer(answer, 9, "Snapshot")
         self.assertIn(f"kubectl delete volumesnapshot {name}", answer.document["items"][0]["remove"], answer)
 
     def test_a_volume_that_the_driver_has_no_more(self):
@@ -201,14 +201,14 @@ class Restoring(Keeping):
         made = self.create()
         self.write("after", 10)
         for when in "Pending", "Running":
-            with self.subTest(when=when), Running(start(*self.restoring(made["snapshot"], "--replace-all"), XDG_STATE_HOME=self.state)) as running:
+            with self.subTest(when=when), RunningInCluster(start(*self.restoring(made["snapshot"], "--replace-all"), XDG_STATE_HOME=self.state)) as running:
                 # The pod comes first, and does not run without the other two.
                 eventually("it has made enough", self.phases if when == "Pending" else self.all_three_made, 30, 0.01)
                 running.send(signal.SIGSTOP)
                 eventually(f"its pod is {when}", lambda when=when: when == "Pending" or when in self.phases(), 30)
                 running.send(signal.SIGINT)
                 running.send(signal.SIGCONT)
-                answer = running.end(30)
+                answer = running.finish(30)
                 self.assertNotEqual(answer.code, 0, answer)
                 self.nothing_left()
                 self.assertEqual(self.sizes(), {1010})
@@ -219,7 +219,7 @@ class Restoring(Keeping):
     def test_killed(self):
         """What it had made is of one name, and goes with the pod: Kubernetes knows whose it is."""
         made = self.create()
-        with Running(start(*self.restoring(made["snapshot"], "--replace-all"), XDG_STATE_HOME=self.state)) as running:
+        with RunningInCluster(start(*self.restoring(made["snapshot"], "--replace-all"), XDG_STATE_HOME=self.state)) as running:
             eventually("all three are there", self.all_three_made, 30, 0.1)
             running.send(signal.SIGKILL)
         # The next test must not have to wait until the killed run's lock expires.

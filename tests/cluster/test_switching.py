@@ -80,12 +80,12 @@ class Rights(Chart):
         self.check_lossless(self.change("failover", "--promote", "my-redis-1", kubeconfig=switcher), "my-redis-0", "my-redis-1")
         self.check_state("my-redis-1")
         with self.redis.begin("guard", kubeconfig=switcher) as guard:
-            guard.until("watch", "started", "my-redis-1")
+            guard.until_event("watch", "started", "my-redis-1")
             self.redis.restart("my-redis-0")
-            guard.until("attach", "done", "my-redis-0")
+            guard.until_event("attach", "done", "my-redis-0")
             eventually("it follows", lambda: self.redis.roles() == self.redis.settled("my-redis-1"))
             guard.send(signal.SIGINT)
-            self.assertEqual(guard.end().code, 0)
+            self.assertEqual(guard.finish().code, 0)
         eventually("it is ready", lambda: ready(pods(self.redis.namespace)["my-redis-0"]))
         self.check_lossless(self.change("return-home", kubeconfig=switcher), "my-redis-1", "my-redis-0")
         self.check_state("my-redis-0")
@@ -171,11 +171,11 @@ class MeanwhileChanged(Chart):
     def waiting(self, *arguments):
         """A switch whose Services have moved, and which now waits for the proxies."""
         running = self.begin("failover", "--promote", "my-redis-1", "--settle", "5s", *arguments)
-        running.until("endpoints-my-redis-master", "started")
+        running.until_event("endpoints-my-redis-master", "started")
         return running
 
     def check_rolled_back(self, running, code: str = None) -> None:
-        change = change_of(running.end())
+        change = change_of(running.finish())
         self.check_result(change, 8, "rolled-back", True)
         self.assertEqual((change.result["to"], change.result["lostBytes"]), ("my-redis-1", 0), change)
         if code:
@@ -294,9 +294,9 @@ class Labelled(Switching):
 
     def test_labels_go_back_when_the_switch_is_stopped(self):
         with self.db.begin("failover", "--promote", "db-1", "--settle", "5s", XDG_STATE_HOME=self.state) as running:
-            running.until("endpoints-db-write", "started")
+            running.until_event("endpoints-db-write", "started")
             running.send(signal.SIGTERM)
-            self.assertEqual(running.end().code, 8)
+            self.assertEqual(running.finish().code, 8)
         self.assertEqual((self.db.roles(), self.labels()), (self.db.settled("db-0"), {"db-0": "true", "db-1": "false", "db-2": None}))
         eventually("db-write leads to db-0 again", lambda: self.db.leads_to("db-write") == ["db-0"])
 

@@ -19,7 +19,7 @@ class Trouble(Chart):
 
     def ended(self, running, code: int, outcome: str, master: str, services: str = None):
         """The result, and that it is true: who is the master, where the Services lead, and that no acknowledged write is lost."""
-        change = change_of(running.end())
+        change = change_of(running.finish())
         self.assertEqual((change.code, change.result["outcome"]), (code, outcome), change)
         self.assertEqual(self.api.unused(), [], "what was to go wrong did not come up")
         self.assertEqual(self.redis.roles(), self.redis.settled(master))
@@ -65,7 +65,7 @@ class Requests(Trouble):
     def test_a_service_that_somebody_else_changes_at_that_moment_is_left_to_him(self):
         other = json.dumps({"spec": {"selector": {POD_NAME: "my-redis-2"}}})
         self.api.on("PATCH", "/services/my-redis-master", after(lambda: kubectl("patch", "service", "my-redis-master", "-n", self.redis.namespace, "--type=merge", "-p", other)))
-        change = change_of(self.switch().end())
+        change = change_of(self.switch().finish())
         self.assertIn(change.code, (8, 9), change)
         self.assertEqual(self.redis.roles(), self.redis.settled("my-redis-0"))
         self.assertEqual({name: self.redis.selectors(name)[name][POD_NAME] for name in SERVICES}, {"my-redis": "my-redis-0", "my-redis-master": "my-redis-2"})
@@ -87,7 +87,7 @@ class Requests(Trouble):
 
     def test_no_port_forward_is_allowed(self):
         self.api.on("GET", "/pods/my-redis-[0-2]/portforward", *[refused(403, "Forbidden")] * 100)
-        answer = self.switch().end()
+        answer = self.switch().finish()
         self.assertEqual(answer.code, 5, answer)
         self.assertEqual((self.redis.roles(), self.redis.selectors(*SERVICES), self.redis.lease()), (self.redis.settled("my-redis-0"), leading_to("my-redis-0"), None))
 
@@ -95,23 +95,23 @@ class Requests(Trouble):
 class PortForwards(Trouble):
     def test_they_break_while_it_waits_and_are_made_anew(self):
         running = self.switch("--settle", "3s")
-        running.until("endpoints-my-redis-master", "started")
+        running.until_event("endpoints-my-redis-master", "started")
         self.api.cut()
         self.done(running)
 
     def test_they_break_in_the_hand_over(self):
         """The word that begins it may have been on its way: it is done, or all is as before, and it is said which."""
         running = self.switch()
-        running.until("hand-over", "started")
+        running.until_event("hand-over", "started")
         self.api.cut()
-        if running.end().code == 0:
+        if running.finish().code == 0:
             self.done(running)
         else:
             self.rolled_back(running)
 
     def test_they_are_refused_for_a_moment_before_the_hand_over(self):
         running = self.switch("--settle", "3s")
-        running.until("endpoints-my-redis-master", "started")
+        running.until_event("endpoints-my-redis-master", "started")
         self.api.on("GET", "/portforward", *[refused(500, "InternalError")] * 2)
         self.api.cut()
         self.done(running)
@@ -119,10 +119,10 @@ class PortForwards(Trouble):
     def test_they_stay_broken_before_the_hand_over(self):
         """Then it is not begun, and the Services go back. No node can be observed afterwards, so the outcome is unknown."""
         running = self.switch("--settle", "3s")
-        running.until("endpoints-my-redis-master", "started")
+        running.until_event("endpoints-my-redis-master", "started")
         self.api.on("GET", "/portforward", *[refused(500, "InternalError")] * 1000)
         self.api.cut()
-        running.end()
+        running.finish()
         self.api.rules.clear()
         change = self.ended(running, 9, "unknown", "my-redis-0")
         self.assertEqual((change.result["lostBytes"], self.redis.lease()["holder"] or ""), (None, ""), change)
@@ -144,7 +144,7 @@ class Credentials(Trouble):
 
     def test_a_token_that_expires_on_the_way_is_renewed(self):
         running = self.switch("--settle", "2s", user=self.plugin())
-        running.until("endpoints-my-redis-master", "started")
+        running.until_event("endpoints-my-redis-master", "started")
         self.login("second")
         self.api.token = "second"
         self.done(running)
@@ -152,9 +152,9 @@ class Credentials(Trouble):
     def test_a_login_that_is_not_renewed_any_more_leaves_the_services_to_a_resume(self):
         """Not even the undo is permitted: that is said, and a later resume or abort ends it."""
         running = self.switch("--settle", "2s", user=self.plugin())
-        running.until("endpoints-my-redis-master", "started")
+        running.until_event("endpoints-my-redis-master", "started")
         self.api.token = "second"
-        change = change_of(running.end())
+        change = change_of(running.finish())
         self.assertEqual(self.redis.roles()["my-redis-0"] == "master", change.result["outcome"] != "done", change)
         self.assertEqual(change.code, 9, change)
         self.login("second")

@@ -19,7 +19,7 @@ class Killed(Chart):
                 self.redis.reset("my-redis-0")
                 self.state = state_folder("killed")
                 with self.redis.writer_direct(*PODS, rate=500) as writer:
-                    answer = self.begin("failover", "--promote", "my-redis-1", "--engine", engine, **moment.env).end()
+                    answer = self.begin("failover", "--promote", "my-redis-1", "--engine", engine, **moment.env).finish()
                     if moment.survived(answer.code):
                         self.assertEqual(answer.code, 0, answer)
                         return moment.number - 1
@@ -39,7 +39,7 @@ class Killed(Chart):
     def nothing_unfinished(self) -> str:
         """It died when all was done, and its lock was given back."""
         for command in ("resume", "abort"):
-            answer = self.begin(command).end()
+            answer = self.begin(command).finish()
             self.assertEqual(answer.code, 3, answer)
             self.assertIn(f"no unfinished operation found for {self.redis.namespace}/my-redis", answer.err)
         return "my-redis-1"
@@ -76,7 +76,7 @@ class Killed(Chart):
                 self.redis.reset("my-redis-0")
                 self.state = state_folder("killed")
                 with self.redis.writer_direct(*PODS, rate=500) as writer:
-                    killed = self.begin("failover", "--promote", "my-redis-1", "--engine", engine, **dying.at_intent(step, "die", die_whole=1)).end()
+                    killed = self.begin("failover", "--promote", "my-redis-1", "--engine", engine, **dying.at_intent(step, "die", die_whole=1)).finish()
                     self.assertEqual(killed.code, dying.KILLED, killed)
                     holder, self.state = self.redis.lease()["holder"], state_folder("colleague")
                     refused = self.change("failover", "--promote", "my-redis-1")

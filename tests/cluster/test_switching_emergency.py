@@ -43,10 +43,10 @@ class Emergency(Chart):
         eventually("two masters", lambda: self.redis.roles()["my-redis-0"] == "master")
         self.assertIn("SPLIT_BRAIN", [finding["code"] for finding in self.document("status", "Status", "-n", self.redis.namespace, code=1)["findings"]])
         with self.redis.begin("guard") as guard:
-            self.assertEqual(guard.until("alarm", "failed", "my-redis-0")["error"]["hint"].split(" --")[0], "redisctl heal")
+            self.assertEqual(guard.until_event("alarm", "failed", "my-redis-0")["error"]["hint"].split(" --")[0], "redisctl heal")
             self.assertEqual(self.redis.roles()["my-redis-0"], "master", "what may have writes of its own is left alone")
             self.redis.restart("my-redis-0")
-            guard.until("attach", "done", "my-redis-0")
+            guard.until_event("attach", "done", "my-redis-0")
         eventually("one master", lambda: self.redis.roles() == self.redis.settled("my-redis-1"))
 
     def test_the_old_pod_is_gone_before_the_promotion(self):
@@ -62,7 +62,7 @@ class Emergency(Chart):
         self.assertFalse(os.path.exists(f"/proc/{process}"), "the frozen process lives")
         self.assertEqual(self.redis.selectors(*SERVICES), leading_to("my-redis-1"))
         with self.redis.begin("guard") as guard:
-            guard.until("attach", "done", "my-redis-0", 60)
+            guard.until_event("attach", "done", "my-redis-0", 60)
         self.assertNotEqual(pods(self.redis.namespace)["my-redis-0"]["metadata"]["uid"], uid)
         eventually("one master", lambda: self.redis.roles() == self.redis.settled("my-redis-1"))
 

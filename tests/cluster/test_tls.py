@@ -7,7 +7,7 @@ import threading
 from world import looking, systems
 from world.charts import Switching
 from world.kubectl import OWN, eventually, kubectl
-from world.program import Asking
+from world.program import AskingCluster
 from world.switching import Client, Switched
 
 import speed
@@ -26,7 +26,7 @@ def client(folder=FILES) -> list:
     return ["--cert", folder / "client.crt", "--key", folder / "client.key"]
 
 
-class Tls(Asking):
+class Tls(AskingCluster):
     def test_read_from_the_pod_without_being_told(self):
         instance = self.only(self.document("replication-info", "ReplicationInfo", *LOOK, "--cacert", FILES / "ca.crt", *client())["items"])
         self.assertEqual((instance["name"], instance["system"], instance["master"]), ("secure", "bitnami-replication", "secure-redis-master-0"))

@@ -3,8 +3,9 @@ import time
 
 from world import systems
 from world.kubectl import eventually, kubectl, pods, ready
-from world.program import Asking, finish, start
+from world.program import AskingCluster, finish, start
 
+from asking import by_name
 import speed
 
 DEFAULT_TIMEOUT = 10  # seconds
@@ -23,7 +24,7 @@ def signal(pod: str, name: str) -> None:
     kubectl("exec", *LOOK, pod, "-c", "redis", "--", "sh", "-c", SIGNAL.format(name))
 
 
-class Trouble(Asking):
+class Trouble(AskingCluster):
     def setUp(self):
         eventually("all three pods ready", lambda: sum(map(ready, pods(TROUBLE.namespace).values())) == 3, 90)
         self.addCleanup(self.thaw)
@@ -39,10 +40,10 @@ class Trouble(Asking):
 
     def check_partial(self, answer, silent: str) -> None:
         """Exit 7, one error, and of the others the same as ever."""
-        self.check(answer, 7, "ReplicationInfo")
+        self.check_answer(answer, 7, "ReplicationInfo")
         document = answer.document
         self.assertEqual(self.only(document["errors"], "error")["node"], silent, answer)
-        nodes = self.by_name(self.only(document["items"])["nodes"])
+        nodes = by_name(self.only(document["items"])["nodes"])
         self.assertEqual(list(nodes), NAMES)
         self.assertIsNotNone(nodes[silent]["error"], answer)
         self.assertIsNone(nodes[silent]["offset"], "what is not known is null")
@@ -68,7 +69,7 @@ class Trouble(Asking):
         self.freeze("troubled-redis-0")
         answer = self.ask("replication-info", *LOOK, "--json", "--timeout", "2s", code=7)
         self.check_partial(answer, "troubled-redis-0")
-        nodes = self.by_name(answer.document["items"][0]["nodes"])
+        nodes = by_name(answer.document["items"][0]["nodes"])
         self.assertIsNone(nodes["troubled-redis-1"]["lagBytes"], "behind by an unknown number of bytes is not zero")
         self.ask("master-info", *LOOK, "--timeout", "1s", code=1)
         self.ask("ping", *LOOK, "--timeout", "1s", code=1)
@@ -116,7 +117,7 @@ class Trouble(Asking):
         try:
             eventually("a fourth pod", lambda: "troubled-redis-3" in pods(TROUBLE.namespace))
             answer = self.ask("replication-info", *LOOK, "--json", "--timeout", "20s", code=7, kind="ReplicationInfo")
-            nodes = self.by_name(self.only(answer.document["items"])["nodes"])
+            nodes = by_name(self.only(answer.document["items"])["nodes"])
             self.assertEqual(list(nodes), [*NAMES, "troubled-redis-3"])
             self.assertIsNotNone(nodes["troubled-redis-3"]["error"])
             self.assertLess(answer.seconds, 20, "it waited for the timeout")

@@ -1,8 +1,9 @@
 """Two releases in one namespace are two instances with two passwords; what has the same labels and is no Redis is left out."""
 from world import systems
 from world.kubectl import kubectl
-from world.program import REDISCTL, Asking, environment
+from world.program import REDISCTL, AskingCluster, environment
 
+from asking import by_name
 from keyboard import Keyboard  # of tests/support, which world has put on the path
 
 
@@ -21,10 +22,10 @@ def names_in(document) -> set:
     return {document[key] for key in ("name", "node") if isinstance(document.get(key), str)} | names_in(list(document.values()))
 
 
-class TwoReleases(Asking):
+class TwoReleases(AskingCluster):
     def test_two_instances(self):
         document = self.document("replication-info", "ReplicationInfo", *LOOK)
-        items = self.by_name(document["items"])
+        items = by_name(document["items"])
         self.assertEqual(list(items), ["cache", "queue-redis"])
         self.assertEqual(document["errors"], [])
         for name, full_name in (("cache", "cache-redis"), ("queue-redis", "queue-redis")):

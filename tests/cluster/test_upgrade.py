@@ -213,7 +213,7 @@ class Stopped(Upgrading):
         with self.redis.begin("upgrade", "run", "--image", NEW, *ANYWAY, XDG_STATE_HOME=self.state) as running:
             self.until_deleted(running, "plain-2")
             running.send(signal.SIGKILL)
-            running.end()
+            running.finish()
 
         def plan(state=f"{self.state}/another-machine"):
             return self.redis.change("upgrade", "rollback", *ANYWAY, "--dry-run", XDG_STATE_HOME=state)
@@ -256,7 +256,7 @@ class Stopped(Upgrading):
 
     def until_deleted(self, running, node: str) -> None:
         """The step is announced before the API server hears of it."""
-        running.until(f"replace-{node}", "started", seconds=60)
+        running.until_event(f"replace-{node}", "started", seconds=60)
 
         def deleted() -> bool:
             pod = pods(self.redis.namespace).get(node)
@@ -271,7 +271,7 @@ class Stopped(Upgrading):
             for _ in range(times):
                 running.send(signal.SIGINT)
                 time.sleep(0.2)
-            answer = running.end(120 if times == 1 else 5)
+            answer = running.finish(120 if times == 1 else 5)
         self.assertEqual(answer.code, 9, answer)
         self.assertEqual((self.strategy(), self.redis.lease()["holder"]), ("OnDelete", ""))
 

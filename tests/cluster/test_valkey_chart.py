@@ -1,13 +1,13 @@
 """The Valkey project's own chart: found and logged in to without a flag, switched, and led home."""
 from world import systems
 from world.kubectl import eventually
-from world.program import Asking, redisctl
+from world.program import AskingCluster, redisctl
 from world.switching import state_folder
 
 PODS = [f"orders-valkey-{number}" for number in range(3)]
 
 
-class ValkeyChart(Asking):
+class ValkeyChart(AskingCluster):
     @classmethod
     def setUpClass(cls):
         cls.target = ["-n", systems.need(systems.VALKEY).namespace]

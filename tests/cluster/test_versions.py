@@ -1,7 +1,9 @@
 """Redis 6.0, 7.0, 8.0 and Valkey 8.1, in one namespace and without a password: one instance each."""
 from world import systems
 from world.kubectl import redis_cli
-from world.program import Asking
+from world.program import AskingCluster
+
+from asking import by_name
 
 # instance: (start of its version, how many replicas)
 EXPECTED = {"redis-6-0": ("6.0.", 1), "redis-8-0": ("8.0.", 1), "single": ("7.0.", 0), "valkey-8-1": ("8.1.", 1)}
@@ -12,9 +14,9 @@ def setUpModule():
     LOOK = ["-n", systems.need(systems.VERSIONS).namespace]
 
 
-class Versions(Asking):
+class Versions(AskingCluster):
     def test_each_is_read(self):
-        items = self.by_name(self.document("replication-info", "ReplicationInfo", *LOOK)["items"])
+        items = by_name(self.document("replication-info", "ReplicationInfo", *LOOK)["items"])
         self.assertEqual(set(items), set(EXPECTED))
         for name, (version, replicas) in EXPECTED.items():
             with self.subTest(instance=name):
@@ -28,7 +30,7 @@ class Versions(Asking):
                     self.assertTrue(node["version"].startswith(version), node["version"])
 
     def test_a_single_one_is_standalone(self):
-        items = self.by_name(self.document("replication-info", "ReplicationInfo", *LOOK, "--instance", "single")["items"])
+        items = by_name(self.document("replication-info", "ReplicationInfo", *LOOK, "--instance", "single")["items"])
         self.assertEqual(items["single"]["system"], "standalone")
 
     def test_order_is_natural(self):
@@ -47,7 +49,7 @@ class Versions(Asking):
                 self.document(command, kind, *LOOK)
 
 
-class Disagreement(Asking):
+class Disagreement(AskingCluster):
     def test_two_masters_of_one_instance_are_told(self):
         """The replica is promoted behind everybody's back: both say `I am`, and the command that judges exits 1."""
         systems_ns = LOOK[1]

@@ -1,31 +1,24 @@
 """What the tests of this layer share: a replicated system, redisctl changing it with a state folder of its own, and what must be true afterwards."""
 import contextlib
-import functools
 import json
 import signal
 import subprocess
-import sys
 import tempfile
-import threading
 import time
 import unittest
 from pathlib import Path
-from typing import NamedTuple
 
 import command_coverage
 import hints
-from failures import ProcessTimeout, setting_up
+from asking import problems, schema_of
+from failures import setting_up
 from instance import Instance
-from program import REDISCTL, Answer, environment, redisctl
+from program import REDISCTL, Answer, environment
+from running import HARD_TIMEOUT, Change, RunningProcess
 from servers import Server, eventually
 from writer import Result, Writer
 
-sys.path.append(str(Path(__file__).resolve().parent.parent / "cluster"))
-from world.schema import problems  # noqa: E402
-
 PASSWORD = "pa55-of-the-test"
-# A change has no deadline of its own; a test has.
-HARD_TIMEOUT = 60
 SWITCHING = ("failover", "switchover", "promote-replica")
 # FAILOVER as it is sent, and no question about it.
 FAILOVER_SENT = "FAILOVER\r\n$2\r\nTO"
@@ -33,36 +26,7 @@ FAILOVER_SENT = "FAILOVER\r\n$2\r\nTO"
 BORROWED = ("min-replicas-to-write", "min-replicas-max-lag", "replica-priority", "replica-read-only", "repl-backlog-size")
 
 
-@functools.cache
-def schema_of(kind: str) -> dict:
-    answer = redisctl("schema", kind)
-    assert answer.code == 0, answer
-    return answer.document
-
-
-class Change(NamedTuple):
-    """What one run said. A killed one has no result."""
-
-    answer: Answer
-    events: list
-    result: dict
-
-    @property
-    def code(self) -> int:
-        return self.answer.code
-
-    @property
-    def operation(self) -> str:
-        return (self.result or self.events[0])["operation"]
-
-    def steps(self, status: str = "done") -> list:
-        return [event["step"] for event in self.events if event["status"] == status]
-
-    def __str__(self) -> str:
-        return str(self.answer)
-
-
-class Running:
+class Running(RunningProcess):
     """redisctl at work: it can be stopped, interrupted and killed meanwhile."""
 
     def __init__(self, *arguments, env: dict, inside: list = (), input: str = None):
@@ -71,30 +35,13 @@ class Running:
             # Whoever takes us inside is not to be preloaded himself.
             inside, env = [*inside, "env", *(f"{name}={value}" for name, value in env.items() if name != "REDISCLI_AUTH")], {**env}
             del env["LD_PRELOAD"]
-        self.command, self.since, self.lines = " ".join(["redisctl", *words[1:]]), time.monotonic(), []
         self.arguments, self.error = words[1:], tempfile.TemporaryFile("w+")
-        self.process = subprocess.Popen([*inside, *words], env=env, stdin=subprocess.PIPE if input is not None else subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                        stderr=self.error, text=True)
+        process = subprocess.Popen([*inside, *words], env=env, stdin=subprocess.PIPE if input is not None else subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                   stderr=self.error, text=True)
+        super().__init__(process, " ".join(["redisctl", *self.arguments]))
         if input is not None:
-            self.process.stdin.write(input)
-            self.process.stdin.close()
-        self.reader = threading.Thread(target=lambda: self.lines.extend(self.process.stdout), daemon=True)
-        self.reader.start()
-
-    def events(self) -> list:
-        """What it has printed so far."""
-        return [json.loads(line) for line in list(self.lines)]
-
-    def until_event(self, step: str, status: str = "done", seconds: float = 20) -> dict:
-        """The first such event that it prints."""
-
-        def event():
-            ended = not self.reader.is_alive()
-            found = next((each for each in map(json.loads, list(self.lines)) if (each.get("step"), each.get("status")) == (step, status)), None)
-            assert found or not ended, f"ended without {status} of {step}\n{self.finish()}"
-            return found
-
-        return eventually(f"{status} of {step}: {self.command}", event, seconds, every=0.001)
+            process.stdin.write(input)
+            process.stdin.close()
 
     def until_stopped(self, seconds: float = 20) -> "Running":
         """Until it has stopped itself, as dying.py can make it do; go_on() wakes it."""
@@ -110,36 +57,18 @@ class Running:
         self.send(signal.SIGCONT)
         return self
 
-    def send(self, number: signal.Signals) -> None:
-        self.process.send_signal(number)
+    def stderr(self) -> str:
+        self.error.seek(0)
+        return self.error.read()
 
     def finish(self, seconds: float = HARD_TIMEOUT) -> Answer:
-        late = False
-        try:
-            self.process.wait(seconds)
-        except subprocess.TimeoutExpired:
-            late = True
-            self.process.kill()
-            self.process.wait()
-        took = time.monotonic() - self.since
-        self.reader.join()
-        self.error.seek(0)
-        answer = Answer(self.process.returncode, "".join(self.lines), self.error.read(), took, self.command)
-        if late:
-            raise ProcessTimeout(f"did not end within {seconds} s\n{answer}")
+        answer = super().finish(seconds)
         command_coverage.record(self.arguments, answer.code, answer.out)
         hints.record(self.arguments, answer.code, answer.out, answer.err)
         return answer
 
-    def __enter__(self) -> "Running":
-        return self
-
     def __exit__(self, *_) -> None:
-        if self.process.poll() is None:
-            self.process.kill()
-            self.process.wait()
-        self.reader.join()
-        self.process.stdout.close()
+        self.stop()
         self.error.close()
 
 

@@ -3,7 +3,7 @@ import json
 import unittest
 
 import speed
-from changing import schema_of
+from asking import schema_of
 from cluster import NAME, refused
 from program import redisctl
 from servers import Server, eventually

@@ -4,7 +4,7 @@ import json
 import tempfile
 import unittest
 
-from changing import schema_of
+from asking import schema_of
 from cluster import NAME, refused
 from program import redisctl
 from servers import Server, eventually

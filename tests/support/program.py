@@ -23,6 +23,7 @@ class Answer(NamedTuple):
     err: str
     seconds: float
     command: str
+    memory_kb: int | None = None  # the peak, if it was measured
 
     @property
     def document(self) -> dict:
@@ -30,6 +31,10 @@ class Answer(NamedTuple):
             return json.loads(self.out)
         except json.JSONDecodeError as error:
             raise AssertionError(f"stdout is not one JSON document ({error})\n{self}") from None
+
+    @property
+    def said(self) -> str:
+        return self.out + self.err
 
     def __str__(self) -> str:
         return f"$ {self.command}\nexit {self.code} after {self.seconds:.2f} s\n--- stdout\n{self.out[:6000]}\n--- stderr\n{self.err[:3000]}"

@@ -4,7 +4,7 @@ import math
 
 from . import systems
 from .kubectl import eventually
-from .program import Asking
+from .program import AskingCluster
 from .switching import POD_NAME, Switched, state_folder
 
 # The chart that gives out roles by ordinal at every start.
@@ -34,7 +34,7 @@ def shop() -> Switched:
     return Switched(systems.need(systems.BITNAMI), "shop", systems.PASSWORD, home={SHOP_SERVICE: home})
 
 
-class Switching(Asking):
+class Switching(AskingCluster):
     maxDiff = None
 
     def setUp(self):

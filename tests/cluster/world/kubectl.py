@@ -3,7 +3,8 @@ import json
 import os
 import shutil
 import subprocess
-import time
+
+import servers
 
 from . import api
 
@@ -55,10 +56,5 @@ def redis_cli(namespace: str, pod: str, *arguments: str, password: str = None) -
 
 
 def eventually(what: str, condition, seconds: float = 60, every: float = 0.3):
-    """The condition's value once it is true. Fails by naming what did not come true."""
-    deadline = time.monotonic() + seconds
-    while not (value := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not after {seconds} s: {what}")
-        time.sleep(every)
-    return value
+    """With the cluster's defaults: pods take longer than local servers, and a poll often costs an API request."""
+    return servers.eventually(what, condition, seconds, every)

@@ -5,7 +5,7 @@ import subprocess
 from dataclasses import dataclass, field
 
 from .kubectl import eventually, pods
-from .program import Asking, redisctl
+from .program import AskingCluster, redisctl
 from .switching import Switched
 
 KINDS = {
@@ -44,7 +44,7 @@ def conditions(namespace: str, names: list) -> list:
     return [*(("DATA_WITHOUT_VOLUME", name) for name in names), *(("CONTAINER_RESTARTED", name) for name in restarted)]
 
 
-def risks(test: Asking, healthy: Healthy) -> list:
+def risks(test: AskingCluster, healthy: Healthy) -> list:
     """What doctor says of a system that has nothing wrong with it: a failover of others could lose writes, or nobody asks for a password."""
     wanted = test.ask("exec", "--master", *healthy.look, "--", "CONFIG", "GET", "min-replicas-to-write").out.split()[-1]
     others_promote = healthy.sentinels > 0 and len(healthy.replicas) > 1 and wanted == "0"
@@ -53,7 +53,7 @@ def risks(test: Asking, healthy: Healthy) -> list:
             *([("NO_PASSWORD", open_nodes[0] if len(open_nodes) == 1 else "")] if open_nodes else [])]
 
 
-def check_healthy(test: Asking, healthy: Healthy) -> None:
+def check_healthy(test: AskingCluster, healthy: Healthy) -> None:
     # What other tests did to it before is none of its faults: full copies, writes that a replica refused.
     test.ask("exec", "--all", *healthy.look, "--", "CONFIG", "RESETSTAT")
     check_documents(test, healthy)
@@ -63,7 +63,7 @@ def check_healthy(test: Asking, healthy: Healthy) -> None:
         check_addresses(test, healthy)
 
 
-def check_documents(test: Asking, healthy: Healthy) -> None:
+def check_documents(test: AskingCluster, healthy: Healthy) -> None:
     nodes = {healthy.master: "master", **{name: "replica" for name in healthy.replicas}}
     for command, kind in KINDS.items():
         with test.subTest(command=command):
@@ -81,7 +81,7 @@ def check_documents(test: Asking, healthy: Healthy) -> None:
     test.assertEqual(([each["name"] for each in lag["replicas"]], {each["withinLimits"] for each in lag["replicas"]} - {True}), (healthy.replicas, set()), lag)
 
 
-def check_verdicts(test: Asking, healthy: Healthy) -> None:
+def check_verdicts(test: AskingCluster, healthy: Healthy) -> None:
     """Exactly these findings. A Sentinel on a machine that stood still for two seconds is in TILT mode for 30 more, and rightly says so."""
     for command, kind, expected in (("status", "Status", healthy.findings), ("doctor", "Doctor", [*healthy.findings, *healthy.doctor, *risks(test, healthy)])):
         found = eventually(f"{command} says nothing of this machine's stalls", lambda c=command, k=kind: calm(test, healthy, c, k), 90, 2)
@@ -98,15 +98,15 @@ def check_verdicts(test: Asking, healthy: Healthy) -> None:
         test.assertIn("no Sentinel was found", test.ask("sentinel", *healthy.look, code=3).err)
 
 
-def calm(test: Asking, healthy: Healthy, command: str, kind: str) -> dict:
+def calm(test: AskingCluster, healthy: Healthy, command: str, kind: str) -> dict:
     answer = redisctl(command, *healthy.look, "--json")
     if any(finding["code"] == "SENTINEL_TILT" for finding in answer.document["findings"]):
         return None
-    test.check(answer, 1 if any(finding["severity"] == "critical" for finding in answer.document["findings"]) else 0, kind)
+    test.check_answer(answer, 1 if any(finding["severity"] == "critical" for finding in answer.document["findings"]) else 0, kind)
     return answer.document
 
 
-def check_waiting(test: Asking, healthy: Healthy) -> None:
+def check_waiting(test: AskingCluster, healthy: Healthy) -> None:
     """`wait` is content at once, says what is missing of what does not come, and `watch` sees nothing happen."""
     conditions = ["healthy", f"master={healthy.master}", *([f"replicas={len(healthy.replicas)}", f"lag<={LAG}"] if healthy.replicas else [])]
     met = test.only(test.document("wait", "Wait", *healthy.look, *[word for each in conditions for word in ("--for", each)])["items"])
@@ -122,7 +122,7 @@ def check_waiting(test: Asking, healthy: Healthy) -> None:
     test.assertEqual([(event["event"], event["to"]) for event in changes], [("begin", f"healthy, master {healthy.master}")])
 
 
-def check_addresses(test: Asking, healthy: Healthy) -> None:
+def check_addresses(test: AskingCluster, healthy: Healthy) -> None:
     """What `uri` prints leads to the master: a name and a port that answer, and whoever is behind them says that it is the one."""
     settings = test.only(test.document("uri", "ClientSettings", *healthy.look)["items"])
     if settings["way"] == "sentinel":
@@ -150,7 +150,7 @@ def run_id(host: str, port: str, healthy: Healthy) -> str:
     return next(line.partition(":")[2].strip() for line in lines if line.startswith("run_id:"))
 
 
-def run_id_of(test: Asking, healthy: Healthy) -> str:
+def run_id_of(test: AskingCluster, healthy: Healthy) -> str:
     return test.only(test.document("master-info", "MasterInfo", *healthy.look)["items"])["node"]["runId"]
 
 
@@ -174,7 +174,7 @@ def connected(redis: Switched) -> None:
     eventually("the Sentinels hear all nodes", hears_all, 60, 1)
 
 
-def told(test: Asking, redis: Switched) -> dict:
+def told(test: AskingCluster, redis: Switched) -> dict:
     """One look of `status` between two of our own: where those say the same, so must it. The item; healthy too when only this machine's stalls are told of."""
     before = redis.roles()
     answer = redisctl("status", "-n", redis.namespace, "--instance", redis.instance, "--json", *redis.flags)
@@ -205,7 +205,7 @@ def told(test: Asking, redis: Switched) -> dict:
     return item
 
 
-def told_until(test: Asking, redis: Switched, what: str, condition, seconds: float = 60) -> list:
+def told_until(test: AskingCluster, redis: Switched, what: str, condition, seconds: float = 60) -> list:
     """Looks again and again, each one true, until the condition of a look holds: (health, master) of all of them."""
     seen = []
 

@@ -2,6 +2,8 @@
 import subprocess
 import time
 
+from asking import by_name
+
 from . import systems
 from .charts import Chart
 from .kubectl import KUBECONFIG
@@ -47,4 +49,4 @@ class Away(Chart):
         self.assertEqual(self.redis.ask("my-redis-1", "WAIT", 2, 3000), 2)
 
     def nodes(self, command: str, kind: str, *arguments) -> dict:
-        return self.by_name(self.only(self.document(command, kind, *TARGET, *arguments)["items"])["nodes"])
+        return by_name(self.only(self.document(command, kind, *TARGET, *arguments)["items"])["nodes"])

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from . import systems
 from .kubectl import eventually, pods
-from .program import Asking, redisctl
+from .program import AskingCluster, redisctl
 from .switching import Change, Client, Switched, Writer, change_of, state_folder
 
 # How late this machine lets a server answer is no matter of these tests.
@@ -48,7 +48,7 @@ class Side(Switched):
                 for name in self.names}
 
 
-class Migrating(Asking):
+class Migrating(AskingCluster):
     maxDiff = None
 
     def setUp(self) -> None:

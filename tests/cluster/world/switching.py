@@ -5,41 +5,22 @@ import os
 import re
 import signal
 import socket
-import sys
-import threading
 import time
 from pathlib import Path
-from typing import NamedTuple
 
-from onenode.places import ROOT
+from asking import schema_of
+from resp import Client, ReplyError
+from running import Change, RunningProcess
+from writer import Writer
 
 from . import api, schema
 from .kubectl import KUBECONFIG, eventually, get, kubectl, pods, ready
-from .program import Answer, redisctl, schema_of, start
+from .program import Answer, redisctl, start
 from .systems import FOLDER, System
-
-sys.path.append(str(ROOT / "tests" / "support"))
-from resp import Client, ReplyError  # noqa: E402
-from writer import Writer  # noqa: E402
 
 DRIFT = "redisctl.io/drift"
 OPERATION = "redisctl.io/operation"
 POD_NAME = "statefulset.kubernetes.io/pod-name"
-
-
-class Change(NamedTuple):
-    """What one run said: its events and its result."""
-
-    answer: Answer
-    events: list
-    result: dict
-
-    @property
-    def code(self) -> int:
-        return self.answer.code
-
-    def __str__(self) -> str:
-        return str(self.answer)
 
 
 def change_of(answer: Answer) -> Change:
@@ -52,45 +33,10 @@ def change_of(answer: Answer) -> Change:
     return Change(answer, documents[:-1], documents[-1])
 
 
-class Running:
-    """redisctl while it changes something, or guards: its events are waited for as they come."""
+class RunningInCluster(RunningProcess):
+    """Steps that wait for pods take longer, and need no polling by the millisecond."""
 
-    def __init__(self, process):
-        self.process, self.since, self.out, self.err = process, time.monotonic(), [], []
-        self.readers = [threading.Thread(target=lambda p=pipe, l=lines: l.extend(p), daemon=True)
-                        for pipe, lines in ((process.stdout, self.out), (process.stderr, self.err))]
-        for reader in self.readers:
-            reader.start()
-
-    def __enter__(self) -> "Running":
-        return self
-
-    def __exit__(self, *_) -> None:
-        self.process.kill()
-        self.end()
-
-    def until(self, step: str, status: str, node: str = None, seconds: float = 30) -> dict:
-        """The first such event."""
-
-        def event():
-            for each in map(json.loads, list(self.out)):
-                if (each.get("step"), each.get("status")) == (step, status) and node in (None, each["node"]):
-                    return each
-            assert self.process.poll() is None, f"ended without {status} of {step}\n{''.join(self.out + self.err)}"
-            return None
-
-        return eventually(f"{status} of {step} {node or ''}\n{''.join(self.out + self.err)}", event, seconds, 0.01)
-
-    def send(self, number: signal.Signals) -> None:
-        self.process.send_signal(number)
-
-    def end(self, seconds: float = 60) -> Answer:
-        self.process.wait(seconds)
-        for reader in self.readers:
-            reader.join()
-        self.process.stdout.close()
-        self.process.stderr.close()
-        return Answer(" ".join(map(str, self.process.args)), self.process.returncode, "".join(self.out), "".join(self.err), time.monotonic() - self.since)
+    event_seconds, poll_seconds = 30, 0.01
 
 
 class Switched:
@@ -109,8 +55,8 @@ class Switched:
         answer = redisctl(*self.words(command), *arguments, kubeconfig=kubeconfig, timeout=timeout, **extra)
         return change_of(answer)
 
-    def begin(self, command: str, *arguments, kubeconfig=None, **extra) -> "Running":
-        return Running(start(*self.words(command), *arguments, kubeconfig=kubeconfig, **extra))
+    def begin(self, command: str, *arguments, kubeconfig=None, **extra) -> "RunningInCluster":
+        return RunningInCluster(start(*self.words(command), *arguments, kubeconfig=kubeconfig, **extra))
 
     def words(self, command: str) -> list:
         # How late this machine lets a server answer is no matter of these tests.

@@ -5,20 +5,17 @@ import json
 import os
 import secrets
 import shutil
-import sys
 import tempfile
 import unittest
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from failures import setting_up
 from fixtures import render
 from onenode import keys
 from onenode.places import ROOT
 
 from .kubectl import OWN, eventually, kubectl, pods, ready
-
-sys.path.append(str(ROOT / "tests" / "support"))
-from failures import setting_up  # noqa: E402
 
 # The suite names the module. On a cluster that others use too the names must not meet theirs either.
 SUFFIX = os.environ.get("REDISCTL_TEST_SUFFIX", "") + ("" if OWN else "-" + secrets.token_hex(3))

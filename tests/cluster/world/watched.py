@@ -13,7 +13,7 @@ NAME = "mymaster"
 MEMBERS = ["redis-master-0", "redis-slave-0", "redis-slave-1"]
 
 
-class Watched(Switching):
+class SentinelDeployment(Switching):
     """Each test begins with a calm system, and ends with one."""
 
     def setUp(self):

@@ -1,9 +1,10 @@
-"""What the tests of this layer share: a test that asks the program, and a small replication system."""
+"""A test case that runs redisctl and checks its exit code and its documents."""
 import functools
 import json
 import sys
 import unittest
 from pathlib import Path
+from typing import Any
 
 from program import Answer, redisctl
 
@@ -24,22 +25,31 @@ class Asking(unittest.TestCase):
     """Every failure shows what was asked and what came back; no answer may ever show a password."""
 
     maxDiff = None
+    redisctl = staticmethod(redisctl)
 
-    def ask(self, *arguments, code: int = 0, **how) -> Answer:
-        answer = redisctl(*arguments, **how)
-        self.assertEqual(answer.code, code, answer)
-        self.assertNotIn("pa55", answer.out + answer.err, f"a password was shown\n{answer}")
+    def ask(self, *arguments, code: int = 0, kind: str | None = None, **how) -> Answer:
+        answer = self.redisctl(*arguments, **how)
+        self.check_answer(answer, code, kind)
         return answer
 
     def document(self, command: str, kind: str, *arguments, code: int = 0, **how) -> dict:
-        answer = self.ask(*command.split(), *arguments, "--json", code=code, **how)
-        document = answer.document
-        self.assertEqual((document["apiVersion"], document["kind"], document["context"]), ("redisctl/v1", kind, None), answer)
-        self.assertEqual(problems(document, schema_of(kind)), [], f"{kind} does not fit its own schema\n{answer}")
-        return document
+        answer = self.ask(*command.split(), *arguments, "--json", code=code, kind=kind, **how)
+        self.assertIsNone(answer.document["context"], answer)
+        return answer.document
 
-    def only(self, things: list):
-        self.assertEqual(len(things), 1, f"not exactly one: {json.dumps(things)[:3000]}")
+    def check_answer(self, answer: Answer, code: int, kind: str | None = None) -> None:
+        """With `kind`, stdout must be one such document."""
+        self.assertEqual(answer.code, code, answer)
+        self.assertNotIn("pa55", answer.said, f"a password was shown\n{answer}")
+        if kind:
+            self.check_document(answer.document, kind, answer)
+
+    def check_document(self, document: dict, kind: str, shown: object = "") -> None:
+        self.assertEqual((document.get("apiVersion"), document.get("kind")), ("redisctl/v1", kind), shown)
+        self.assertEqual(problems(document, schema_of(kind)), [], f"{kind} does not fit its own schema\n{shown}")
+
+    def only(self, things: list, what: str = "item") -> Any:
+        self.assertEqual(len(things), 1, f"not exactly one {what}: {json.dumps(things)[:3000]}")
         return things[0]
 
     def error(self, answer: Answer) -> dict:
