@@ -14,9 +14,17 @@ class Scripts(Watched):
         nodes = self.system(version="6.0")
         plan = self.plan("failover", nodes=nodes)
         self.assertEqual((plan["engine"], plan["lossBoundBytes"]), ("sentinel", 0), plan)
-        change, result = self.switched(nodes)
+        writer = self.writing(nodes, writers=3, rate=400, kind="script")
+        change = self.change("failover", "--promote", nodes[1].address, "--yes", nodes=nodes, code=None)
+        # docs/engines.md: a script that runs just before the demotion rolls the failover back.
+        self.assertIn((change.code, change.result["outcome"]), [(0, "done"), (8, "rolled-back")], change)
+        master = nodes[1] if change.code == 0 else nodes[0]
+        result = writer.stop(master=master.address)
+        self.assert_one_master(nodes, master)
         self.assertIn("park", change.steps())
-        self.assertEqual((result.lost, change.result["lostBytes"], set(change.result["resyncs"].values())), (0, 0, {"partial"}), (change, result))
+        self.assertEqual((result.lost, change.result["lostBytes"]), (0, 0), (change, result))
+        if change.code == 0:
+            self.assertEqual(set(change.result["resyncs"].values()), {"partial"}, change)
 
     def test_scripts_wait_in_a_pause(self):
         nodes = self.system()

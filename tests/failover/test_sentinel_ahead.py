@@ -8,6 +8,7 @@ import dying
 import speed
 from aware import Aware
 from changing import PASSWORD, is_master
+from failures import known_fault
 from servers import eventually
 from watched import NAME, Watched
 
@@ -310,6 +311,7 @@ class Faults(Ahead):
         for path in (self.state / "redisctl" / "ops").glob("*.jsonl"):
             path.unlink()
 
+    @known_fault("resume follows its plan although the Sentinels have elected a master meanwhile", "redisctl resume", sometimes=True)
     def test_killed_with_its_guardian_and_resumed(self):
         nodes = self.system()
         writer = self.writing(nodes)

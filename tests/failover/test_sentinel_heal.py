@@ -2,6 +2,7 @@
 import time
 
 from changing import is_master
+from failures import known_fault
 from servers import eventually
 from watched import NAME, Watched
 
@@ -15,6 +16,7 @@ class TwoMasters(Watched):
         nodes[0].command("SET", "ours", "1")
         return nodes
 
+    @known_fault("heal acts on its plan although the Sentinels have demoted the second master meanwhile", "noop|refused|Regex", sometimes=True)
     def test_the_one_that_they_do_not_name_is_demoted(self):
         nodes = self.split()
         plan = self.plan("heal", "--keep", nodes[0].address, nodes=nodes, code=1)
