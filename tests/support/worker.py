@@ -125,6 +125,10 @@ class Recorder(unittest.TextTestResult):
 def main(file: Path, names: list[str]) -> int:
     # As an exception, the signal lets the context managers stop their servers.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    # `nohup` and a script's `&` ignore these signals, and the programs that tests send them to would inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    signal.signal(signal.SIGQUIT, signal.SIG_DFL)
+    signal.signal(signal.SIGHUP, signal.SIG_DFL)
     suite = unittest.defaultTestLoader.loadTestsFromNames(names)
     Recorder.file, Recorder.planned = file, [test.id() for test in tests_of(suite)]
     # Each test counts as failed until it has a result, so that a crash cannot hide it.
