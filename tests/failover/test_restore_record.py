@@ -91,7 +91,7 @@ class Elsewhere(Restoring):
     def test_without_an_unused_database_the_plan_warns(self):
         target = self.server("databases 1")
         checks = {check["name"]: check for check in self.plan("restore rdb", self.path, nodes=[target])["checks"]}
-        self.assertIn("only on this machine", checks["record"]["value"])
+        self.assertEqual(checks["record"]["verdict"], "warn")
         self.restore(self.path, nodes=[target])
         self.assert_holds(target)
 
