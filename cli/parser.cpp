@@ -14,6 +14,7 @@
 #include <initializer_list>
 #include <iterator>
 #include <optional>
+#include <ranges>
 
 namespace redisctl::cli {
 
@@ -44,10 +45,21 @@ std::optional<std::string> nearest_command(const std::string& word, const Comman
     return found && found->front() == target.front() ? found : std::nullopt;
 }
 
+// The corrected command line, with a placeholder for each further required argument. What was typed for those is not
+// repeated, because it may be a password.
+std::string corrected_line(const std::string& name, std::vector<std::string> arguments, const Commands& commands) {
+    Spec spec;
+    if (const Command* command = find_command(commands, name)) bind_command(*command, spec);
+    for (const Positional& positional : spec.positionals | std::views::drop(arguments.size()))
+        if (positional.required) arguments.emplace_back(positional.name);
+    arguments.insert(arguments.begin(), name);
+    return fmt::format("redisctl {}", fmt::join(arguments, " "));
+}
+
 tl::unexpected<Error> unknown_command(const std::string& word, const Commands& commands) {
     auto meant = nearest_command(word, commands);
     return misuse(fmt::format("unknown command '{}'{}", printable(word), did_you_mean(meant)),
-                  meant                        ? fmt::format("redisctl {}", *meant)
+                  meant                        ? corrected_line(*meant, {}, commands)
                   : word.starts_with("redis-") ? std::string("redisctl make-targets")
                                                : help_hint(nullptr));
 }
@@ -127,10 +139,15 @@ Result<void> check_argument(const std::string& word, const Positional& place, co
     if (const std::optional<Family> family = find_family(commands, command.name))
         for (const Command* member : family->members) words.emplace_back(Family::member_name(*member));
     auto meant = nearest(word, words);
+    std::string hint;
+    if (meant) {
+        const std::string name(command.name);
+        const bool is_choice = std::ranges::count(place.choices, *meant) > 0;
+        hint = is_choice ? corrected_line(name, {*meant}, commands) : corrected_line(name + ' ' + *meant, {}, commands);
+    }
     return fail(ErrorCode::usage,
                 fmt::format("invalid argument '{}' for {}{}", printable(word), command.name, did_you_mean(meant)),
-                fmt::format("allowed: {}", fmt::join(words, ", ")),
-                meant ? fmt::format("redisctl {} {}", command.name, *meant) : std::string());
+                fmt::format("allowed: {}", fmt::join(words, ", ")), hint);
 }
 
 Result<void> place_arguments(std::vector<std::string> arguments, const Spec& spec, const Command& command,

@@ -56,7 +56,7 @@ class Setting(Changing):
         self.assert_says(change, "CHECK_FAILED", "refused by preflight checks: quorum", cause="4 of 3 Sentinels")
         self.assertRegex(change.answer.err, r"hint:  redisctl sentinel set quorum 2 --sentinel ")
         for words, said in ((("quorum", "many"), "invalid value 'many' for quorum"), (("down-after-milliseconds", "0"), "invalid value '0'"),
-                            (("down-afer-milliseconds", "5s"), "down-after-milliseconds")):
+                            (("down-afer-milliseconds", "5s"), "redisctl sentinel set down-after-milliseconds VALUE")):
             answer = self.start("sentinel set", *words, *council.flags(), "--yes").finish()
             self.assertEqual(answer.code, 2, answer)
             self.assertIn(said, answer.err)

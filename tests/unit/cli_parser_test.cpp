@@ -216,6 +216,7 @@ TEST_CASE("wrong usage is told with the nearest right word and a hint to paste")
         const char *message, *cause, *hint;
     } cases[] = {
         {{"lagg"}, "unknown command 'lagg'; did you mean 'lag'?", "", "redisctl lag"},
+        {{"exce"}, "unknown command 'exce'; did you mean 'exec'?", "", "redisctl exec NODE"},
         {{"redis-replica-lga"},
          "unknown command 'redis-replica-lga'; did you mean 'replica-lag'?",
          "",
@@ -241,7 +242,7 @@ TEST_CASE("wrong usage is told with the nearest right word and a hint to paste")
         {{"lag", "-x"}, "unknown flag '-x' for replica-lag", "", "redisctl replica-lag --help"},
         {{"lag", "-Ax"}, "unknown flag '-x' for replica-lag", "", "redisctl replica-lag --help"},
         {{"tool", "-n", "x"}, "unknown flag '-n' for tool", "", "redisctl tool --help"},
-        {{"other2", "--fail-on", "warning"}, "unknown command 'other2'; did you mean 'other'?", "", "redisctl other"},
+        {{"tool2", "--fail-on", "warning"}, "unknown command 'tool2'; did you mean 'tool'?", "", "redisctl tool"},
         {{"exec", "a", "--fail-on", "warning"}, "unknown flag '--fail-on' for exec", "", "redisctl exec --help"},
         {{"lag", "--max"}, "--max needs a value", "", "redisctl replica-lag --help"},
         {{"-n"}, "-n needs a value", "", "redisctl --help"},
