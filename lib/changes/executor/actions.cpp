@@ -382,7 +382,10 @@ bool may_have_arrived(const Error& error) {
 }
 
 Result<void> perform(InstanceClient& client, const Action& action, Readings& readings) {
-    return std::visit(Performer(client, readings), action);
+    Result<void> performed = std::visit(Performer(client, readings), action);
+    // A request to the API server that may have been applied is as uncertain as an unanswered Redis command.
+    if (!performed && performed.error().reason == reasons::unknown_outcome) performed.error().reason = uncertain;
+    return performed;
 }
 
 }  // namespace redisctl::changes

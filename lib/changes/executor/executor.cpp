@@ -124,6 +124,11 @@ class PlanExecution {
             report_.errors.push_back(too_late());
             return std::move(report_);
         }
+        if (only_forward_is_safe() && !old_pod_is_intact()) {
+            report_.outcome = Outcome::refused;
+            report_.errors.push_back(old_pod_deleted());
+            return std::move(report_);
+        }
         Report report = roll_back(std::nullopt);
         // The run was killed before its first change, so the state to restore is already in place.
         if (report.outcome == Outcome::refused) report.outcome = Outcome::rolled_back;
@@ -396,6 +401,23 @@ class PlanExecution {
                        });
         }
         return deleted && detached;
+    }
+
+    // True if the pod that the plan deletes still exists and is not terminating. An unreadable pod may be gone.
+    bool old_pod_is_intact() {
+        return std::ranges::all_of(plan_.steps, [&](const Step& step) {
+            const auto* deletion = std::get_if<DeletePod>(&step.action);
+            if (deletion == nullptr) return true;
+            const Result<kube::Pod> pod = client_.pod(deletion->pod);
+            return pod && pod->meta.uid == deletion->uid && !pod->meta.terminating;
+        });
+    }
+
+    Error old_pod_deleted() const {
+        return {ErrorCode::refused,
+                fmt::format("the deletion of pod {} has begun, so the change cannot be undone", plan_.from),
+                "the pod that replaces it may be empty, and reattaching the replicas would erase their data",
+                Hint("resume"), ""};
     }
 
     // A restarted master may be empty, and its replicas would sync from it.

@@ -1,7 +1,6 @@
 #include "changes/executor/live_instance_client.h"
 
 #include "base/reasons.h"
-#include "changes/executor/actions.h"
 #include "kube/changes.h"
 #include "kube/endpoints_watch.h"
 #include "kube/reads.h"
@@ -142,10 +141,7 @@ Result<void> LiveInstanceClient::patch(ObjectKind kind, const std::string& name,
             kube::guarded_patch(*client_, resource, instance_.ns, name, guarded, Deadline::after(api_request_timeout));
         if (patched) return {};
         Error& error = patched.error();
-        if (error.reason == kube::unknown_outcome) {
-            error.reason = uncertain;
-            abandoned_patches_.emplace(kind, name);
-        }
+        if (error.reason == kube::unknown_outcome) abandoned_patches_.emplace(kind, name);
         if (error.reason != reasons::patch_test || attempt == most_attempts) return fail(std::move(error));
         // The kubelet's status updates change the version too.
         const Result<std::string> current = resource_version(kind, name);

@@ -2,7 +2,6 @@
 #include "base/input_text.h"
 #include "base/new_password.h"
 #include "base/text.h"
-#include "changes/executor/actions.h"
 #include "changes/executor/live_instance_client.h"
 #include "changes/executor/passwords.h"
 #include "kube/changes.h"
@@ -28,11 +27,9 @@ std::string key_path(const std::string& key) {
 Result<void> patch_secret(kube::Client& client, const kube::SecretObject& secret, std::vector<kube::PatchOp> ops) {
     // Fail if the Secret has changed since it was read.
     ops.insert(ops.begin(), {"test", "/metadata/resourceVersion", kube::json_text(secret.meta.resource_version)});
-    auto patched = kube::guarded_patch(client, kube::resource::secrets, secret.meta.ns, secret.meta.name, ops,
-                                       Deadline::after(password_request_timeout));
-    if (patched) return {};
-    if (patched.error().reason == kube::unknown_outcome) patched.error().reason = uncertain;
-    return fail(std::move(patched).error());
+    TRY(kube::guarded_patch(client, kube::resource::secrets, secret.meta.ns, secret.meta.name, ops,
+                            Deadline::after(password_request_timeout)));
+    return {};
 }
 
 }  // namespace

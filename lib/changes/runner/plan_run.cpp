@@ -202,6 +202,8 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
     const bool abort_came_late = run.how == Continue::backward && report.committed;
     if (!undone && (abort_came_late || report.outcome == Outcome::incomplete || report.outcome == Outcome::unknown))
         return {false, interrupt::count() > 1 || !report.committed || state.urgent};
+    // A refused abort leaves the operation open for `resume`.
+    if (run.how == Continue::backward && report.outcome == Outcome::refused) return {false, false};
 
     const interrupt::Patience until_third_signal(3);
     const std::string& record_holder = report.committed ? plan.to : first_record_holder;
