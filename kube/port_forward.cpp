@@ -65,12 +65,14 @@ Result<void> PortForward::pump(std::string& out, std::string& in) {
     const Result<void> moved = socket_.pump();
     // What the error channel says is a better reason than that it was closed.
     TRY(take_messages(in));
-    if (!moved) {
-        const Error& error = moved.error();
-        if (!connected() && error.code == ErrorCode::server && error.reason != throttled)
-            return fail(refused(error.cause.empty() ? error.message : error.cause));
-        return moved;
+    if (!moved && !connected()) {
+        Error error = moved.error();
+        if (error.code == ErrorCode::server && error.reason != throttled)
+            error = refused(error.cause.empty() ? error.message : error.cause);
+        error.in_tunnel = true;
+        return fail(std::move(error));
     }
+    TRY(moved);
     // Just upgraded: what the caller wants to say goes out now, not after another wait.
     return connected() && !was_connected && !out.empty() ? pump(out, in) : Result<void>{};
 }

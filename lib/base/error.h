@@ -34,6 +34,7 @@ struct Error {
     // A finer word for JSON and tests where several situations share a code ("WRONGPASS", "LOADING", "CLUSTER_MODE"); may be empty.
     std::string reason;
     bool during_handshake = false;  // of TLS; `reason` is the same for a failure after it
+    bool in_tunnel = false;         // a port-forward could not be opened, which says nothing about the pod
 
     // The word that JSON shows: reason when there is one, else code_name(code).
     std::string_view name() const;

@@ -19,6 +19,7 @@ inline constexpr const char* sentinel_candidate = "sentinel-candidate";
 inline constexpr const char* sentinel_peers = "sentinel-peers";
 inline constexpr const char* sentinel_quorum = "sentinel-quorum";
 inline constexpr const char* sentinels = "sentinels";
+inline constexpr const char* services = "services";
 inline constexpr const char* settings = "settings";
 inline constexpr const char* target_announced = "target-announced";
 inline constexpr const char* target_priority = "target-priority";

@@ -326,6 +326,7 @@ Result<std::vector<Check>> emergency_checks(const Facts& facts, const SwitchOpti
     check_cluster_mode(facts, checks);
     if (facts.kubernetes) {
         check_old_pod(facts, options, checks);
+        check_services(pair, checks);
         check_permissions(facts.kubernetes->reviews, checks);
         check_credentials(facts, checks);
     }

@@ -29,6 +29,7 @@ const std::vector<std::string_view>& overridable_checks() {
         check_names::replication_errors,
         check_names::features,
         check_names::users,
+        check_names::services,
     };
     return names;
 }

@@ -108,6 +108,13 @@ void check_permissions(const std::vector<kube::Review>& reviews, Checks& out) {
         permissions.good_if(true, fmt::format("all {}", reviews.size()));
 }
 
+void check_services(const Pair& pair, Checks& out) {
+    const std::optional<Error>& error = pair.facts.kubernetes->services_error;
+    if (!error || !pair.options.move_services) return;
+    Verdicts(out, check_names::services, {}, "readable, so that they can be routed to the new master", error->hint)
+        .unknown(*error);
+}
+
 void check_credentials(const Facts& facts, Checks& out) {
     const auto left = facts.kubernetes->credential_seconds;
     Verdicts(out, "credentials", {}, fmt::format("valid for {}s", shortest_credential_seconds),
@@ -155,6 +162,7 @@ void check_kubernetes(const Pair& pair, Checks& out) {
     check_rollout(pair.facts, out);
     check_k8s_node(pair.facts, pair.target_name, out);
     check_budgets(pair.facts, out);
+    check_services(pair, out);
     check_drift(pair, out);
     check_lock(pair.facts, out);
     check_permissions(pair.facts.kubernetes->reviews, out);

@@ -92,6 +92,8 @@ void check_no_sentinels(const Facts& facts, Checks& out, std::string hint);
 void check_sentinels_in_emergency(const Facts& facts, const SwitchOptions& options, const std::string& target,
                                   Checks& out);
 void check_permissions(const std::vector<kube::Review>& reviews, Checks& out);
+// Adds a check only if the Services could not be listed: the plan would leave them on the old master.
+void check_services(const Pair& pair, Checks& out);
 void check_credentials(const Facts& facts, Checks& out);
 void check_loading(const std::string& check, const std::string& node, const NodeFacts& facts, Checks& out);
 void check_sync(const std::string& node, const NodeFacts& facts, Checks& out);

@@ -74,7 +74,9 @@ class LoginWait final : public net::Task {
 }  // namespace
 
 bool is_refused(const Error& error) {
-    // A port-forward reports its other failures with the same reason.
+    // The API server and the kubelet refuse connections too.
+    if (error.in_tunnel) return false;
+    // The error channel of a port-forward has only the container runtime's text to tell its failures apart.
     if (error.reason == reasons::port_refused) return error.cause.find("connection refused") != std::string::npos;
     return error.reason == reasons::not_running || error.cause == std::strerror(ECONNREFUSED);
 }
@@ -134,11 +136,8 @@ Outcome Fleet::conclude(const Node& node, const Link* link, std::span<const redi
         outcome.replies->erase(outcome.replies->begin(), outcome.replies->begin() + std::ssize(kills));
     } else if (const std::optional<int64_t> id = link ? link->abandoned_id() : std::nullopt) {
         abandoned_.add(key, *id);
-    } else if (Error& error = outcome.replies.error(); is_refused(error)) {
-        if (dialer_.forwards(node) && error.reason.empty())
-            error.cause = "API server: " + error.cause;
-        else
-            abandoned_.forget(key);
+    } else if (is_refused(outcome.replies.error())) {
+        abandoned_.forget(key);
     }
     return outcome;
 }

@@ -49,9 +49,11 @@ void Line::reset_on_close(bool on) {
 }
 
 Error Line::not_connected_in_time() const {
-    return {ErrorCode::timeout, fmt::format("timed out connecting to {}", net::to_string(node_.address)),
-            dialer_.forwards(node_) ? "the connection is a port-forward through the API server and the kubelet" : "",
-            "", reasons::connect_timeout};
+    Error error{ErrorCode::timeout, fmt::format("timed out connecting to {}", net::to_string(node_.address)), "", "",
+                reasons::connect_timeout};
+    error.in_tunnel = dialer_.forwards(node_);
+    if (error.in_tunnel) error.cause = "the connection is a port-forward through the API server and the kubelet";
+    return error;
 }
 
 }  // namespace redisctl::fleet

@@ -110,6 +110,7 @@ struct KubernetesFacts {
     std::vector<std::string> terminating;                    // pods of those workloads that are being deleted
     Result<std::string> lock_holder;                         // of the instance's Lease; empty: nobody
     std::optional<int64_t> credential_seconds;  // until it expires; nullopt: it does not, or this is unknown
+    std::optional<Error> services_error = {};   // why the Services or their endpoints could not be listed
 };
 
 struct Facts {

@@ -59,6 +59,7 @@ Result<void> survey(Context& context, OneInstance& one, const failover::AccessNe
     if (one.facts.master.empty() || one.facts.view_of(one.facts.master)) TRY(health::inspect(context, one.facts));
     if (!context.client()) return {};
     TRY(failover::survey_kubernetes(*context.client(), one.found.inventory.pods, needed, one.facts, deadline));
+    one.facts.kubernetes->services_error = one.found.services_error;
     Result<std::string>& holder = one.facts.kubernetes->lock_holder;
     if (holder && changes::has_ended_harmlessly(context.environment(), *holder)) holder->clear();
     return {};

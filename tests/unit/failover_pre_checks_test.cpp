@@ -523,7 +523,7 @@ TEST_CASE("What cannot be overridden is not, and says what can") {
               "--override accepts background-save, last-save, latency, modules, maxmemory-policy, persistence, "
               "backlog-size, "
               "other-nodes, drift, k8s-node, sentinels-silent, sentinel-rights, data, replication-errors, features, "
-              "users");
+              "users, services");
         return checks.error();
     };
     CHECK(refused("target-link").message == "check target-link cannot be overridden");

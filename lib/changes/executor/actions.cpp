@@ -381,6 +381,10 @@ bool may_have_arrived(const Error& error) {
     return !refused && error.reason != reasons::connect_timeout && error.reason != reasons::not_running;
 }
 
+bool is_node_unreachable(const Error& error) {
+    return !error.in_tunnel && !may_have_arrived(error);
+}
+
 Result<void> perform(InstanceClient& client, const Action& action, Readings& readings) {
     Result<void> performed = std::visit(Performer(client, readings), action);
     // A request to the API server that may have been applied is as uncertain as an unanswered Redis command.

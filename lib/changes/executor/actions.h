@@ -34,6 +34,9 @@ struct Readings {
 // False only if no connection existed. A connection that broke has a reason (CLOSED, TLS).
 bool may_have_arrived(const Error& error);
 
+// True if the node itself accepts no connection, rather than the API server or the kubelet in front of it.
+bool is_node_unreachable(const Error& error);
+
 Result<void> perform(InstanceClient& client, const Action& action, Readings& readings);
 
 // Runs FAILOVER TO with GETACK, and polls until it ends. Errors: server (refused or aborted; the old master is still

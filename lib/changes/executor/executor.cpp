@@ -194,7 +194,7 @@ class PlanExecution {
         while (!network_deadline_->passed()) {
             const Answer answer = client_.ask_one({plan_.to, {{"PING"}}}, recheck_interval);
             if (answer) return true;
-            if (!may_have_arrived(answer.error()) || !client_.pause(Millis(100))) break;
+            if (is_node_unreachable(answer.error()) || !client_.pause(Millis(100))) break;
         }
         return false;
     }
@@ -326,7 +326,7 @@ class PlanExecution {
             const Holds after = await(client_, plan_, step.after, end.earlier(Deadline::after(recheck_interval)));
             if (after.truth == Truth::yes || end.passed() || !client_.pause(Millis(1))) return after;
             const Answer answer = client_.ask_one({plan_.to, {{"PING"}}}, recheck_interval);
-            if (answer || may_have_arrived(answer.error()))
+            if (answer || !is_node_unreachable(answer.error()))
                 silent_since.reset();
             else if (!silent_since)
                 silent_since = SteadyClock::now();

@@ -216,7 +216,7 @@ class SentinelFailoverSupervisor {
             return final_poll();
         }
         // A forced failover ends with the process of its Sentinel.
-        if (may_have_arrived(master.error()))
+        if (!is_node_unreachable(master.error()))
             refused_since_.reset();
         else if (!refused_since_)
             refused_since_ = SteadyClock::now();
