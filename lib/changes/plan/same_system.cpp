@@ -16,6 +16,24 @@ std::string key_of(const std::string& name) {
     return address && address->port != 0 ? server_key(*address) : name;
 }
 
+std::set<std::string> keys_of(const std::vector<fleet::Node>& nodes) {
+    std::set<std::string> keys;
+    for (const fleet::Node& node : nodes) {
+        keys.insert(key_of(node.name));
+        keys.insert(server_key(node.address));
+        for (const net::HostPort& alias : node.aliases) keys.insert(server_key(alias));
+    }
+    return keys;
+}
+
+bool share_a_key(const std::set<std::string>& a, const std::set<std::string>& b) {
+    return std::ranges::any_of(a, [&](const std::string& key) { return b.contains(key); });
+}
+
+bool has_only_a_name(const SystemId& id) {
+    return id.servers.empty() && id.sentinels.empty();
+}
+
 }  // namespace
 
 std::string server_key(const net::HostPort& address) {
@@ -30,7 +48,7 @@ SystemId system_of(const Plan& plan) {
     };
     for (const std::string& name : {plan.from, plan.to, plan.replica, plan.master}) add(name);
     for (const std::string& name : plan.others) add(name);
-    for (const std::string& name : plan.sentinels) add(name);
+    for (const std::string& name : plan.sentinels) id.sentinels.insert(key_of(name));
     for (const auto& [node, addresses] : plan.addresses)
         for (const std::string& address : addresses) add(address);
     for (const auto& [node, run_id] : plan.baseline.run_ids) add(run_id);
@@ -38,13 +56,7 @@ SystemId system_of(const Plan& plan) {
 }
 
 SystemId system_of(const fleet::Instance& instance, const topology::Picture& picture) {
-    SystemId id{"", instance.ns, instance.name, {}};
-    for (const std::vector<fleet::Node>* nodes : {&instance.nodes, &instance.sentinels})
-        for (const fleet::Node& node : *nodes) {
-            id.servers.insert(key_of(node.name));
-            id.servers.insert(server_key(node.address));
-            for (const net::HostPort& alias : node.aliases) id.servers.insert(server_key(alias));
-        }
+    SystemId id{"", instance.ns, instance.name, keys_of(instance.nodes), keys_of(instance.sentinels)};
     for (const topology::NodePicture& node : picture.nodes)
         if (node.view && !node.view->run_id.empty()) id.servers.insert(node.view->run_id);
     return id;
@@ -55,8 +67,9 @@ bool same_system(const SystemId& a, const SystemId& b) {
         return one.empty() || other.empty() || one == other;
     };
     if (!a.ns.empty() || !b.ns.empty()) return a.ns == b.ns && a.instance == b.instance && fits(a.context, b.context);
-    if (a.servers.empty() || b.servers.empty()) return a.instance == b.instance;
-    return std::ranges::any_of(a.servers, [&](const std::string& one) { return b.servers.contains(one); });
+    if (share_a_key(a.servers, b.servers)) return true;
+    if (a.instance != b.instance) return false;
+    return share_a_key(a.sentinels, b.sentinels) || has_only_a_name(a) || has_only_a_name(b);
 }
 
 }  // namespace redisctl::changes

@@ -15,7 +15,8 @@ namespace redisctl::changes {
 // An instance is identified by its names in Kubernetes, and otherwise by its servers. Empty members are unknown.
 struct SystemId {
     std::string context, ns, instance;
-    std::set<std::string> servers;  // names, "host:port" of each address, run ids; Sentinels too
+    std::set<std::string> servers;         // names, "host:port" of each address, run ids
+    std::set<std::string> sentinels = {};  // they can monitor several masters, so they count only with `instance`
 };
 
 SystemId system_of(const Plan& plan);

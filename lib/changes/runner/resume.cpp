@@ -59,16 +59,18 @@ Error needs_own_command(const Recorded& recorded, Continue how) {
 
 // True if the plan belongs to the target that the user named. Without target flags, every plan matches.
 bool matches_target(const Globals& globals, const Plan& plan) {
-    const SystemId system = system_of(plan);
-    if (!globals.without_kubernetes()) {
-        const auto fits = [](const std::string& typed, const std::string& own) {
-            return typed.empty() || typed == own;
-        };
+    const auto fits = [](const std::string& typed, const std::string& own) { return typed.empty() || typed == own; };
+    if (!globals.without_kubernetes())
         return fits(globals.context, plan.context) && fits(globals.ns, plan.ns) &&
                fits(globals.instance, plan.instance);
-    }
-    const auto has = [&](const net::HostPort& address) { return system.servers.contains(server_key(address)); };
-    return plan.ns.empty() && (std::ranges::any_of(globals.hosts, has) || std::ranges::any_of(globals.sentinels, has));
+    if (!plan.ns.empty()) return false;
+    const SystemId system = system_of(plan);
+    const bool is_same_master = fits(globals.master_name, plan.instance);
+    const auto is_member = [&](const net::HostPort& address) {
+        const std::string key = server_key(address);
+        return system.servers.contains(key) || (is_same_master && system.sentinels.contains(key));
+    };
+    return std::ranges::any_of(globals.hosts, is_member) || std::ranges::any_of(globals.sentinels, is_member);
 }
 
 // The journal of operation `wanted`, or else of the only unfinished one of the target; nullopt if this machine has

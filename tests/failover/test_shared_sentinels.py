@@ -1,0 +1,41 @@
+"""Masters that share their Sentinels are different instances."""
+import dying
+from changing import Changing, is_master
+from instance import NAME, known
+from servers import eventually
+
+CACHE = "cache"
+
+
+class SharedSentinels(Changing):
+    def setUp(self):
+        super().setUp()
+        self.instance = self.start_instance(sentinels=3, down_after=60_000)
+        self.cache = self.system(replicas=1)
+        for sentinel in self.instance.sentinels:
+            sentinel.command("SENTINEL", "MONITOR", CACHE, "127.0.0.1", self.cache[0].port, 2)
+
+        def has_discovered_all(sentinel):
+            links = [replica["master-link-status"] for replica in known(sentinel, "REPLICAS", CACHE)]
+            return links == ["ok"] and len(known(sentinel, "SENTINELS", CACHE)) == 2
+
+        eventually("the Sentinels know the second instance", lambda: all(map(has_discovered_all, self.instance.sentinels)))
+
+    def flags(self, name):
+        return [*self.instance.flags(), "--master-name", name]
+
+    def findings(self, name):
+        return {finding["code"] for finding in self.start("status", *self.flags(name)).finish().document["findings"]}
+
+    def test_an_unfinished_failover_concerns_only_its_own_master(self):
+        before = self.findings(NAME)
+        killed = self.change("failover", *self.flags(CACHE), "--yes", code=None, env=dying.at_intent("hand-over", "die", die_whole=1))
+        self.assertEqual(killed.code, dying.KILLED, killed)
+
+        self.assertLessEqual(self.findings(NAME), before)
+        self.assertEqual(self.start("resume", *self.flags(NAME), "--yes").finish().code, 3)
+        self.change("failover", *self.flags(NAME), "--yes")
+        self.assertFalse(is_master(self.instance.master))
+
+        self.assertEqual(self.change("resume", *self.flags(CACHE), "--yes").operation, killed.operation)
+        self.assertTrue(is_master(self.cache[1]))
