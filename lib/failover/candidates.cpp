@@ -336,4 +336,20 @@ Choice choose(const Facts& facts, const SwitchOptions& options, Mode mode) {
     return choice;
 }
 
+Result<std::string> prefer_passing(Choice& choice, const SwitchOptions& options, const ChecksFor& checks_for) {
+    if (!choice.node || !options.promote.empty()) return std::string();
+    const std::string best = *choice.node;
+    TRY_ASSIGN(const std::vector<Check> checks_of_best, checks_for(best));
+    const auto failed = std::ranges::find_if(checks_of_best, refuses);
+    if (failed == checks_of_best.end()) return std::string();
+    for (const Score& score : choice.scores) {
+        if (!score.eligible || score.node == best) continue;
+        TRY_ASSIGN(const std::vector<Check> checks, checks_for(score.node));
+        if (std::ranges::any_of(checks, refuses)) continue;
+        choice.node = score.node;
+        return fmt::format("{} is not chosen, because it fails the check {}: {}", best, failed->name, failed->value);
+    }
+    return std::string();
+}
+
 }  // namespace redisctl::failover

@@ -6,6 +6,7 @@
 #include "failover/switch_options.h"
 #include "health/facts.h"
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,11 @@ struct Choice {
     Result<std::string> node;
 };
 Choice choose(const Facts& facts, const SwitchOptions& options, Mode mode);
+
+// Without --promote, replaces a chosen node that the checks refuse by the best one that passes them, if there is one.
+// Returns a note for the plan; empty if the choice stays. Errors: those of `checks_for`.
+using ChecksFor = std::function<Result<std::vector<Check>>(const std::string& target)>;
+Result<std::string> prefer_passing(Choice& choice, const SwitchOptions& options, const ChecksFor& checks_for);
 
 // The history that a replica must have to be promoted: the master's own; a dead one's is what those that followed it
 // agree on. Empty, with the reason, when they do not.

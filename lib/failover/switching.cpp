@@ -230,11 +230,11 @@ class Switch {
     }
 
     // With Sentinels, in the order of what clients notice least.
-    void pick_engine(const Facts& facts) {
+    void pick_engine(const Facts& facts, const std::string& target) {
         options_.engine = requested_engine_;
         engine_notes_.clear();
         if (!options_.engine.empty() || options_.hold || !failover::watched_by_sentinels(facts)) return;
-        std::string why_not = failover::why_no_failover_command(facts, result_.to, options_.overrides);
+        std::string why_not = failover::why_no_failover_command(facts, target, options_.overrides);
         if (!why_not.empty()) return engine_notes_.push_back("FAILOVER is not used: " + why_not);
         why_not = failover::why_no_hello(facts);
         if (why_not.empty()) {
@@ -244,7 +244,7 @@ class Switch {
         engine_notes_.push_back("a Sentinel performs the failover, because redisctl cannot notify the Sentinels: " +
                                 why_not);
         if (!failover::speak_of_coordination(facts)) return;
-        why_not = failover::why_no_coordination(facts, result_.to, options_.overrides);
+        why_not = failover::why_no_coordination(facts, target, options_.overrides);
         if (!why_not.empty()) return engine_notes_.push_back("COORDINATED is not used: " + why_not);
         options_.engine = changes::engines::sentinel_coordinated;
     }
@@ -255,6 +255,15 @@ class Switch {
             if (choice.node.error().code == ErrorCode::not_found) return fail(choice.node.error());
             return change_.refuse(with_masters_error(facts, choice.node.error()));
         }
+        // An emergency keeps the replica with the most data: only the user may decide to lose more.
+        std::string passed_over;
+        if (result_.mode == Mode::planned) {
+            const auto checks_for = [&](const std::string& target) {
+                pick_engine(facts, target);
+                return failover::pre_checks(facts, options_, target);
+            };
+            TRY_ASSIGN(passed_over, failover::prefer_passing(choice, options_, checks_for));
+        }
         result_.to = *choice.node;
         if (result_.mode == Mode::emergency && options_.promote.empty()) prefer_their_choice(facts, choice.scores);
         if (result_.mode == Mode::emergency && options_.hold)
@@ -263,7 +272,7 @@ class Switch {
                  fmt::format("{} cannot pause writes: it is unreachable, is loading its data, or is no longer a master",
                              facts.master),
                  "omit --hold", "HOLD"});
-        if (result_.mode == Mode::planned) pick_engine(facts);
+        if (result_.mode == Mode::planned) pick_engine(facts, result_.to);
         TRY_ASSIGN(std::vector<changes::Check> checks, result_.mode == Mode::planned
                                                            ? failover::pre_checks(facts, options_, result_.to)
                                                            : failover::emergency_checks(facts, options_, result_.to));
@@ -274,6 +283,7 @@ class Switch {
         Plan plan = plan_for(facts);
         plan.checks = std::move(checks);
         plan.candidates = std::move(choice.scores);
+        if (!passed_over.empty()) plan.notes.push_back(passed_over);
         know_other_choices(facts, plan);
         const bool is_emergency = plan.mode == Mode::emergency;
         changes::Proposal proposal{.what = "the failover", .supersedes = std::move(superseded_)};

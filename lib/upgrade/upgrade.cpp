@@ -235,13 +235,15 @@ class ImageChange {
     // What would refuse the switch later is better known before anything is changed.
     static Result<void> look_at_switch(const Facts& facts, const failover::SwitchOptions& wish,
                                        std::vector<Check>& checks) {
-        const failover::Choice choice = failover::choose(facts, wish, changes::Mode::planned);
+        failover::Choice choice = failover::choose(facts, wish, changes::Mode::planned);
         if (!choice.node) {
             checks.push_back({"switch", changes::Verdict::block, facts.master, choice.node.error().message,
                               "a replica that can become the master", choice.node.error().hint, false, false});
             return {};
         }
-        TRY_ASSIGN(const std::vector<Check> of_switch, failover::pre_checks(facts, wish, *choice.node));
+        const auto checks_for = [&](const std::string& target) { return failover::pre_checks(facts, wish, target); };
+        TRY(failover::prefer_passing(choice, wish, checks_for));
+        TRY_ASSIGN(const std::vector<Check> of_switch, checks_for(*choice.node));
         for (const Check& check : of_switch)
             if (std::ranges::count(checks, check.name, &Check::name) == 0) checks.push_back(check);
         return {};

@@ -71,6 +71,20 @@ class Candidates(unittest.TestCase):
         self.run_on("failover", *hosts, "--accept-data-loss", "--yes", "--confirm", self.replica.address, code=0)
         self.assertEqual((intact.info()["role"], intact.command("GET", "k1")), ("master", b"1"))
 
+    def test_the_best_replica_that_passes_the_checks_is_chosen(self):
+        second = self.enterContext(Server(SAVES, "replica-priority 200", replica_of=self.master)).wait_linked()
+
+        def chosen(*flags):
+            return self.run_on("failover", "--dry-run", "--override", "latency", *flags, code=0).document["to"]
+
+        self.assertEqual(chosen(), self.replica.address)
+        self.replica.command("CONFIG", "SET", "save", "")
+        self.assertEqual(chosen(), second.address)
+        self.assertEqual(chosen("--override", "persistence"), self.replica.address)
+        self.run_on("failover", "--dry-run", "--promote", self.replica.address, code=6)
+        self.run_on("failover", "--yes", "--override", "latency", code=0)
+        self.assertEqual(second.info()["role"], "master")
+
     def test_live_writes_and_expiry_are_no_difference(self):
         self.keep_writing("SET new{i} 1 PX 20", "SET hot{slot} {i}", "DEL hot{slot}", "SELECT 1", "MSET a 1 b 2 c 3 d 4 e 5 f 6 g 7 h 8", "FLUSHDB", "SELECT 0")
         for _ in range(10):
