@@ -14,6 +14,7 @@ import time
 import unittest
 from typing import NamedTuple
 
+from failures import known_fault
 from onenode.places import LOG, SOURCE
 from world import looking, systems
 from world.charts import Switching
@@ -179,7 +180,7 @@ class Operated(OperatedCase):
         self.assertEqual({name: pod["metadata"]["uid"] for name, pod in pods(self.redis.namespace).items()}, uids)
 
     def test_there_and_back(self):
-        with self.redis.writer_direct(*MEMBERS) as writer:
+        with self.redis.writer_direct(*MEMBERS, rate=500) as writer:
             for target, engine in (next(name for name in MEMBERS if name != self.master), "sentinel"), (self.master, "sentinel-ahead"):
                 origin = next(name for name, role in self.redis.roles().items() if role == "master")
                 done = self.change("failover", "--promote", target, *(["--engine", engine] if engine == "sentinel" else []))
@@ -191,6 +192,7 @@ class Operated(OperatedCase):
         self.assertEqual({self.redis.ask(pod, "CONFIG", "GET", "replica-priority")[1] for pod in MEMBERS}, {b"100"})
         self.status(0)
 
+    @known_fault("the operator points the Sentinels back at the old master, and redisctl follows its plan", r"move-clients: rfs-\S+ reports", sometimes=True)
     def test_row_46_it_reconciles_during_the_switch(self):
         """Each change of its RedisFailover makes it look at once: it looks again and again while the master is moved, and undoes nothing."""
         target, ended, looks = next(name for name in MEMBERS if name != self.master), threading.Event(), []
