@@ -17,6 +17,10 @@ SERVICE, KEY = "bee-redis-master", "isMaster"
 class IsMaster(Switching):
     """Each test begins with the label where the master is."""
 
+    @classmethod
+    def tearDownClass(cls):
+        systems.end(systems.ISMASTER)
+
     def setUp(self):
         super().setUp()
         self.redis = Switched(systems.need(systems.ISMASTER), "bee", systems.PASSWORD)

@@ -27,6 +27,7 @@ class Disaster:
 
     @classmethod
     def setUpClass(cls):
+        cls.addClassCleanup(systems.end, cls.system)
         systems.need(cls.system)
 
     def setUp(self):

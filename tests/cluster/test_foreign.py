@@ -23,7 +23,6 @@ from world.switching import Writer, change_of, state_folder
 from asking import by_name
 from walking import COMMAND, Walk  # of tests/support, which world has put on the path
 
-ALONE = True
 KEYS = 50
 
 

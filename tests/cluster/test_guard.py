@@ -135,7 +135,7 @@ class Guard(Chart):
         answer = redisctl("guard", "-n", self.redis.namespace)
         self.assertEqual(answer.code, 6, answer)
         self.assertIn("--yes", answer.err)
-        plain = systems.need(systems.VERSIONS)
+        plain = systems.need(systems.System("single", 1, [systems.plain("single", "redis:7.0", 1)]))
         answer = redisctl("guard", "-n", plain.namespace, "--instance", "single", "--yes", "--json")
         refused = change_of(answer)
         self.assertEqual((refused.code, [error["code"] for error in refused.result["errors"]]), (6, ["NO_HOME"]), answer)

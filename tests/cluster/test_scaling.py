@@ -44,7 +44,7 @@ class Scaling(Switching):
 
     def there_and_back(self) -> None:
         self.redis.names = self.servers()
-        with self.redis.writer_direct(*self.redis.names) as writer:
+        with self.redis.writer_direct(*self.redis.names, rate=500) as writer:
             self.scale("replicas", 5)
             written = writer.stop(f"{self.redis.ip(self.master())}:6379")
         self.assertEqual((written.lost, written.acked > 100), (0, True), written)
@@ -55,7 +55,7 @@ class Scaling(Switching):
         # Sentinels promote no server of which they have not heard for long enough.
         eventually(f"{last} is the master", lambda: self.change("failover", "--promote", last).code == 0, 120, 5)
         self.assertEqual(self.master(), last)
-        with self.redis.writer_direct(*self.redis.names) as writer:
+        with self.redis.writer_direct(*self.redis.names, rate=500) as writer:
             change = self.scale("replicas", 3)
             self.redis.names = self.servers()
             written = writer.stop(f"{self.redis.ip(self.master())}:6379")

@@ -123,7 +123,7 @@ class OnTheChart(Upgrading):
 
     def test_2_run_and_no_way_back(self):
         service = self.redis.service("up-redis")["spec"]["clusterIP"]
-        with Writer([f"{service}:6379"], password=systems.PASSWORD, timeout=3) as writer:
+        with Writer([f"{service}:6379"], password=systems.PASSWORD, timeout=3, rate=500) as writer:
             change = self.upgrade("run", "--image", NEW, *ANYWAY, code=0, outcome="done", kubeconfig=people.with_token("upgrader", self.redis.namespace))
             self.assertEqual(self.replaced(change), ["up-redis-2", "up-redis-1", "up-redis-0"], "the master is the last")
             switches = [event for event in change.events if event["kind"] == "OperationResult"]
@@ -163,7 +163,7 @@ class OnTheChart(Upgrading):
         """As `kubectl delete pod` on each of them, but nothing is lost and there is never a second master for long."""
         before, uids = self.set()["spec"], self.uids()
         service = self.redis.service("up-redis")["spec"]["clusterIP"]
-        with Writer([f"{service}:6379"], password=systems.PASSWORD, timeout=3) as writer:
+        with Writer([f"{service}:6379"], password=systems.PASSWORD, timeout=3, rate=500) as writer:
             change = self.redis.change("restart", *LATE, timeout=300, XDG_STATE_HOME=self.state)
             self.assertEqual((change.code, change.result["outcome"], change.result["command"]), (0, "done", "restart"), change)
             self.assertEqual(self.replaced(change), ["up-redis-2", "up-redis-1", "up-redis-0"], "the master is the last")

@@ -1,5 +1,6 @@
 """The components of the cluster: how each is told what it needs, and the order in which they start."""
 import json
+import os
 import subprocess
 import sys
 import time
@@ -17,6 +18,9 @@ ETCD = "http://127.0.0.1:2379"
 # Compiled-in folders that two kubelets or containerds on one machine would fight over. Ours see an empty one of their own.
 HIDDEN = ("/run/containerd", "/var/lib/kubelet", "/var/log/containers")
 
+# Less garbage collection and no spinning threads leave more processor time to the tests.
+GO_RUNTIME = {"GOGC": "300", "GOMAXPROCS": "1"}
+
 
 class Component(subprocess.Popen):
     """A program inside the network namespace, its output in a log of its own."""
@@ -24,7 +28,8 @@ class Component(subprocess.Popen):
     def __init__(self, name: str, command: list):
         self.log = LOG / f"{name}.log"
         with self.log.open("wb") as log:
-            super().__init__(inside(*command), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True, cwd="/")
+            super().__init__(inside(*command), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True, cwd="/",
+                             env=os.environ | GO_RUNTIME)
         share_processors("components", self.pid)
 
     def last_words(self) -> str:
@@ -71,7 +76,7 @@ def start_all(cgroup: str, archives: list) -> None:
             done.result()
     join = ["nsenter", f"--mount=/proc/{containerd.pid}/ns/mnt", "--"]
     kubelet = start("kubelet", BIN / "kubelet", "--config", HOME / "kubelet.json", "--kubeconfig", KUBECONFIG, "--root-dir", HOME / "kubelet",
-          "--hostname-override", NODE, "--node-ip", NODE_IP, wrap=join)
+          "--hostname-override", NODE, "--node-ip", NODE_IP, "--housekeeping-interval", "1m", wrap=join)
     await_(60, "the node", lambda: kubectl("wait", "--for", "condition=Ready", f"node/{NODE}", "--timeout", "1s").returncode == 0, kubelet)
     # Pods are refused until their namespace has this account.
     await_(30, "the default service account", lambda: kubectl("get", "serviceaccount", "default").returncode == 0)
@@ -125,6 +130,11 @@ state = "{run}/containerd"
   disable_apparmor = true
   restrict_oom_score_adj = true
   netns_mounts_under_state_dir = true
+  # Each probe of a pod starts the runtime, and crun starts much faster than runc.
+  [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
+    runtime_type = "io.containerd.runc.v2"
+    [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
+      BinaryName = "crun"
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
     conf_dir = "{home}/cni"

@@ -6,11 +6,11 @@ from pathlib import Path
 
 from .places import Broken, CannotRun
 
-# Looked for by file, not by package: on a machine with Docker, containerd and runc come from elsewhere and
+# Looked for by file, not by package: on a machine with Docker, containerd comes from elsewhere and
 # asking apt for Debian's would take Docker away.
 WANTED = {
     "containerd": "containerd",
-    "runc": "runc",
+    "crun": "crun",
     "/usr/lib/cni/bridge": "containernetworking-plugins",
     "ip": "iproute2",
     "nft": "nftables",

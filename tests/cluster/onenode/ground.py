@@ -15,7 +15,7 @@ from .places import HOME, LOG, NETNS, NETNS_FILE, NODE_IP, PKI, RUN, KUBECONFIG,
 
 CGROUPS = Path("/sys/fs/cgroup")
 CGROUP_NAME = HOME / "cgroup"
-SHARES = {"cpu.weight": 1600, "cpu.shares": 16384}  # of 16 processes, in cgroups of version 2 and 1
+SHARES = {"cpu.weight": 800, "cpu.shares": 8192}  # of 8 processes, in cgroups of version 2 and 1
 
 
 def check() -> None:

@@ -2,7 +2,7 @@
 
 Every mount that is made in it disappears with the last process in it. Each FOLDER is hidden by an empty one.
 
-In a chroot the namespace would still begin above it, and whoever joins it later (as `kubectl exec` has runc join a container's)
+In a chroot the namespace would still begin above it, and whoever joins it later (as `kubectl exec` has crun join a container's)
 would find itself outside. So the root we see becomes the namespace's own. Python 3.11 has none of these calls.
 """
 import ctypes
@@ -13,6 +13,7 @@ from pathlib import Path
 CLONE_NEWNS = 0x00020000
 MS_REC, MS_SLAVE = 0x4000, 0x80000
 MNT_DETACH = 2
+HYBRID_CGROUPS = b"/sys/fs/cgroup/unified"
 PIVOT_ROOT = {"x86_64": 155, "aarch64": 41}
 
 libc = ctypes.CDLL(None, use_errno=True)
@@ -42,6 +43,9 @@ def own_root() -> None:
 
 def main(folders: list, command: list) -> None:
     own_root()
+    # crun refuses a machine that has controllers in both cgroup versions. The kubelet uses only version 1 there.
+    if os.path.ismount(HYBRID_CGROUPS):
+        call("umount2", HYBRID_CGROUPS, MNT_DETACH)
     for folder in folders:
         Path(folder).mkdir(parents=True, exist_ok=True)
         call("mount", b"hidden", os.fsencode(folder), b"tmpfs", 0, None)

@@ -15,7 +15,9 @@ OWN = "REDISCTL_TEST_KUBECONFIG" not in os.environ
 
 def kubectl(*arguments: str, text_in: str = None, check: bool = True) -> str:
     command = [shutil.which("kubectl") or "kubectl", "--kubeconfig", KUBECONFIG, *arguments]
-    done = subprocess.run(command, input=text_in, capture_output=True, text=True, timeout=120)
+    # A process this short needs no garbage collection.
+    environment = os.environ | {"GOGC": "off", "GOMAXPROCS": "1"}
+    done = subprocess.run(command, input=text_in, env=environment, capture_output=True, text=True, timeout=120)
     if check and done.returncode != 0:
         raise AssertionError(f"kubectl {' '.join(arguments)}: {done.stderr.strip()}")
     return done.stdout
