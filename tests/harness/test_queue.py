@@ -25,6 +25,11 @@ class Admission(unittest.TestCase):
         pooled, other = job(pool=Pool("cluster", 1)), job("other")
         self.assertIs(next_job([pooled, other], [pooled], True), other)
 
+    def test_background_jobs_give_way_and_hold_up_no_test(self):
+        self.assertIsNotNone(next_job([job()], [job(background=True)] * MIN_JOBS, False))
+        outputs = {outcome.job.name: outcome.output for outcome in scheduler.run([job(), Job("lint", ["nice"], background=True)])}
+        self.assertEqual(outputs["lint"], "19\n")
+
     def test_a_job_that_runs_alone(self):
         self.assertIsNone(next_job([job(alone=True)], [job()], True))
         self.assertIsNone(next_job([job()], [job(alone=True)], True))

@@ -13,8 +13,6 @@ SUPPORT = Path(__file__).resolve().parent
 TESTS = SUPPORT.parent
 WORKER = [sys.executable, str(SUPPORT / "worker.py")]
 DURATIONS = TESTS / "tiers" / "durations.txt"
-# For work that only needs processor time. It then takes what the tests leave.
-LOW_PRIORITY = ("nice", "-n", "19")
 
 
 @dataclass(frozen=True)
@@ -27,6 +25,7 @@ class Layer:
     whole_modules: bool = False  # a module's tests share their systems, and so one process
     wrapper: tuple[str, ...] = ()  # the command that starts a worker
     pool: Pool | None = None
+    background: bool = False
     limit_seconds: int = 900  # for each job
 
     def modules(self) -> list[str]:
@@ -56,11 +55,11 @@ class Layer:
         # The suffix keeps the Kubernetes namespaces of concurrent modules apart.
         environment = self.environment() | {"REDISCTL_TEST_SUFFIX": module.removeprefix("test").replace("_", "-")}
         return Job(f"{self.folder.name}/{group}", [*self.wrapper, *WORKER], tests, environment, self.folder,
-                   limit_seconds=self.limit_seconds, pool=self.pool, alone=bool(alone))
+                   limit_seconds=self.limit_seconds, pool=self.pool, alone=bool(alone), background=self.background)
 
 
 GIVEN_CLUSTER = os.environ.get("REDISCTL_TEST_KUBECONFIG")
-IN_CLUSTER = ("env", f"KUBECONFIG={os.path.abspath(GIVEN_CLUSTER)}") if GIVEN_CLUSTER else (str(TESTS / "cluster" / "cluster"), "run")
+IN_CLUSTER = ("env", f"KUBECONFIG={os.path.abspath(GIVEN_CLUSTER)}") if GIVEN_CLUSTER else (sys.executable, str(TESTS / "cluster" / "cluster"), "run")
 LAYERS = {
     "harness": Layer(TESTS / "harness"),
     "redis": Layer(TESTS / "redis"),
@@ -71,15 +70,18 @@ LAYERS = {
     # Each test runs applications on five client libraries.
     "clients": Layer(TESTS / "clients", ("redis", "cluster"), pool=Pool("clients", 1), limit_seconds=1800),
     "terminal": Layer(TESTS / "terminal", ("kube",)),
-    "packages": Layer(TESTS / "packages", ("redis", "kube", "cluster"), whole_modules=True, wrapper=LOW_PRIORITY, limit_seconds=5400),
+    "packages": Layer(TESTS / "packages", ("redis", "kube", "cluster"), whole_modules=True, background=True, pool=Pool("packages", 2),
+                      limit_seconds=5400),
     # With more modules at once, the kubelet's probes time out and it restarts healthy pods.
-    "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 3), limit_seconds=1800),
+    "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 4), limit_seconds=1800),
 }
-COMMANDS = {
-    "lint": [*LOW_PRIORITY, str(TESTS / "lint")],
-    "standalone": [*LOW_PRIORITY, str(TESTS / "lint"), "--standalone"],
-    "mutation-table": [str(TESTS / "mutation" / "score")],
-}
+# Both configure build/lint.
+LINTERS = Pool("linters", 1)
+COMMANDS = {job.name: job for job in (
+    Job("lint", [str(TESTS / "lint")], pool=LINTERS, background=True),
+    Job("standalone", [str(TESTS / "lint"), "--standalone"], pool=LINTERS, background=True),
+    Job("mutation-table", [str(TESTS / "mutation" / "score")], alone=True),
+)}
 
 
 class UnknownPart(Exception):
@@ -105,7 +107,7 @@ def expand(part: str) -> list[str]:
 
 def jobs_of(parts: list[str]) -> list[Job]:
     entries = list(dict.fromkeys(entry for part in parts for entry in expand(part)))
-    jobs = [Job(entry, COMMANDS[entry], alone=entry == "mutation-table") for entry in entries if entry in COMMANDS]
+    jobs = [COMMANDS[entry] for entry in entries if entry in COMMANDS]
     for name, layer in LAYERS.items():
         if names := [entry.removeprefix(f"{name}/") for entry in entries if entry.startswith(f"{name}/")]:
             jobs += layer.jobs(names)

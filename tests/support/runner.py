@@ -90,7 +90,8 @@ def cluster_for(jobs: list[Job]) -> Iterator[Result | None]:
 
 def run_jobs(jobs: list[Job]) -> list[Result]:
     # As an exception, the signal lets the queue stop its workers, and the cluster.
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda received, _: sys.exit(128 + received))
     in_cluster = [job for job in jobs if job.name.startswith("cluster/")]
     with cluster_for(in_cluster) as obstacle:
         if obstacle is None:

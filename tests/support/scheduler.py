@@ -1,6 +1,8 @@
 """One queue of processes: the longest first, and as many at once as the processors can carry."""
+import contextlib
 import math
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -16,7 +18,7 @@ CORES = len(os.sched_getaffinity(0))
 # Most tests wait for servers. Between these two counts, another job starts only while the processors have time to spare.
 MIN_JOBS = 2 * CORES
 MAX_JOBS = 8 * CORES
-TARGET_UTILIZATION = 0.7
+TARGET_UTILIZATION = 0.8
 TICK_SECONDS = 0.05
 SECONDS_TO_STOP = 30
 
@@ -42,6 +44,7 @@ class Job:
     limit_seconds: float = math.inf
     pool: Pool | None = None
     alone: bool = False
+    background: bool = False  # it only needs processor time, and takes what the other jobs leave
 
 
 @dataclass
@@ -82,7 +85,16 @@ class Utilization:
         return self.value
 
 
+def lower_priority() -> None:
+    os.nice(19)
+    # With autogroups, a process's nice value counts only within its session (sched(7)).
+    with contextlib.suppress(OSError):
+        Path("/proc/self/autogroup").write_text("19")
+
+
 class Worker:
+    """Runs a job in its own session, which gives each job an equal share of busy processors."""
+
     def __init__(self, job: Job, scratch: Path, live_output: bool):
         self.job, self.started = job, time.monotonic()
         folder = Path(tempfile.mkdtemp(dir=scratch))
@@ -90,7 +102,8 @@ class Worker:
         arguments = [str(self.results_file), *job.tests] if job.tests else []
         with self.log_file.open("w") as log:
             self.process = subprocess.Popen([*job.command, *arguments], env=os.environ | job.environment, cwd=job.directory,
-                                            stdin=subprocess.DEVNULL, stdout=sys.stderr if live_output else log, stderr=subprocess.STDOUT)
+                                            stdin=subprocess.DEVNULL, stdout=sys.stderr if live_output else log, stderr=subprocess.STDOUT,
+                                            start_new_session=True, preexec_fn=lower_priority if job.background else None)
 
     @property
     def seconds(self) -> float:
@@ -102,7 +115,8 @@ class Worker:
     def finish(self) -> Outcome:
         """Stops the process if it still runs."""
         seconds = self.seconds
-        self.process.terminate()
+        if self.process.poll() is None:
+            os.killpg(self.process.pid, signal.SIGTERM)
         try:
             self.process.wait(SECONDS_TO_STOP)
         except subprocess.TimeoutExpired:
@@ -127,7 +141,8 @@ def next_job(waiting: list[Job], running: list[Job], time_to_spare: bool) -> Job
     """The first of the waiting jobs that may start now."""
     if any(job.alone for job in running):
         return None
-    has_room = len(running) < MIN_JOBS or (time_to_spare and len(running) < MAX_JOBS)
+    in_foreground = sum(not job.background for job in running)
+    has_room = in_foreground < MIN_JOBS or (time_to_spare and len(running) < MAX_JOBS)
     for job in waiting:
         if job.alone:
             may_start = not running

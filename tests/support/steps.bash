@@ -48,7 +48,8 @@ run_label() { # label
 
 run_queue() { # part…
     say "run $*"
-    python3 tests/support/runner.py "$@" || check queue false
+    # Debian's Python, for which tests/install installs the libraries. Every job runs on the same interpreter.
+    /usr/bin/python3 tests/support/runner.py "$@" || check queue false
 }
 
 summarize() { # options of tests/count…
