@@ -76,8 +76,13 @@ void add_own_replicas(Plan& plan, const Facts& facts, const std::string& lead, c
     const net::HostPort address = address_to_follow(facts, lead);
     Send send;
     std::vector<Condition> follow;
+    // The operator can point the replicas at `other_lead` after they were observed. It would not bring them back,
+    // because it ignores a master_host that is not an IP address (redis-operator service/redis/client.go GetSlaveOf).
+    const bool may_move_meanwhile = !before_parting && is_led(facts, lead);
     for (const std::string& name : replicas_of(facts, lead)) {
-        if (facts.picture.nodes[*facts.index_of(name)].master_node != other_lead) continue;
+        const topology::NodePicture& replica = facts.picture.nodes[*facts.index_of(name)];
+        const bool needs_reattaching = replica.master_node == other_lead || (may_move_meanwhile && replica.view);
+        if (!needs_reattaching) continue;
         send.to.push_back({name, {replicaof(address.host, address.port)}});
         follow.emplace_back(FollowsAddress{name, address.host, address.port});
     }

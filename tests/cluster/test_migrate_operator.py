@@ -40,7 +40,8 @@ class Operator(Migrating):
         unled, _ = self.needed(systems.UNLED, systems.LED)
         self.between(Side(unled, "fir", "fir-redis-0", systems.OTHER_PASSWORD), self.led())
         self.migrate("start")
-        self.migrate("cancel")
+        # The operator's next pass moves the replicas, possibly after cancel has observed them.
+        self.assertIn("own-replicas", self.migrate("cancel").steps())
         eventually("it is on its own again", self.new.is_healthy, 90, 1)
         self.assertEqual((self.new.own(), self.bootstrap(), self.new.ask("rfr-ash-0", "DBSIZE")), (self.before, None, 0))
         self.make_restless()
