@@ -68,8 +68,11 @@ bool same_system(const SystemId& a, const SystemId& b) {
     };
     if (!a.ns.empty() || !b.ns.empty()) return a.ns == b.ns && a.instance == b.instance && fits(a.context, b.context);
     if (share_a_key(a.servers, b.servers)) return true;
-    if (a.instance != b.instance) return false;
-    return share_a_key(a.sentinels, b.sentinels) || has_only_a_name(a) || has_only_a_name(b);
+    const bool same_name = a.instance == b.instance;
+    if (has_only_a_name(a) || has_only_a_name(b)) return same_name;
+    // Sentinels that monitor nothing, as after a migration, have no master's name to compare.
+    const bool only_sentinels = a.servers.empty() || b.servers.empty();
+    return share_a_key(a.sentinels, b.sentinels) && (same_name || only_sentinels);
 }
 
 }  // namespace redisctl::changes
