@@ -2,11 +2,11 @@
 from changing import is_master
 from program import redisctl
 from servers import eventually
-from watched import NAME, Watched
+from watched import NAME, SHORTEST_DOWN_AFTER, Watched
 
 
 class Renamed(Watched):
-    down_after = 1_000
+    down_after = SHORTEST_DOWN_AFTER
     sentinel_options = (f"sentinel failover-timeout {NAME} 4000",)
 
     def remember(self, *nodes) -> None:

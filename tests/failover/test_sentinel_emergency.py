@@ -9,7 +9,7 @@ import speed
 from changing import is_master
 from instance import known
 from servers import eventually
-from watched import NAME, Watched
+from watched import NAME, SHORTEST_DOWN_AFTER, Watched
 
 UNKNOWN = "the old master is unreachable, so it is unknown which of its last writes never reached a replica"
 
@@ -64,7 +64,7 @@ class TheyDoNotAct(Dead):
 
     def test_row_37_no_quorum(self):
         """Two of three are dead, so nobody will ever act. The third is told; the two come back with the view of their files, and believe its epoch."""
-        self.down_after = 1_000
+        self.down_after = SHORTEST_DOWN_AFTER
         nodes = self.written()
         for sentinel in self.sentinels[1:]:
             sentinel.stop()
@@ -244,7 +244,7 @@ class LostRole(Dead):
 
 
 class TheyAct(Dead):
-    down_after = 1_000
+    down_after = SHORTEST_DOWN_AFTER
 
     def test_they_are_waited_for(self):
         """It is told what is waited for and for how long; then who is the master. We changed nothing, and do not know what was lost."""

@@ -10,6 +10,9 @@ from versions import INSTALLED
 
 # Only discovery is faster. Failure detection keeps its default periods.
 PERIODS = ("info-period", 500, "publish-period", 500)
+# A Sentinel reconnects once per ping period (1 s), also after a switch (redis src/sentinel.c sentinelReconnectInstance). With a down-after as short
+# as that, it can mark the new master as down before it has connected to it, and start a second failover.
+SHORTEST_DOWN_AFTER = 2_000
 
 
 class Watched(Changing):
