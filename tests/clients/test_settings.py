@@ -5,7 +5,7 @@ import subprocess
 import tempfile
 import time
 import unittest
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 import libraries
@@ -85,11 +85,18 @@ class Celery(unittest.TestCase):
                 os.kill(worker.pid, signal.SIGSTOP)
                 return blocked("brpop")
 
-            eventually("the worker is stopped while it waits", stopped_in_brpop)
-            eventually("the server has popped a task for it", lambda: not blocked("brpop"))
-            master.command("CLIENT", "PAUSE", 30000, "WRITE")
-            os.kill(worker.pid, signal.SIGCONT)
-            eventually("the worker tries to record the task", lambda: blocked("zadd"))
+            def paused_while_recording_a_task():
+                """False if BRPOP timed out without a task, or if the pause caught another write of the worker, such as its heartbeat."""
+                master.command("CLIENT", "UNPAUSE")
+                eventually("the worker is stopped while it waits", stopped_in_brpop)
+                eventually("its BRPOP has ended", lambda: not blocked("brpop"))
+                master.command("CLIENT", "PAUSE", 30000, "WRITE")
+                os.kill(worker.pid, signal.SIGCONT)
+                with suppress(AssertionError):
+                    return eventually("the worker sends ZADD", lambda: blocked("zadd"), 2)
+                return False
+
+            eventually("the worker tries to record a task", paused_while_recording_a_task, 60)
             master.command("CLIENT", "KILL", "TYPE", "normal")
             master.command("CLIENT", "UNPAUSE")
             scenario.wait_for_progress()
