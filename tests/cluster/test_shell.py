@@ -303,7 +303,7 @@ class Refused(Shell):
     def test_an_image_without_a_shell(self):
         answer = self.ask("shell", *LOOK, "box-1", "-c", "aside", code=3)
         self.assertIn("the container does not have this program", answer.err)
-        self.assertIn('"sh": executable file not found', answer.err)
+        self.assertRegex(answer.err, '"sh": executable file not found|executable file `sh` not found', "the words of runc or crun")
         self.assertIn(f"kubectl debug -n {SHELL.namespace} -it box-1 --image=busybox --target=aside", answer.err)
         answer = self.ask("shell", *LOOK, "--", "no-such-program", code=3)
         self.assertIn("redisctl shell box-0", answer.err)
