@@ -10,7 +10,8 @@ class Release(unittest.TestCase):
     def test_from_a_git_url_to_an_installed_program(self):
         place = self.enterContext(folder())
         tool("git", "clone", "--quiet", f"file://{SOURCE}", place / "clone")
-        subprocess.run([place / "clone/packaging/release", "files"], cwd=place, check=True, stdout=subprocess.DEVNULL, timeout=3600)
+        # Only the limit of its job applies: the build gets the processor time that the other tests leave.
+        subprocess.run([place / "clone/packaging/release", "files"], cwd=place, check=True, stdout=subprocess.DEVNULL)
         commit = tool("git", "rev-parse", "--short", "HEAD", cwd=place / "clone").strip()
         (place / "clone").rename(place / "moved")
         self.assertEqual(tool("sha256sum", "--check", "SHA256SUMS", cwd=place / "files").count(": OK"), 2)

@@ -72,8 +72,8 @@ LAYERS = {
     "terminal": Layer(TESTS / "terminal", ("kube",)),
     "packages": Layer(TESTS / "packages", ("redis", "kube", "cluster"), whole_modules=True, background=True, pool=Pool("packages", 2),
                       limit_seconds=5400),
-    # With more modules at once, the kubelet's probes time out and it restarts healthy pods.
-    "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 4), limit_seconds=1800),
+    # With more modules at once, probes time out, and port-forwards get too slow for a hand-over.
+    "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 3), limit_seconds=1800),
 }
 # Both configure build/lint.
 LINTERS = Pool("linters", 1)

@@ -15,7 +15,10 @@ from .places import HOME, LOG, NETNS, NETNS_FILE, NODE_IP, PKI, RUN, KUBECONFIG,
 
 CGROUPS = Path("/sys/fs/cgroup")
 CGROUP_NAME = HOME / "cgroup"
-SHARES = {"cpu.weight": 800, "cpu.shares": 8192}  # of 8 processes, in cgroups of version 2 and 1
+SHARES = {"cpu.weight": 100, "cpu.shares": 1024}  # of one process, in cgroups of version 2 and 1
+CLUSTER_SHARE = 8
+# The kubelet gives the pods one share per core. Every port-forward waits for three components, so those come first.
+GROUP_SHARES = {"components": 6, "tests": 2}
 
 
 def check() -> None:
@@ -60,9 +63,7 @@ def prepare() -> str:
     for hierarchy in hierarchies():
         (hierarchy / cgroup).mkdir(exist_ok=True)
         # Else all pods together get as much of a busy machine as one other process: probes time out and Sentinels are in TILT mode all the time.
-        for share in (hierarchy / cgroup / "cpu.weight", hierarchy / cgroup / "cpu.shares"):
-            with contextlib.suppress(OSError):
-                share.write_text(str(SHARES[share.name]))
+        set_share(hierarchy / cgroup, CLUSTER_SHARE)
     network = (
         "ip link set lo up && ip link add node type bridge && ip addr add {ip}/16 dev node && ip link set node up && "
         "ip route add default dev node && echo 1 >/proc/sys/net/ipv4/ip_forward"
@@ -73,12 +74,19 @@ def prepare() -> str:
     return cgroup
 
 
+def set_share(cgroup: Path, processes: int) -> None:
+    for name, of_one_process in SHARES.items():
+        with contextlib.suppress(OSError):
+            (cgroup / name).write_text(str(processes * of_one_process))
+
+
 def share_processors(group: str, pid: int, real_time: bool = False) -> None:
-    """Puts a process beside the pods, as their equal. Outside of our cgroup, busy pods starve it: one kubectl takes seconds."""
+    """Puts a process beside the pods. Outside of our cgroup, busy pods starve it: one kubectl takes seconds."""
     for hierarchy in hierarchies():
         top = hierarchy / CGROUP_NAME.read_text()
         if any((top / share).exists() for share in SHARES):
             (top / group).mkdir(exist_ok=True)
+            set_share(top / group, GROUP_SHARES[group])
             if real_time:
                 # A new cgroup of version 1 has no time for real-time processes.
                 with contextlib.suppress(OSError):

@@ -1,4 +1,4 @@
-"""What the API server holds, read through one `kubectl proxy`.
+"""The frequent requests to the API server, sent through one `kubectl proxy`.
 
 Tests look several times a second, and a kubectl for each look took a third of all processor time.
 """
@@ -6,9 +6,12 @@ import atexit
 import functools
 import http.client
 import json
+import os
 import shutil
 import subprocess
 import urllib.parse
+
+from onenode.components import GO_RUNTIME
 
 # By the names that kubectl takes, without what tells one from many.
 PLACES = {
@@ -22,7 +25,7 @@ PLACES = {
 def proxy(kubeconfig: str) -> int:
     """Its port. It ends with this process."""
     command = [shutil.which("kubectl") or "kubectl", "--kubeconfig", kubeconfig, "proxy", "--port=0"]
-    process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
+    process = subprocess.Popen(command, env=os.environ | GO_RUNTIME, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
     atexit.register(process.terminate)
     line = process.stdout.readline()  # "Starting to serve on 127.0.0.1:41231"
     if not line:
@@ -30,20 +33,37 @@ def proxy(kubeconfig: str) -> int:
     return int(line.rsplit(":", 1)[1])
 
 
-def read(kubeconfig: str, kind: str, name: str, namespace: str, selector: str) -> dict | None:
-    """None: there is no object of that name, or kubectl has to say what is wrong."""
+def path_of(kind: str, name: str, namespace: str) -> str:
     singular = kind.removesuffix("s")
-    path = f"/{PLACES[singular]}/namespaces/{namespace}/{singular}s" + (f"/{name}" if name else "")
-    if selector:
-        path += "?labelSelector=" + urllib.parse.quote(selector)
+    return f"/{PLACES[singular]}/namespaces/{namespace}/{singular}s" + (f"/{name}" if name else "")
+
+
+def request(kubeconfig: str, method: str, path: str, patch: list | None = None) -> tuple[int, dict]:
     connection = http.client.HTTPConnection("127.0.0.1", proxy(kubeconfig), timeout=60)
     try:
-        connection.request("GET", path)
+        if patch:
+            connection.request(method, path, json.dumps(patch), {"Content-Type": "application/json-patch+json"})
+        else:
+            connection.request(method, path)
         answer = connection.getresponse()
-        found = json.loads(answer.read())
+        return answer.status, json.loads(answer.read())
     finally:
         connection.close()
-    if answer.status != 200:
+
+
+def change(kubeconfig: str, method: str, kind: str, name: str, namespace: str, patch: list | None = None) -> None:
+    """A PATCH, or the DELETE of an object that may not exist."""
+    status, answer = request(kubeconfig, method, path_of(kind, name, namespace), patch)
+    assert status == 200 or (method, status) == ("DELETE", 404), answer
+
+
+def read(kubeconfig: str, kind: str, name: str, namespace: str, selector: str) -> dict | None:
+    """None: there is no object of that name, or kubectl has to say what is wrong."""
+    path = path_of(kind, name, namespace)
+    if selector:
+        path += "?labelSelector=" + urllib.parse.quote(selector)
+    status, found = request(kubeconfig, "GET", path)
+    if status != 200:
         return None
     # The items of a list do not say what they are.
     for item in found.get("items", []):

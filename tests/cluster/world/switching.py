@@ -210,7 +210,10 @@ class Switched:
         """By hand what a run that the test gave up on had borrowed: its fence and its lock."""
         for name in self.names:
             self.ask(name, "CONFIG", "SET", "min-replicas-to-write", "0")
-        kubectl("delete", "lease", "-n", self.namespace, f"redisctl-{self.instance}", "--ignore-not-found")
+        self.delete_lease(f"redisctl-{self.instance}")
+
+    def delete_lease(self, name: str) -> None:
+        api.change(KUBECONFIG, "DELETE", "lease", name, self.namespace)
 
     def delete_pod(self, pod: str) -> None:
         """Until another one of its name is ready. What is left of the old one may still answer at its address for a moment."""
@@ -246,10 +249,12 @@ class Switched:
         self.delete_all_keys(master)
         for name, selector in self.home.items():
             if self.selectors(name)[name] != selector or self.drift(name):
-                whole = [{"op": "replace", "path": "/spec/selector", "value": selector}]
-                kubectl("patch", "service", name, "-n", self.namespace, "--type=json", "-p", json.dumps(whole))
-                kubectl("annotate", "service", name, "-n", self.namespace, f"{DRIFT}-")
-        kubectl("delete", "lease", "-n", self.namespace, f"redisctl-{self.instance}", f"redisctl-guard-{self.instance}", "--ignore-not-found")
+                patch = [{"op": "replace", "path": "/spec/selector", "value": selector}]
+                if self.drift(name):
+                    patch.append({"op": "remove", "path": f"/metadata/annotations/{DRIFT.replace('/', '~1')}"})
+                api.change(KUBECONFIG, "PATCH", "service", name, self.namespace, patch)
+        self.delete_lease(f"redisctl-{self.instance}")
+        self.delete_lease(f"redisctl-guard-{self.instance}")
         eventually(f"all follow {master}", lambda: self.roles() == self.settled(master), 30)
         self.wait_until_online(master)
         eventually(f"all pods of {self.namespace} are ready", lambda: sum(map(ready, pods(self.namespace).values())) == self.system.pods, 90)
