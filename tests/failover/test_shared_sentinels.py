@@ -39,3 +39,9 @@ class SharedSentinels(Changing):
 
         self.assertEqual(self.change("resume", *self.flags(CACHE), "--yes").operation, killed.operation)
         self.assertTrue(is_master(self.cache[1]))
+
+    def test_a_failover_that_began_with_hosts_is_resumed_by_the_masters_name(self):
+        killed = self.change("failover", "--yes", nodes=self.cache, code=None, env=dying.at_intent("hand-over", "die", die_whole=1))
+        self.assertEqual(killed.code, dying.KILLED, killed)
+        self.assertEqual(self.change("resume", *self.flags(CACHE), "--yes").operation, killed.operation)
+        self.assertTrue(is_master(self.cache[1]))
