@@ -284,6 +284,9 @@ class Failing(Backup):
             children = Path(f"/proc/{server.process.pid}/task/{server.process.pid}/children").read_text().split()
             for pid in [server.process.pid, *map(int, children)]:
                 os.kill(pid, 19)
+            # A stopped child does not end with its server.
+            for child in children:
+                self.addCleanup(os.kill, int(child), 9)
 
         thread = threading.Thread(target=wait_and_act)
         thread.start()
