@@ -180,7 +180,7 @@ class RestoreAll {
         if (settings.exit != ExitCode::ok && !settings.only_at_start) {
             context_.output().note(
                 "no keys were written, because restoring the settings failed; to restore only the data: " +
-                Hint("restore rdb"));
+                Hint("restore rdb", options_.what.front()));
             return settings.exit;
         }
         Console console(context_);

@@ -60,7 +60,7 @@ std::string sentinels_not_restored() {
     return fmt::format(
         "the Sentinel settings in the backup are not restored; to give all Sentinels the same settings: {}; to print "
         "the saved settings: {}",
-        Hint("sentinel sync"), Hint("backup show"));
+        Hint("sentinel sync"), Hint("backup show", "BACKUP", "PART"));
 }
 
 class RestoreConfig {

@@ -54,7 +54,7 @@ class SnapshotRestore {
         TRY_ASSIGN(seen_, look_at_one(context_));
         if (!context_.in_kubernetes())
             return fail({ErrorCode::refused, "VolumeSnapshots exist only in Kubernetes",
-                         "the target runs on plain hosts", Hint("restore rdb"), "NO_POD"});
+                         "the target runs on plain hosts", Hint("restore rdb", "BACKUP"), "NO_POD"});
         TRY(find_snapshot());
         TRY(look_at_master());
         TRY(find_model());

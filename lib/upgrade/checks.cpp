@@ -77,7 +77,7 @@ Check rdb_version_check(const redis::Release& reader, const UpgradedSet& set, co
         can.value_or(false)
             ? ""
             : fmt::format("install {} as a separate instance, then restore the backup from before the upgrade: {}",
-                          set.image, Hint("restore rdb"))};
+                          set.image, Hint("restore rdb", "BACKUP", "--instance", "NAME"))};
     // A replica's volume can be emptied by hand, and what is not known may be known to somebody else.
     check.overridable = !master || !can;
     return check;
