@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <initializer_list>
 
@@ -304,8 +305,12 @@ Error Transfer::explain_way(int code) const {
         case CURLE_HTTP2_STREAM:
             return {ErrorCode::protocol, fmt::format("{} did not send a valid HTTP response", peer_), said, {}, {}};
         default:
-            return {ErrorCode::unreachable, fmt::format("cannot connect to {}", peer_), said, {}, {}};
+            break;
     }
+    // A refusal is ECONNREFUSED. A reset means that the peer accepted the connection, and closed it before we noticed.
+    const bool was_accepted = code == CURLE_COULDNT_CONNECT && system_error == ECONNRESET;
+    const char* reason = was_accepted ? reasons::closed : "";
+    return {ErrorCode::unreachable, fmt::format("cannot connect to {}", peer_), said, {}, reason};
 }
 
 bool Transfer::sent() const {
