@@ -124,7 +124,8 @@ class Writers(unittest.TestCase):
             result = writer.stop()
         ended = time.monotonic()
         # On a busy machine the longest gap can be another one than the pause.
-        pause = result.gap_between(since, until)
+        # The writer may read its last reply only after the pause has begun.
+        pause = result.gap_between(since, until + 0.3)
         self.assertTrue(240 <= pause <= result.longest_gap_ms <= 1000 * (ended - began), result)
         self.assertEqual(result.gap_between(result.gap_at, result.gap_at + 0.1), result.longest_gap_ms)
         speed.at_most(result.longest_gap_ms / 1000, 0.36, "write gap of a 300 ms pause")
