@@ -5,6 +5,8 @@ import unittest
 from packing import SOURCE, folder, tool
 from roots import Root, this_suite
 
+BACKGROUND = True  # it compiles the whole program
+
 
 class Release(unittest.TestCase):
     def test_from_a_git_url_to_an_installed_program(self):

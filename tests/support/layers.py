@@ -25,7 +25,6 @@ class Layer:
     whole_modules: bool = False  # a module's tests share their systems, and so one process
     wrapper: tuple[str, ...] = ()  # the command that starts a worker
     pool: Pool | None = None
-    background: bool = False
     limit_seconds: int = 900  # for each job
 
     def modules(self) -> list[str]:
@@ -51,11 +50,11 @@ class Layer:
     def job(self, group: str, tests: list[str]) -> Job:
         module = group.partition(".")[0]
         source = self.folder / f"{module}.py"
-        alone = source.exists() and re.search(r"^ALONE = True\b", source.read_text(), re.MULTILINE)
+        flags = re.findall(r"^(\w+) = True\b", source.read_text(), re.MULTILINE) if source.exists() else []
         # The suffix keeps the Kubernetes namespaces of concurrent modules apart.
         environment = self.environment() | {"REDISCTL_TEST_SUFFIX": module.removeprefix("test").replace("_", "-")}
         return Job(f"{self.folder.name}/{group}", [*self.wrapper, *WORKER], tests, environment, self.folder,
-                   limit_seconds=self.limit_seconds, pool=self.pool, alone=bool(alone), background=self.background)
+                   limit_seconds=self.limit_seconds, pool=self.pool, alone="ALONE" in flags, background="BACKGROUND" in flags)
 
 
 GIVEN_CLUSTER = os.environ.get("REDISCTL_TEST_KUBECONFIG")
@@ -70,8 +69,7 @@ LAYERS = {
     # Each test runs applications on five client libraries.
     "clients": Layer(TESTS / "clients", ("redis", "cluster"), pool=Pool("clients", 1), limit_seconds=1800),
     "terminal": Layer(TESTS / "terminal", ("kube",)),
-    "packages": Layer(TESTS / "packages", ("redis", "kube", "cluster"), whole_modules=True, background=True, pool=Pool("packages", 2),
-                      limit_seconds=5400),
+    "packages": Layer(TESTS / "packages", ("redis", "kube", "cluster"), whole_modules=True, limit_seconds=5400),
     # With more modules at once, probes time out, and port-forwards get too slow for a hand-over.
     "cluster": Layer(TESTS / "cluster", whole_modules=True, wrapper=IN_CLUSTER, pool=Pool("cluster", 3), limit_seconds=1800),
 }

@@ -18,7 +18,7 @@ CORES = len(os.sched_getaffinity(0))
 # Most tests wait for servers. Between these two counts, another job starts only while the processors have time to spare.
 MIN_JOBS = 2 * CORES
 MAX_JOBS = 8 * CORES
-TARGET_UTILIZATION = 0.8
+TARGET_UTILIZATION = 0.7
 TICK_SECONDS = 0.05
 SECONDS_TO_STOP = 30
 
