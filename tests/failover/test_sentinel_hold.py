@@ -1,6 +1,8 @@
 """--hold: where a Sentinel makes the switch writers wait for it, and are not refused (protocols.md 4.4, 7.9 rows 45b and 45d)."""
+import contextlib
 import os
 import signal
+import subprocess
 import time
 
 import dying
@@ -81,6 +83,28 @@ class Killed(Watched):
         self.change("abort", "--yes", outcome="rolled-back")
         self.assert_untouched(nodes)
         self.assert_nothing_lost(writer, nodes[0])
+
+    def end_twice(self, nodes, kill, command, outcome):
+        """The user and the watchdog end the same operation, and one of them stalls after reading the journal."""
+        killed = self.change("failover", "--hold", "--promote", nodes[1].address, "--yes", nodes=nodes, code=None, env=kill)
+        self.assertEqual(killed.code, dying.KILLED, killed)
+        operation, = self.journals()
+        stalled = self.start(command, operation, "--yes", "--timeout", "20s", env=dying.env(stop_at_send=1)).until_stopped()
+        other = self.start(command, operation, "--yes")
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            other.process.wait(4)
+        self.finished(stalled.go_on(), outcome=outcome)
+        self.finished(other, outcome=outcome)
+
+    def test_two_aborts_leave_no_fence(self):
+        nodes = self.system()
+        self.end_twice(nodes, dying.at_send("PAUSE\r\n$4\r\n3000", how="die", die_whole=1), "abort", "rolled-back")
+        self.assert_untouched(nodes)
+
+    def test_two_resumes_finish_the_switch(self):
+        nodes = self.system()
+        self.end_twice(nodes, dying.at_intent("move-clients", how="die", die_whole=1), "resume", "done")
+        self.assert_one_master([nodes[1], nodes[0], nodes[2]], nodes[1])
 
 
 class Refused(Watched):

@@ -1,11 +1,11 @@
 #include "changes/plan/journal.h"
 
-#include "base/interrupt.h"
 #include "base/json_values.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "changes/lock/lock.h"
+#include "changes/plan/journal_lock.h"
 
 #include <fmt/core.h>
 
@@ -15,7 +15,6 @@
 #include <filesystem>
 #include <fstream>
 #include <random>
-#include <thread>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -23,30 +22,6 @@
 namespace redisctl::changes {
 
 namespace {
-
-struct flock whole_file() {
-    struct flock lock {};
-    lock.l_type = F_WRLCK;
-    lock.l_whence = SEEK_SET;
-    return lock;
-}
-
-// An OFD lock is released only when this file is closed or the process ends. On a file system without locks, no writer
-// is known to have ended.
-Result<void> lock_file(const Fd& file, const std::string& operation) {
-    struct flock lock = whole_file();
-    if (::fcntl(file.get(), F_OFD_SETLK, &lock) == 0) return {};
-    return fail(Error{ErrorCode::refused, fmt::format("operation {} is still running", operation),
-                      errno == EAGAIN || errno == EACCES ? "the process that started or resumed it is still running"
-                                                         : std::strerror(errno),
-                      Hint("history"), reasons::locked});
-}
-
-bool is_locked(const std::string& path) {
-    const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    struct flock lock = whole_file();
-    return file && ::fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-}
 
 // The fields of an unreadable plan that identify its instance.
 Plan identity_of_unreadable_plan(const Json& json) {
@@ -106,7 +81,7 @@ Result<Journal> Journal::create(const Environment& environment, const std::strin
     if (failed) return fail(state_write_error("the journal " + path, failed.value()));
     Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600));
     if (!file) return fail(state_write_error("the journal " + path, errno));
-    TRY(lock_file(file, operation));
+    TRY(lock_journal(file, operation));
     Journal journal(std::move(file), path, operation);
     const std::string holder = holder_identity(environment, operation);
     Json first{{"record", "plan"}, {"operation", operation}, {"holder", holder}, {"plan", to_json(plan)}};
@@ -121,15 +96,7 @@ Result<Journal> Journal::create(const Environment& environment, const std::strin
 }
 
 Result<Journal> Journal::reopen(const Environment& environment, const std::string& path, const std::string& operation) {
-    constexpr Millis lock_timeout{15'000}, retry_interval{100};
-    Fd file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
-    if (!file) return fail(state_write_error("the journal " + path, errno));
-    // The watchdog of a killed run may hold the journal, and ends the operation by itself.
-    const Deadline end = Deadline::after(lock_timeout);
-    for (Result<void> locked = lock_file(file, operation); !locked; locked = lock_file(file, operation)) {
-        if (end.passed() || interrupt::wanted()) return fail(std::move(locked).error());
-        std::this_thread::sleep_for(retry_interval);
-    }
+    TRY_ASSIGN(Fd file, open_locked_journal(path, operation));
     // An incomplete operation that its own command continues may be reopened after its end record.
     if (const Result<Recorded> now = read_journal(path); now && !is_unfinished(*now))
         return fail(is_finished(*now).with_reason(std::string(ended_meanwhile)));
@@ -219,7 +186,7 @@ Result<Recorded> read_damaged_journal(const std::string& path) {
             recorded.ended = false;
         }
     }
-    recorded.running = is_locked(path);
+    recorded.running = is_journal_locked(path);
     // The plan is synced before the first change, so an empty file means that nothing was changed.
     std::error_code failed;
     if (std::filesystem::file_size(path, failed) == 0) recorded.ended = true;

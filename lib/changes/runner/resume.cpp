@@ -6,6 +6,7 @@
 #include "changes/executor/live_instance_client.h"
 #include "changes/lock/lease_lock.h"
 #include "changes/plan/engines.h"
+#include "changes/plan/journal_lock.h"
 #include "changes/plan/same_system.h"
 #include "changes/runner/instance_lock.h"
 #include "changes/runner/other_choice.h"
@@ -254,6 +255,15 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     }
     Change change(context, command_for(how), observer);
     if (recorded) change.resume(*recorded, how);
+    // Lock the journal before the instance is read. The watchdog may be ending the operation: it changes the roles,
+    // closes this process's connections, and does not remove a fence that is set after its last step.
+    Result<Fd> journal_lock = Fd();
+    if (recorded && !change.is_dry_run()) {
+        journal_lock = open_locked_journal(recorded->path, recorded->operation);
+        if (!journal_lock) return change.refuse(journal_lock.error());
+        TRY_ASSIGN(recorded, read_journal(recorded->path));
+        if (recorded->ended) return ended_by_another(*recorded, how);
+    }
     TRY_ASSIGN(OneInstance one, one_instance(context));
     if (!recorded) {
         if (!context.client())
@@ -289,6 +299,8 @@ Result<Ended> end_operation(Context& context, const std::string& wanted, Continu
     // that out.
     if (held_by(plan) && !two_masters) recorded->final_offset.reset();
     change.resume(std::move(*recorded), how);
+    // A prompt must not block the watchdog. run() locks the journal again after it.
+    journal_lock->reset();
     return change.run(plan, {});
 }
 
