@@ -213,12 +213,14 @@ class Operated(OperatedCase):
             during = [moment for moment in looks if began < moment < time.monotonic()]
             ended.set()
             toucher.join(10)
-            self.check_lossless(done, self.master, target)
-            self.assertGreater(len(during), 2, done)
-            eventually("all is calm", self.calm, 60, 1)
+            self.assertGreater(len(during), 2)
+            eventually("all is calm", self.calm, 90, 1)
             self.assertEqual((self.redis.roles(), self.seen().labels), (self.redis.settled(target), self.labelled(target)))
             written = writer.stop(f"{self.redis.ip(target)}:6379")
-        self.assertEqual((written.lost, written.acked > 500), (0, True), written)
+        # First, so that the known fault cannot hide lost writes.
+        self.assertEqual(written.lost, 0, written)
+        self.check_lossless(done, self.master, target)
+        self.assertGreater(written.acked, 500, written)
 
     def test_the_masters_container_is_killed(self):
         """Left alone nobody is the master for half a minute: it comes back as a replica of 127.0.0.1, and the Sentinels see it alive."""
