@@ -17,7 +17,9 @@ class Candidates(unittest.TestCase):
         self.replica.wait_linked()
 
     def run_on(self, *words, code):
-        answer = redisctl(*words, "--host", self.master.address, "--json")
+        # A busy machine can fail the latency check, which has its own tests.
+        override = ("--override", "latency") if words[0] == "failover" else ()
+        answer = redisctl(*words, *override, "--host", self.master.address, "--json")
         self.assertEqual(answer.code, code, answer)
         return answer
 
@@ -75,14 +77,14 @@ class Candidates(unittest.TestCase):
         second = self.enterContext(Server(SAVES, "replica-priority 200", replica_of=self.master)).wait_linked()
 
         def chosen(*flags):
-            return self.run_on("failover", "--dry-run", "--override", "latency", *flags, code=0).document["to"]
+            return self.run_on("failover", "--dry-run", *flags, code=0).document["to"]
 
         self.assertEqual(chosen(), self.replica.address)
         self.replica.command("CONFIG", "SET", "save", "")
         self.assertEqual(chosen(), second.address)
         self.assertEqual(chosen("--override", "persistence"), self.replica.address)
         self.run_on("failover", "--dry-run", "--promote", self.replica.address, code=6)
-        self.run_on("failover", "--yes", "--override", "latency", code=0)
+        self.run_on("failover", "--yes", code=0)
         self.assertEqual(second.info()["role"], "master")
 
     def test_live_writes_and_expiry_are_no_difference(self):

@@ -8,13 +8,13 @@ import speed
 from changing import Running, is_master
 from namespaces import TOOL, HostedServer, ServerNetwork
 from servers import eventually
-from watched import Watched
+from watched import SHORTEST_DOWN_AFTER, Watched
 
 CUT_OFF_FOR = 8  # seconds; the master notices after its min-replicas-max-lag
 
 
 class CutOff(Watched):
-    down_after = 1_000
+    down_after = SHORTEST_DOWN_AFTER
     failover_timeout = 4_000
 
     def ask(self, *words) -> dict:
@@ -31,10 +31,17 @@ class CutOff(Watched):
         time.sleep(1)
         self.net.isolate(old)
         time.sleep(CUT_OFF_FOR)
-        new = next(node for node in nodes if is_master(node) and node != old)
+        new = eventually("the Sentinels have elected a master", lambda: self.elected(nodes, old), 40)
         self.net.repair()
         eventually("the old master follows the new one", lambda: self.follows(old), 30)
         return writer.stop(master=new.address).lost
+
+    def elected(self, nodes: list, old: HostedServer) -> HostedServer | None:
+        """A split vote delays the election by twice the failover-timeout."""
+        try:
+            return next((node for node in nodes if node != old and is_master(node)), None)
+        except OSError:
+            return None  # the Sentinels close its connections when they promote it
 
     def follows(self, node: HostedServer) -> bool:
         try:

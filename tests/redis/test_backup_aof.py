@@ -282,7 +282,7 @@ class Ending(Aof):
             eventually("we are shown", lambda: "port=65536,state=online" in str(node.info()))
             status = self.document("status", "Status", "--host", self.master.address)
             self.assertNotIn("NODE_UNREACHABLE", [finding["code"] for finding in status["findings"]])
-            plan = self.ask("failover", "--dry-run", "--host", self.master.address)
+            plan = self.ask("failover", "--dry-run", "--override", "latency", "--host", self.master.address)
             self.assertNotIn("127.0.0.1:0", plan.out)
             process.send_signal(signal.SIGINT)
             self.end(process, 0)

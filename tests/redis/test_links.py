@@ -226,7 +226,7 @@ class EarlyWarnings(Diagnosing):
             for server in (main, replica):
                 (server.folder / "server.conf").unlink()
                 (server.folder / "server.conf" / "x").mkdir(parents=True)
-            answer = self.ask("failover", "--host", main.address, "--yes")
+            answer = self.ask("failover", "--host", main.address, "--override", "latency", "--yes")
             self.assertRegex(answer.out + answer.err,
                              rf"CONFIG REWRITE failed on {replica.address}, {main.address} \(.+\), so the change will be lost on restart")
             document = self.document("doctor", "Doctor", "--host", main.address)
@@ -245,7 +245,7 @@ class EarlyWarnings(Diagnosing):
         with Server(SAVES) as main, Server(SAVES, replica_of=main) as replica:
             replica.wait_linked()
             for _ in range(2):
-                self.ask("switchover", "--host", main.address, "--yes")
+                self.ask("switchover", "--host", main.address, "--override", "latency", "--yes")
             self.assertEqual([server.info("errorstats").get("errorstat_READONLY") for server in (main, replica)], [None, None])
 
 

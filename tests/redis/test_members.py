@@ -68,7 +68,7 @@ class BehindAnotherAddress(Members):
     def test_by_the_address_that_was_named_it_is_one_node(self):
         named = ["--host", self.master.address, "--host", self.replica.address]
         self.assertEqual(self.nodes_of(self.ask("status", "--json", *named)), {self.master.address, self.replica.address})
-        self.ask("failover", "--dry-run", *named)
+        self.ask("failover", "--dry-run", "--override", "latency", *named)
 
     def test_unnamed_it_is_up_and_out_of_reach(self):
         eventually("its master hears from it", lambda: b"state=online" in self.master.command("INFO", "replication"))

@@ -174,7 +174,7 @@ class Settings(Asking):
         self.assertEqual(self.ask("uri", *hosts, "--reads", env=self.env).out.splitlines(), item["uris"])
         code, _ = self.item(*hosts, "--reads", "--for", "redis-py")
         self.assertIn(self.reads_from(code["text"]), (replica.port, other.port))
-        self.assertEqual(self.ask("failover", *hosts, "--promote", replica.address, "--yes", env=self.env).code, 0)
+        self.assertEqual(self.ask("failover", *hosts, "--promote", replica.address, "--override", "latency", "--yes", env=self.env).code, 0)
         self.assertIn(self.reads_from(code["text"]), (replica.port, other.port), "a master answers reads too")
         item, _ = self.item(*hosts, "--reads", "--for", "env")
         self.assertEqual(item["text"].splitlines()[:3], [f"REDIS_READS={master.address},{other.address}", "REDIS_READ_HOST=127.0.0.1",
