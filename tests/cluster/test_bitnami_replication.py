@@ -103,7 +103,7 @@ class Killed(Shop):
 
 
 class Promoted(Shop):
-    @known_fault("the replicas' liveness probe pings master-0, so the kubelet kills the promoted replica while that pod is away")
+    @known_fault("the replicas' liveness probe pings master-0, so the kubelet kills the promoted replica while that pod is away", "the kubelet restarted")
     def test_it_stays_the_master_while_the_old_pod_is_away(self):
         self.addCleanup(self.restore)
         self.scale(0)

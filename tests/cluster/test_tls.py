@@ -148,7 +148,11 @@ class Switch(Switching):
             lost = [number for number in acknowledged if connection.command("GET", f"tls:{number}") != str(number).encode()]
         self.assertEqual(lost, [])
 
-    @known_fault("the replica's liveness probe pings the frozen master-0, so the kubelet kills the promoted replica", sometimes=True)
+    def replica_was_killed(self) -> bool:
+        selector = f"reason=Killing,involvedObject.name={self.REPLICA}"
+        return "failed liveness probe" in kubectl("get", "events", "-n", self.redis.namespace, "--field-selector", selector)
+
+    @known_fault("the replica's liveness probe pings the frozen master-0, so the kubelet kills the promoted replica", replica_was_killed, sometimes=True)
     def test_the_master_is_frozen(self):
         """Replaced when its replica has noticed; thawed, it is a second master: attached again, and led home."""
         self.redis.reset(self.MASTER)

@@ -311,7 +311,8 @@ class Faults(Ahead):
         for path in (self.state / "redisctl" / "ops").glob("*.jsonl"):
             path.unlink()
 
-    @known_fault("resume follows its plan although the Sentinels have elected a master meanwhile", "redisctl resume", sometimes=True)
+    @known_fault("resume follows its plan although the Sentinels have elected a master meanwhile",
+                 lambda test: test.sentinels_logged("+try-failover"), sometimes=True)
     def test_killed_with_its_guardian_and_resumed(self):
         nodes = self.system()
         writer = self.writing(nodes)

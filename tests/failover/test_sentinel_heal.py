@@ -16,7 +16,8 @@ class TwoMasters(Watched):
         nodes[0].command("SET", "ours", "1")
         return nodes
 
-    @known_fault("heal acts on its plan although the Sentinels have demoted the second master meanwhile", "noop|refused|Regex", sometimes=True)
+    @known_fault("heal acts on its plan although the Sentinels have demoted the second master meanwhile",
+                 lambda test: test.sentinels_logged("+convert-to-slave"), sometimes=True)
     def test_the_one_that_they_do_not_name_is_demoted(self):
         nodes = self.split()
         plan = self.plan("heal", "--keep", nodes[0].address, nodes=nodes, code=1)

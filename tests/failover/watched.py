@@ -37,6 +37,9 @@ class Watched(Changing):
     def said(self, sentinel: Sentinel) -> dict:
         return master(sentinel)
 
+    def sentinels_logged(self, event: str) -> bool:
+        return any(event in (sentinel.folder / "log").read_text(errors="replace") for sentinel in self.sentinels)
+
     def tilt(self, sentinel: Sentinel) -> None:
         """Its clock stands still for longer than it takes for granted."""
         os.kill(sentinel.process.pid, signal.SIGSTOP)

@@ -113,7 +113,21 @@ class Retries(unittest.TestCase):
                 code, _, output = self.run_sample(f"@known_fault('the cause', 'lost')\ndef test_it(self):\n    {statements}")
                 self.assertEqual(code, 1, output)
 
+    def test_a_known_race_excuses_a_failure_only_if_its_cause_is_observed(self):
+        for raced in (True, False):
+            with self.subTest(raced):
+                code, _, output = self.run_sample("@known_fault('the cause', lambda test: test.raced, sometimes=True)\ndef test_it(self):\n"
+                                                  f"    self.raced = {raced}\n    self.addCleanup(delattr, self, 'raced')\n    self.fail()")
+                self.assertEqual((code, "expected failures: 1" in output), (0, True) if raced else (1, False), output)
+
+    def test_the_expected_failure_of_unittest_is_refused(self):
+        for statement in ("pass", "self.fail()"):
+            with self.subTest(statement):
+                code, _, output = self.run_sample(f"@unittest.expectedFailure\ndef test_it(self): {statement}")
+                self.assertEqual(code, 1, output)
+                self.assertRegex(output, r"known_fault\n0 passed, 1 failed\n$")
+
     def test_a_known_race_may_pass(self):
-        code, _, output = self.run_sample("@known_fault('the cause', sometimes=True)\ndef test_it(self): pass")
+        code, _, output = self.run_sample("@known_fault('the cause', 'lost', sometimes=True)\ndef test_it(self): pass")
         self.assertEqual(code, 0, output)
         self.assertRegex(output, r"1 passed, 0 failed\n$")

@@ -8,6 +8,7 @@ import subprocess
 import traceback
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
+from unittest import TestCase
 
 SETUP_FUNCTIONS = ("setUp", "setUpClass", "setUpModule")
 
@@ -20,24 +21,32 @@ class ProcessTimeout(Exception):
     """A process was killed because it exceeded its time limit."""
 
 
+Evidence = str | Callable[[TestCase], bool]
+
+
 class KnownFault(NamedTuple):
     reason: str
-    matching: str
+    evidence: Evidence
     sometimes: bool
 
-    def explains(self, error: BaseException) -> bool:
+    def explains(self, test: TestCase, error: BaseException) -> bool:
         assertion = failed_assertion(error)
-        return assertion is not None and re.search(self.matching, str(assertion), re.DOTALL) is not None
+        if assertion is None:
+            return False
+        if callable(self.evidence):
+            return self.evidence(test)
+        return re.search(self.evidence, str(assertion), re.DOTALL) is not None
 
 
-def known_fault(reason: str, matching: str = "", sometimes: bool = False) -> Callable:
-    """Marks a test, or each test of a class, as failing because of a fault in redisctl.
+def known_fault(reason: str, evidence: Evidence, sometimes: bool = False) -> Callable:
+    """Marks a test, or each test of a class, as failing because of a fault in redisctl. The test fails if it passes, unless the fault is a race.
 
-    Only a failed assertion whose message matches the pattern `matching` is expected. The test fails if it passes, unless the fault is a race.
+    A failed assertion is expected only with evidence of that fault: a pattern that its message matches, or a function that observes the cause on
+    the test's servers. The function is called before the test's clean-up.
     """
 
     def mark(test: Callable) -> Callable:
-        test.known_fault = KnownFault(reason, matching, sometimes)
+        test.known_fault = KnownFault(reason, evidence, sometimes)
         return test
 
     return mark

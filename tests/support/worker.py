@@ -92,6 +92,13 @@ class Recorder(unittest.TextTestResult):
             self.record_error(test, err[1])
         super().addSubTest(test, subtest, err)
 
+    def addExpectedFailure(self, test: unittest.TestCase, _: ErrorInfo) -> None:
+        self.addUnexpectedSuccess(test)
+
+    def addUnexpectedSuccess(self, test: unittest.TestCase) -> None:
+        self.current.status, self.current.reason = "failed", "unittest.expectedFailure accepts any failure; use known_fault"
+        super().addUnexpectedSuccess(test)
+
     def addSkip(self, test: unittest.TestCase, reason: str) -> None:
         if self.current is None:
             results.append(self.file, *(Result(name, "skipped", reason) for name in self.affected_by(test)))
@@ -109,7 +116,7 @@ class Recorder(unittest.TextTestResult):
         if self.current is None:
             names = self.affected_by(test)
             results.append(self.file, *(Result(name, "failed", reason, retryable and name in self.planned) for name in names))
-        elif self.fault and self.fault.explains(error):
+        elif self.fault and self.fault.explains(test, error):
             if self.current.status != "failed":
                 self.current.status, self.current.reason = "expected failure", self.fault.reason
         elif self.current.status != "failed" or (self.current.retryable and not retryable):
