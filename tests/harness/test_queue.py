@@ -63,6 +63,10 @@ class Selection(unittest.TestCase):
         self.assertNotIn("network/test_matrix", layers.expand("network"))
         self.assertEqual(layers.expand("network-matrix"), ["network/test_matrix"])
 
+    def test_a_mistyped_module_is_refused_before_the_build(self):
+        with self.assertRaises(layers.UnknownPart):
+            layers.expand("failover/test_lokc.Lock")
+
 
 class Ports(unittest.TestCase):
     def test_concurrent_processes_get_different_ports_without_listening_on_them(self):

@@ -13,6 +13,7 @@ SUPPORT = Path(__file__).resolve().parent
 TESTS = SUPPORT.parent
 WORKER = [sys.executable, str(SUPPORT / "worker.py")]
 DURATIONS = TESTS / "tiers" / "durations.txt"
+PATH_VARIABLES = ("REDISCTL_DYING", "KUBE_CALLS", "REDISCTL_TEST_CHARTS", "REDISCTL_TEST_CACHE")
 
 
 @dataclass(frozen=True)
@@ -31,7 +32,9 @@ class Layer:
         return sorted(path.stem for path in self.folder.glob("test_*.py") if path.stem not in self.only_when_named)
 
     def environment(self) -> dict[str, str]:
-        return {"PYTHONPATH": os.pathsep.join(map(str, (self.folder, SUPPORT, *(TESTS / name for name in self.imports))))}
+        # Absolute, because a worker runs in its layer's folder.
+        paths = {name: os.path.abspath(os.environ[name]) for name in PATH_VARIABLES if os.environ.get(name)}
+        return paths | {"PYTHONPATH": os.pathsep.join(map(str, (self.folder, SUPPORT, *(TESTS / name for name in self.imports))))}
 
     def groups(self, names: list[str]) -> dict[str, list[str]]:
         """The named tests, grouped by the process that runs them."""
@@ -94,9 +97,10 @@ def expand(part: str) -> list[str]:
     """A tier or a layer, as names of commands and as LAYER/MODULE[.Class[.test]]."""
     layer, _, name = part.partition("/")
     tier = TESTS / "tiers" / f"{part}.txt"
-    if part in COMMANDS or (name and layer in LAYERS):
+    module = name.partition(".")[0]
+    if part in COMMANDS or (layer in LAYERS and (LAYERS[layer].folder / f"{module}.py").exists()):
         return [part]
-    if layer in LAYERS:
+    if layer in LAYERS and not name:
         return [f"{layer}/{module}" for module in LAYERS[layer].modules()]
     if tier.exists() and tier != DURATIONS:
         return [each for entry in entries_of(tier) for each in expand(entry)]

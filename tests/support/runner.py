@@ -26,7 +26,8 @@ LONG_JOB_SECONDS = 10
 
 def report(outcome: Outcome, progress: str) -> None:
     failed = any(result.status == "failed" for result in outcome.results)
-    verdict = "FAILED" if failed else "ok"
+    skipped = all(result.status == "skipped" for result in outcome.results)
+    verdict = "FAILED" if failed else "skip" if skipped else "ok"
     print(f"{progress} {verdict:6} {outcome.seconds:4.0f} s  {outcome.job.name}", file=sys.stderr, flush=True)
     if failed:
         print(outcome.output, file=sys.stderr, flush=True)
@@ -122,7 +123,12 @@ def run_layer(usage: str, layer: Path) -> int:
         return 1
     os.environ["REDISCTL"] = str(REDISCTL)  # absolute, because a worker runs in its layer's folder
     share_bytecode()
-    return summarize(run_jobs(layers.jobs_of([f"{layer.name}/{name}" for name in names] or [layer.name])))
+    try:
+        jobs = layers.jobs_of([f"{layer.name}/{name}" for name in names] or [layer.name])
+    except layers.UnknownPart as part:
+        print(f"run: there is no test module for '{part}'; the modules are {layer}/test_*.py", file=sys.stderr)
+        return 2
+    return summarize(run_jobs(jobs))
 
 
 def main(arguments: list[str]) -> int:
