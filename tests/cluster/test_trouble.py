@@ -79,10 +79,10 @@ class Trouble(AskingCluster):
     def test_all_frozen(self):
         for name in NAMES:
             self.freeze(name)
-        answer = self.ask("replication-info", *LOOK, "--json", "--timeout", "2s", code=4, kind="ReplicationInfo")
+        answer = self.ask("replication-info", *LOOK, "--json", "--timeout", "5s", code=4, kind="ReplicationInfo")
         self.assertEqual({e["node"] for e in answer.document["errors"]}, set(NAMES))
-        self.assertLess(answer.seconds, 6, "the three timeouts ran one after the other")
-        speed.at_most(answer.seconds, 3.5, "replication-info --timeout 2s with all nodes frozen")
+        self.assertLess(answer.seconds, 15, "the three timeouts ran one after the other")
+        speed.at_most(answer.seconds, 6.5, "replication-info --timeout 5s with all nodes frozen")
 
     def test_killed_while_it_is_asked(self):
         """It has taken the connection and says nothing; then it dies. That is known at once, long before the deadline."""

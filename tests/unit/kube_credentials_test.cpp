@@ -384,8 +384,9 @@ TEST_CASE("a signal ends the wait for a plugin and the plugin, also one that ign
 }
 
 TEST_CASE("a background process of a plugin does not hold us up") {
-    Plugin plugin("sleep 5 & echo '" + answer(R"({"token":"t"})") + "'");
-    const auto start = SteadyClock::now();
+    Plugin plugin(R"sh(sleep 60 & echo $! >"$(dirname "$0")/pid"; echo ')sh" + answer(R"({"token":"t"})") + "'");
     CHECK(Credentials(plugin.config).current().value().authorization.reveal() == "Bearer t");
-    CHECK(SteadyClock::now() - start < std::chrono::seconds(4));
+    const auto pid = parse_int(trim(plugin.dir.read("pid")));
+    REQUIRE(pid);
+    CHECK(::kill(static_cast<pid_t>(*pid), SIGKILL) == 0);  // it was still running
 }
