@@ -8,7 +8,7 @@ from asking import PASSWORD, schema_of
 from program import redisctl
 from real_api import RealApi
 from servers import Server, eventually
-from world.schema import problems
+from schema import problems
 
 GROUP = "databases.spotahome.com"
 CRD = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": f"redisfailovers.{GROUP}"},

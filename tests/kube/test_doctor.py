@@ -7,7 +7,7 @@ from asking import PASSWORD, schema_of
 from cluster import NAME, Cluster, refused
 from looking import Looking
 from servers import Server
-from world.schema import problems
+from schema import problems
 
 FIRST, SECOND, THIRD = (f"{NAME}-{i}" for i in range(3))
 

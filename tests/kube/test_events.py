@@ -8,7 +8,7 @@ from following import Following
 from looking import PODS, SERVICES, SLICES, Looking
 from objects import LABELS, pod
 from program import redisctl
-from world.schema import problems
+from schema import problems
 
 EVENTS = "/api/v1/namespaces/default/events"
 

@@ -9,7 +9,7 @@ from instance import Instance
 from looking import Looking
 from program import redisctl
 from servers import Server, eventually, free_port
-from world.schema import problems
+from schema import problems
 
 DIRECT = ("--via", "direct")
 

@@ -10,7 +10,7 @@ from looking import PODS, Looking
 from objects import pod
 from program import redisctl
 from servers import eventually
-from world.schema import problems
+from schema import problems
 
 
 def log_of(name: str) -> str:

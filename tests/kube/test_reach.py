@@ -15,7 +15,7 @@ from asking import PASSWORD, schema_of
 from program import REDISCTL, environment, redisctl
 from real_api import RealApi
 from servers import Sentinel, Server, eventually
-from world.schema import problems
+from schema import problems
 
 CONTROLLERS = "job-controller,ttl-after-finished-controller,garbage-collector-controller"
 LABELS = {"app.kubernetes.io/name": "redis"}

@@ -6,7 +6,7 @@ from cluster import NAME, POD_NAME, Cluster, refused
 from looking import Looking
 from program import redisctl
 from servers import Server
-from world.schema import problems
+from schema import problems
 
 MASTER, WRITE, HEADLESS = NAME, f"{NAME}-master", f"{NAME}-headless"
 FIRST, SECOND, THIRD = (f"{NAME}-{i}" for i in range(3))

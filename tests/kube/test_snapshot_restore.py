@@ -9,7 +9,7 @@ from cluster import NAME, refused
 from program import redisctl
 from servers import Server, eventually
 from storage import Storage
-from world.schema import problems
+from schema import problems
 
 PASSWORD = "pa55-of-the-test"
 FIRST, SECOND = f"{NAME}-0", f"{NAME}-1"

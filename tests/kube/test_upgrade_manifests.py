@@ -9,7 +9,7 @@ from asking import PASSWORD, schema_of
 from program import redisctl
 from real_api import RealApi
 from servers import Server, eventually
-from world.schema import problems
+from schema import problems
 
 SELECT = {"app.kubernetes.io/name": "redis", "app.kubernetes.io/instance": "redis"}
 LABELS = {**SELECT, "app.kubernetes.io/managed-by": "Helm", "helm.sh/chart": "redis-0.3.0"}

@@ -7,7 +7,7 @@ from cluster import LABELS, NAME, POD_NAME, Cluster
 from looking import Looking
 from program import environment
 from servers import Server
-from world.schema import problems
+from schema import problems
 
 PYTHON = "/usr/bin/python3"
 FIRST, SECOND = f"{NAME}-0", f"{NAME}-1"

@@ -8,7 +8,7 @@ from asking import PASSWORD, schema_of
 from cluster import NAME, Cluster
 from looking import PODS, Looking
 from servers import Server
-from world.schema import problems
+from schema import problems
 
 FIRST = f"{NAME}-0"
 ENOUGH = ("--timeout", "15s", "--interval", "100ms")

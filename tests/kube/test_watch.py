@@ -7,7 +7,7 @@ from asking import PASSWORD, schema_of
 from cluster import NAME, Cluster, broken, meanwhile, refused
 from servers import Server, eventually
 from watching import Watching
-from world.schema import problems
+from schema import problems
 
 FIRST, SECOND = (f"{NAME}-{i}" for i in range(2))
 

@@ -4,7 +4,8 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from hosts import OPERATOR, SENTINELS, SERVERS
-from lab import Lab, wait_until
+from lab import Lab
+from servers import wait_until
 from uplink import Connection
 
 # Seconds. The short cut outlasts a request's timeout and ends during the undo. The long one outlasts the undo too.

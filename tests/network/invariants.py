@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 from clients import KEY, ask, master_named_by
 from hosts import COLLEAGUE, OPERATOR, SERVERS
-from lab import Lab, Run, info, wait_until, with_host_names
+from lab import Lab, Run, info, with_host_names
+from servers import wait_until
 
 STILL_TRUE_AFTER = 20
 HEALED_WITHIN = 10

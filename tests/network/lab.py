@@ -27,6 +27,7 @@ from namespaces import require_namespaces
 from pods import HOST_OF_POD, POD, Pods
 from program import REDISCTL, Answer, environment
 from resp import ReplyError
+from servers import wait_until
 from uplink import Request, Uplink
 
 DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS = 5000, 10000  # the Spotahome operator's values
@@ -54,15 +55,6 @@ def with_host_names(text: str) -> str:
 
 def info(host: str, section: str = "replication") -> dict[str, str]:
     return dict(line.split(":", 1) for line in ask(host, "INFO", section).decode().splitlines() if ":" in line)
-
-
-def wait_until(condition: Callable[[], object], seconds: float, every: float = 0.2) -> bool:
-    end = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > end:
-            return False
-        time.sleep(every)
-    return True
 
 
 def wait_in_setup(what: str, condition: Callable[[], object], seconds: float = 30) -> None:

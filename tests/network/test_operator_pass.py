@@ -6,7 +6,8 @@ from combinations import ANY_REQUEST, SETUPS, Point, commit_step, points_of
 from faults import Hooks
 from hosts import IP, SENTINELS, SERVERS
 from invariants import Verification
-from lab import DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS, Lab, info, wait_until
+from lab import DOWN_AFTER_MS, FAILOVER_TIMEOUT_MS, Lab, info
+from servers import wait_until
 from trial import arm, assert_no_violations
 
 # Longer than the Sentinels' hello period, so the last Sentinel announces the old master, with its higher epoch, to those that were reset.

@@ -11,7 +11,7 @@ import speed
 from asking import PASSWORD, Asking, schema_of
 from program import REDISCTL, Answer, environment, redisctl
 from servers import Sentinel, Server, eventually, free_port
-from world.schema import problems
+from schema import problems
 
 LINE = re.compile(r"^\d\d:\d\d:\d\d\.\d{6} (\S+) +db(\d+) (\S+) +(\S.*)$")
 

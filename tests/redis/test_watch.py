@@ -14,7 +14,7 @@ from asking import Asking, schema_of
 from program import REDISCTL, environment, redisctl
 from servers import Server
 from watching import Watching
-from world.schema import problems
+from schema import problems
 
 
 class Timeline(Asking):

@@ -6,7 +6,7 @@ from asking import Asking, schema_of
 from instance import NAME, Instance
 from servers import eventually
 from watching import Watching
-from world.schema import problems
+from schema import problems
 
 
 class Listening(Asking):

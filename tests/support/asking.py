@@ -1,15 +1,11 @@
 """A test case that runs redisctl and checks its exit code and its documents."""
 import functools
 import json
-import sys
 import unittest
-from pathlib import Path
 from typing import Any
 
 from program import Answer, redisctl
-
-sys.path.append(str(Path(__file__).resolve().parent.parent / "cluster"))
-from world.schema import problems  # noqa: E402
+from schema import problems
 
 PASSWORD = "pa55-of-the-test"
 

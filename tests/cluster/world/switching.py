@@ -8,12 +8,13 @@ import socket
 import time
 from pathlib import Path
 
+import schema
 from asking import schema_of
 from resp import Client, ReplyError
 from running import Change, RunningProcess
 from writer import Writer
 
-from . import api, schema
+from . import api
 from .kubectl import KUBECONFIG, eventually, get, kubectl, pods, ready
 from .program import Answer, redisctl, start
 from .systems import FOLDER, System
