@@ -140,7 +140,11 @@ void SwitchSteps::route_services() {
 }
 
 bool SwitchSteps::routes_after_promotion() const {
-    return sentinel_failover_of(plan_) != nullptr || std::ranges::any_of(cast_.labels, &MovedLabel::is_reconciled);
+    // With Sentinels, a Service that selects one pod needs a controller that follows them, as in CloudPirates' chart.
+    // That controller would revert a selector that is moved before the Sentinels report the new master.
+    const bool selector_is_reconciled = cast_.watch && !cast_.services.empty();
+    const bool label_is_reconciled = std::ranges::any_of(cast_.labels, &MovedLabel::is_reconciled);
+    return sentinel_failover_of(plan_) != nullptr || selector_is_reconciled || label_is_reconciled;
 }
 
 void SwitchSteps::route_ahead() {

@@ -345,12 +345,13 @@ TEST_CASE("Held: a pause in place of the fence, which it becomes when the promot
     CHECK(lines_of(step(plan, "move-clients").action).back() == "10.0.0.1:6379> CLIENT UNPAUSE");
 }
 
-TEST_CASE("Every engine moves a Service that selects the master, before it closes the clients") {
+TEST_CASE("Every engine moves a Service after it notifies the Sentinels, and before it closes the clients") {
     for (const auto planner : {plan_failover_command, plan_sentinel, plan_sentinel_coordinated}) {
         Watched world;
         SwitchInput input = switch_input_for(world.facts, "10.0.0.2:6379");
         input.services = {{"store", {{"pod", "store-0"}}, {{"pod", "store-1"}}}};
         const Lines order = ids(planner(input, {}));
+        CHECK(std::ranges::find(order, "tell-sentinels") < std::ranges::find(order, "route-store"));
         CHECK(std::ranges::find(order, "route-store") < std::ranges::find(order, "endpoints-store"));
         CHECK(std::ranges::find(order, "endpoints-store") < std::ranges::find(order, "move-clients"));
     }
