@@ -23,7 +23,9 @@ class Planner : SwitchSteps {
     Plan failover_command() {
         const bool watched = cast_.watch.has_value();
         plan_.engine = watched ? engines::sentinel_ahead : engines::failover_command;
-        const int64_t nearby_ms = (watched ? 100 : 0) + 2 * cast_.proxy_interval_ms;
+        const bool settles_in_pause = routes_after_promotion() && !services_that_lead().empty();
+        const int64_t settle_ms = settles_in_pause ? options_.settle.count() : 0;
+        const int64_t nearby_ms = (watched ? 100 : 0) + settle_ms + 2 * cast_.proxy_interval_ms;
         expect_outage("writes are paused",
                       nearby_ms == 0 ? "a few milliseconds" : fmt::format("up to about {} ms", nearby_ms),
                       watched ? 5 : 3,

@@ -35,6 +35,7 @@ class SwitchSteps {
     // Clients that connect from now on come to the new master at once; those that are connected stay where they are
     // until the few milliseconds of the switch.
     void route_services();
+    std::vector<std::string> services_that_lead() const;  // and those that follow a label that moves
     bool routes_after_promotion() const;
     void route_ahead();  // route_services() and await_endpoints(), unless routes_after_promotion()
     void route_selectors(bool before_promotion);
@@ -103,8 +104,7 @@ class SwitchSteps {
     // Marks the step as the start of the write outage. Its undo makes the old master accept writes again.
     void open_window(Step& step, bool paused) const;
     Send repoint_before_close() const;
-    std::vector<std::string> names_of_services() const;   // whose selectors move
-    std::vector<std::string> services_that_lead() const;  // and those that follow a label that moves
+    std::vector<std::string> names_of_services() const;  // whose selectors move
 };
 
 }  // namespace redisctl::failover
