@@ -9,16 +9,22 @@ SWITCHES = int(os.environ.get("REDISCTL_TEST_SWITCHES", "20"))
 
 
 class Switches(unittest.TestCase):
+    def check_impacts(self, impacts, most_errors):
+        for library, impact in impacts.items():
+            with self.subTest(library):
+                self.assertEqual(impact.totals.lost, 0, impact.totals)
+                # Lettuce resends the rest of an interrupted MULTI outside the transaction, and then reports an error (docs/clients.md).
+                most_torn = impact.interrupted if library == "lettuce" else 0
+                self.assertLessEqual(impact.totals.torn, most_torn, impact)
+                self.assertLessEqual(len(impact.errors), most_errors, impact.errors)
+
     def check(self, route):
         with Scenario(route) as scenario:
             for _ in range(SWITCHES):
                 scenario.switch()
             impacts = scenario.finish()
             self.assertEqual(scenario.full_resyncs(), 0, "full resyncs")
-        for library, impact in impacts.items():
-            with self.subTest(library):
-                self.assertEqual((impact.totals.lost, impact.totals.torn), (0, 0), impact.totals)
-                self.assertLessEqual(len(impact.errors), math.ceil(SWITCHES / 10), impact.errors)
+        self.check_impacts(impacts, most_errors=math.ceil(SWITCHES / 10))
 
     def test_with_sentinels(self):
         self.check("sentinels")
@@ -30,7 +36,4 @@ class Switches(unittest.TestCase):
         with Scenario("haproxy") as scenario:
             scenario.migrate()
             impacts = scenario.finish()
-        for library, impact in impacts.items():
-            with self.subTest(library):
-                self.assertEqual((impact.totals.lost, impact.totals.torn), (0, 0), impact.totals)
-                self.assertLessEqual(len(impact.errors), 1, impact.errors)
+        self.check_impacts(impacts, most_errors=1)
