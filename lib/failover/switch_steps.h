@@ -35,7 +35,7 @@ class SwitchSteps {
     // Clients that connect from now on come to the new master at once; those that are connected stay where they are
     // until the few milliseconds of the switch.
     void route_services();
-    std::vector<std::string> services_that_lead() const;  // and those that follow a label that moves
+    std::vector<std::string> services_that_lead() const;  // Services whose selector or role label the plan moves
     bool routes_after_promotion() const;
     void route_ahead();  // route_services() and await_endpoints(), unless routes_after_promotion()
     void route_selectors(bool before_promotion);

@@ -316,37 +316,6 @@ void check_way_back(const failover::Facts& facts, const Sides& sides, std::vecto
     way_back.warn_unless(names.empty(), names.empty() ? "yes" : fmt::format("would drop: {}", fmt::join(names, ", ")));
 }
 
-Result<std::vector<Check>> finish_checks(const failover::Facts& facts, const std::vector<changes::Monitor>& sentinels,
-                                         int64_t new_connections, const std::vector<std::string>& overrides) {
-    constexpr std::string_view name = "sentinel-clients";
-    Checks out;
-    std::set<std::string> clients, unknown;
-    for (const changes::Monitor& sentinel : sentinels) {
-        const health::Inspection* inspection = facts.inspection_of(sentinel.node);
-        // redisctl's own connection is in every list that could be read.
-        if (inspection == nullptr || inspection->clients.empty()) {
-            unknown.insert(sentinel.node);
-            continue;
-        }
-        for (const redis::ConnectedClient& client : inspection->clients)
-            if (client.is_application() && (client.type == "pubsub" || client.command.starts_with("sentinel")))
-                clients.insert(printable(client.name.empty() ? client.host() : client.name));
-    }
-    if (new_connections > 0) clients.insert(fmt::format("{} short-lived connections", new_connections));
-    if (!sentinels.empty()) {
-        const Verdicts check(out, std::string(name), {},
-                             "no client uses the old Sentinels (they will stop reporting a master)",
-                             "point these clients to the new instance or its Sentinels");
-        if (clients.empty() && !unknown.empty())
-            check.unknown(fmt::format("no reply to CLIENT LIST from {}", fmt::join(unknown, ", ")));
-        else
-            check.block_if_any(clients, "none connected", ", ");
-        out.back().overridable = true;
-    }
-    TRY(failover::apply_overrides(out, overrides, {name}));
-    return out;
-}
-
 Result<std::vector<Check>> switch_checks(const failover::Facts& facts, const std::string& target,
                                          const failover::SwitchOptions& options, Lending lending,
                                          const std::string& way_out) {

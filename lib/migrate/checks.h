@@ -44,12 +44,6 @@ Result<std::vector<changes::Check>> switch_checks(const failover::Facts& facts, 
 // Warns of commands in use that the old system could not replicate from the new one.
 void check_way_back(const failover::Facts& facts, const Sides& sides, std::vector<changes::Check>& out);
 
-// `sentinels`: those of the old system, which name no master after the finish. `new_connections`: to them, just now.
-// Errors: usage, for --override.
-Result<std::vector<changes::Check>> finish_checks(const failover::Facts& facts,
-                                                  const std::vector<changes::Monitor>& sentinels,
-                                                  int64_t new_connections, const std::vector<std::string>& overrides);
-
 // Commands that a replica got from its master and did not know: what they wrote is missing there. nullopt: its version
 // does not count them.
 std::optional<int64_t> refused_commands(const redis::InfoFields& stats);

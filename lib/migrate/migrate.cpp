@@ -25,6 +25,7 @@
 #include "migrate/move_plan.h"
 #include "migrate/places.h"
 #include "migrate/plans.h"
+#include "migrate/sentinel_clients.h"
 #include "migrate/translation.h"
 #include "migrate/user_rules.h"
 #include "migrate/watchers.h"
@@ -284,35 +285,12 @@ class Migration {
             return not_now(fmt::format("{} is still the master", sides_.source), "switch");
         if (sides_.stage == Stage::apart && !returned_) return nothing_to_end();
         const std::vector<changes::Monitor> sentinels = councils_of(one_->facts, history_).old_ones;
-        TRY_ASSIGN(const int64_t connections, count_new_connections(sentinels));
         TRY_ASSIGN(std::vector<Check> checks,
-                   finish_checks(one_->facts, sentinels, connections, options_.of_switch.overrides));
+                   check_sentinel_clients(context_, one_->facts, sentinels, options_.of_switch.overrides));
         return run_plan(
             plan_finish(one_->facts, sides_, history_, own_logins()), std::move(checks), finish_command,
             returned_ ? fmt::format("Writes that {} accepted since its restart will not be migrated. ", sides_.source)
                       : "");
-    }
-
-    // Many libraries connect to a Sentinel only to ask for the master. In a pod, probes would be counted as well.
-    Result<int64_t> count_new_connections(const std::vector<changes::Monitor>& sentinels) {
-        std::vector<fleet::Call> calls;
-        for (const fleet::Node& sentinel : one_->facts.instance.sentinels)
-            if (sentinel.pod.empty() && has_sentinel(sentinels, sentinel.name))
-                calls.push_back({&sentinel, {{"INFO", "stats"}}});
-        if (calls.empty()) return 0;
-        const auto received = [](const fleet::Outcome& outcome) {
-            return outcome.replies
-                       ? redis::count_of(redis::parse_info(outcome.replies->front().text), "total_connections_received")
-                       : std::nullopt;
-        };
-        const std::vector<fleet::Outcome> before = context_.ask(calls);
-        TRY(context_.loop().pause(Deadline::after(Millis(2'000))));
-        const std::vector<fleet::Outcome> after = context_.ask(calls);
-        int64_t count = 0;
-        for (size_t i = 0; i < calls.size(); i++)
-            if (const auto first = received(before[i]), last = received(after[i]); first && last)
-                count += *last - *first;
-        return count;
     }
 
     Result<changes::Ended> cancel() {

@@ -1,12 +1,17 @@
 """A living system moves to the Spotahome operator, and away from it, while that looks again and again."""
+import socket
 import subprocess
 import threading
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from onenode.places import SOURCE
 from world import systems
-from world.kubectl import OWN, eventually, get, kubectl
+from world.kubectl import OWN, eventually, get, kubectl, pods
 from world.migrating import Migrating, Side
+from world.program import redisctl
+from world.switching import Client
 
 
 def setUpModule():
@@ -35,6 +40,20 @@ class Operator(Migrating):
     def bootstrap(self) -> dict:
         return get("redisfailover", "ash", "-n", systems.LED.namespace)["spec"].get("bootstrapNode")
 
+    def check_sentinel_clients(self) -> None:
+        """A lasting connection blocks `finish`. One connection per command, as the operator makes them, does not."""
+        address = next((pod["status"]["podIP"], 26379) for name, pod in pods(self.old.namespace).items() if name.startswith("rfs-"))
+        with Client(socket.create_connection(address, 5)) as client:
+            client.command("SENTINEL", "MASTER", "mymaster")
+            self.assertIn("--override sentinel-clients", self.migrate("finish", code=6).result["errors"][0]["hint"])
+        with ThreadPoolExecutor(1) as pool:
+            dry_run = pool.submit(redisctl, "migrate", "finish", *self.target, "--dry-run", XDG_STATE_HOME=self.state)
+            while not dry_run.done():
+                with Client(socket.create_connection(address, 5)) as client:
+                    client.command("SENTINEL", "MASTER", "mymaster")
+                    time.sleep(0.1)
+        self.assertEqual(dry_run.result().code, 0, dry_run.result())
+
     def test_to_it(self):
         """From a chart with another password; the first time it is given up."""
         unled, _ = self.needed(systems.UNLED, systems.LED)
@@ -59,6 +78,7 @@ class Operator(Migrating):
         self.make_restless()
         self.migrate("start")
         self.there_back_and_there()
+        self.check_sentinel_clients()
         self.calm_down()
         self.assertEqual(self.bootstrap(), {"host": self.new.ip(self.new.lead), "port": "6379", "allowSentinels": True})
         self.finish()
